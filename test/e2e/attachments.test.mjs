@@ -1,23 +1,23 @@
-// Attachments: through sessions and operations, copied, moved, held by revisions, and in ranges without a client.
+// Tests for attachments: sessions, operations, copy and move, revisions, and raw range requests.
 
 import assert from "node:assert/strict";
 import { createHash, randomBytes } from "node:crypto";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 
-import { forEachClient, raw, save, User } from "./clients.mjs";
+import { forEachClient, rawRequest, save, User } from "./clients.mjs";
 
 const sha256 = (content) => createHash("sha256").update(content).digest("base64");
 
 const readAll = async (stream) => {
   const parts = [];
-  for await (const part of stream) parts.push(part);
+  for await (const partialResponse of stream) parts.push(partialResponse);
   return Buffer.concat(parts);
 };
 
-forEachClient((client, fresh) => {
+forEachClient((client, newStore) => {
   const statistics = (store) => store.maintenance.send(new client.GetStatisticsOperation());
-  const get = async (store, id, name, type = "Document", changeVector = null) => {
+  const getAttachment = async (store, id, name, type = "Document", changeVector = null) => {
     const found = await store.operations.send(new client.GetAttachmentOperation(id, name, type, changeVector));
     if (!found) return null;
     const content = await readAll(found.data);
@@ -25,8 +25,8 @@ forEachClient((client, fresh) => {
     return { details: found.details, content };
   };
 
-  test("attaches through a session, and lists by name", async (t) => {
-    const store = await fresh(t);
+  test("stores attachments through a session, and lists them by name", async (t) => {
+    const store = await newStore(t);
     const session = store.openSession();
     const user = new User({ name: "Ada" });
     await session.store(user, "users/1");
@@ -37,17 +37,17 @@ forEachClient((client, fresh) => {
     await session.saveChanges();
     const { url, database } = { url: store.urls[0], database: store.database };
 
-    const again = store.openSession();
-    const loaded = await again.load("users/1");
-    const metadata = again.advanced.getMetadataFor(loaded);
+    const reader = store.openSession();
+    const loaded = await reader.load("users/1");
+    const metadata = reader.advanced.getMetadataFor(loaded);
     assert.equal(metadata["@flags"], "HasAttachments");
-    const names = again.advanced.attachments.getNames(loaded);
+    const names = reader.advanced.attachments.getNames(loaded);
     assert.deepEqual(names.map((a) => a.name), ["background #$^%.jpg", "empty", "profile.png", "שלום.txt"]);
     assert.deepEqual(names.map((a) => a.size), [5, 0, 3, 2]);
     for (const [name, bytes] of Object.entries(contents)) {
       const content = Buffer.from(bytes);
-      assert.ok(await again.advanced.attachments.exists("users/1", name));
-      const found = await again.advanced.attachments.get("users/1", name);
+      assert.ok(await reader.advanced.attachments.exists("users/1", name));
+      const found = await reader.advanced.attachments.get("users/1", name);
       assert.deepEqual(await readAll(found.data), content);
       assert.equal(found.details.hash, sha256(content));
       assert.equal(found.details.size, content.length);
@@ -55,18 +55,18 @@ forEachClient((client, fresh) => {
       assert.match(found.details.changeVector, /^A:\d+-/);
       assert.equal(found.details.contentType ?? "", name === "profile.png" ? "ImGgE/jPeG" : "");
     }
-    assert.equal(await again.advanced.attachments.exists("users/1", "nothing"), false);
-    assert.equal(await again.advanced.attachments.get("users/1", "nothing"), null);
-    assert.equal(await again.advanced.attachments.get("users/404", "nothing"), null);
+    assert.equal(await reader.advanced.attachments.exists("users/1", "nothing"), false);
+    assert.equal(await reader.advanced.attachments.get("users/1", "nothing"), null);
+    assert.equal(await reader.advanced.attachments.get("users/404", "nothing"), null);
 
     const stats = await statistics(store);
     assert.equal(stats.countOfAttachments, 4);
     assert.equal(stats.countOfUniqueAttachments, 4);
-    assert.equal((await raw(url, `/databases/${database}/attachments?id=users/1&name=PROFILE.png`)).status, 200);
+    assert.equal((await rawRequest(url, `/databases/${database}/attachments?id=users/1&name=PROFILE.png`)).status, 200);
   });
 
-  test("deletes attachments, and with the last one the flag", async (t) => {
-    const store = await fresh(t);
+  test("deletes attachments, and clears the flag with the last one", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
     for (const name of ["a", "b", "c"]) await store.operations.send(new client.PutAttachmentOperation("users/1", name, Buffer.from("same"), "text/plain"));
     assert.deepEqual([(await statistics(store)).countOfAttachments, (await statistics(store)).countOfUniqueAttachments], [3, 1]);
@@ -79,25 +79,25 @@ forEachClient((client, fresh) => {
     assert.deepEqual(store.openSession().advanced.attachments.getNames(null), []);
     await store.operations.send(new client.DeleteAttachmentOperation("users/1", "c"));
     await store.operations.send(new client.DeleteAttachmentOperation("users/1", "c"));
-    const again = store.openSession();
-    const metadata = again.advanced.getMetadataFor(await again.load("users/1"));
+    const reader = store.openSession();
+    const metadata = reader.advanced.getMetadataFor(await reader.load("users/1"));
     assert.equal(metadata["@flags"], undefined);
     assert.equal(metadata["@attachments"], undefined);
     assert.deepEqual([(await statistics(store)).countOfAttachments, (await statistics(store)).countOfUniqueAttachments], [0, 0]);
   });
 
   test("deletes a document and its attachments in one batch", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
     await store.operations.send(new client.PutAttachmentOperation("users/1", "a", Buffer.from("x"), ""));
     const commands = [{ Type: "DELETE", Id: "users/1" }, { Type: "AttachmentDELETE", Id: "users/1", Name: "a", ChangeVector: null }];
-    const answer = await raw(store.urls[0], `/databases/${store.database}/bulk_docs`, { method: "POST", body: { Commands: commands } });
-    assert.equal(answer.status, 201);
+    const response = await rawRequest(store.urls[0], `/databases/${store.database}/bulk_docs`, { method: "POST", body: { Commands: commands } });
+    assert.equal(response.status, 201);
     assert.equal((await statistics(store)).countOfUniqueAttachments, 0);
   });
 
-  test("streams 20 MB up and down", async (t) => {
-    const store = await fresh(t);
+  test("uploads and downloads a 20 MB attachment", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
     const content = randomBytes(20 << 20);
     const put = await store.operations.send(
@@ -106,41 +106,41 @@ forEachClient((client, fresh) => {
     assert.equal(put.hash, sha256(content));
     assert.equal(put.documentId, "users/1");
     assert.equal(put.name, "big");
-    assert.ok((await get(store, "users/1", "big")).content.equals(content));
+    assert.ok((await getAttachment(store, "users/1", "big")).content.equals(content));
 
     const session = store.openSession();
     session.advanced.attachments.store("users/1", "again", Readable.from(content), "x/y");
     session.advanced.attachments.store("users/1", "small", Buffer.from("small"), "x/y");
     await session.saveChanges();
-    assert.ok((await get(store, "users/1", "again")).content.equals(content));
-    assert.equal((await get(store, "users/1", "small")).content.toString(), "small");
+    assert.ok((await getAttachment(store, "users/1", "again")).content.equals(content));
+    assert.equal((await getAttachment(store, "users/1", "small")).content.toString(), "small");
     const stats = await statistics(store);
     assert.deepEqual([stats.countOfAttachments, stats.countOfUniqueAttachments], [3, 2]);
   });
 
-  test("copies, moves and renames", async (t) => {
-    const store = await fresh(t);
+  test("copies, moves and renames attachments", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }), "users/2": new User({ name: "Eve" }) });
     await store.operations.send(new client.PutAttachmentOperation("users/1", "a", Buffer.from("content"), "x/y"));
     let session = store.openSession();
     session.advanced.attachments.copy("users/1", "a", "users/2", "copy");
     await session.saveChanges();
-    const copy = await get(store, "users/2", "copy");
+    const copy = await getAttachment(store, "users/2", "copy");
     assert.equal(copy.content.toString(), "content");
     assert.equal(copy.details.contentType, "x/y");
 
     session = store.openSession();
     session.advanced.attachments.rename("users/1", "a", "b");
     await session.saveChanges();
-    assert.equal(await get(store, "users/1", "a"), null);
-    assert.equal((await get(store, "users/1", "b")).content.toString(), "content");
+    assert.equal(await getAttachment(store, "users/1", "a"), null);
+    assert.equal((await getAttachment(store, "users/1", "b")).content.toString(), "content");
 
     session = store.openSession();
     session.advanced.attachments.move("users/1", "b", "users/2", "moved");
     await session.saveChanges();
-    const names = store.openSession();
-    assert.deepEqual(names.advanced.attachments.getNames(await names.load("users/2")).map((a) => a.name), ["copy", "moved"]);
-    assert.deepEqual(names.advanced.attachments.getNames(await names.load("users/1")), []);
+    const reader = store.openSession();
+    assert.deepEqual(reader.advanced.attachments.getNames(await reader.load("users/2")).map((a) => a.name), ["copy", "moved"]);
+    assert.deepEqual(reader.advanced.attachments.getNames(await reader.load("users/1")), []);
 
     session = store.openSession();
     session.advanced.attachments.copy("users/2", "copy", "users/2", "moved");
@@ -155,8 +155,8 @@ forEachClient((client, fresh) => {
     assert.deepEqual([stats.countOfAttachments, stats.countOfUniqueAttachments], [2, 1]);
   });
 
-  test("refuses an attachment without its document, and stores nothing of the batch", async (t) => {
-    const store = await fresh(t);
+  test("rejects an attachment of a missing document, and rolls back the batch", async (t) => {
+    const store = await newStore(t);
     const put = new client.PutAttachmentOperation("users/404", "a", Buffer.from("x"), "");
     await assert.rejects(store.operations.send(put), { name: "DocumentDoesNotExistException" });
     const session = store.openSession();
@@ -167,8 +167,8 @@ forEachClient((client, fresh) => {
     assert.deepEqual([stats.countOfDocuments, stats.countOfUniqueAttachments], [0, 0]);
   });
 
-  test("keeps what revisions hold", async (t) => {
-    const store = await fresh(t);
+  test("keeps attachments that revisions reference", async (t) => {
+    const store = await newStore(t);
     const configuration = new client.RevisionsConfiguration();
     const collection = Object.assign(new client.RevisionsCollectionConfiguration(), { minimumRevisionsToKeep: 4 });
     configuration.collections = new Map([["Users", collection]]);
@@ -189,41 +189,41 @@ forEachClient((client, fresh) => {
     const revisions = await session.advanced.revisions.getMetadataFor("users/1");
     assert.deepEqual(revisions.map((r) => (r["@attachments"] ?? []).length), [3, 2, 1, 0]);
     assert.match(revisions[0]["@flags"], /HasAttachments/);
-    const held = await get(store, "users/1", "a", "Revision", revisions[2]["@change-vector"]);
-    assert.equal(held.content.toString(), "content a");
-    assert.equal(await get(store, "users/1", "b", "Revision", revisions[2]["@change-vector"]), null);
+    const revisionAttachment = await getAttachment(store, "users/1", "a", "Revision", revisions[2]["@change-vector"]);
+    assert.equal(revisionAttachment.content.toString(), "content a");
+    assert.equal(await getAttachment(store, "users/1", "b", "Revision", revisions[2]["@change-vector"]), null);
 
     await session.delete("users/1");
     await session.saveChanges();
     assert.deepEqual(await counts(), [6, 3, 4]);
-    assert.equal(await get(store, "users/1", "a"), null);
-    assert.equal((await get(store, "users/1", "c", "Revision", revisions[0]["@change-vector"])).content.toString(), "content c");
+    assert.equal(await getAttachment(store, "users/1", "a"), null);
+    assert.equal((await getAttachment(store, "users/1", "c", "Revision", revisions[0]["@change-vector"])).content.toString(), "content c");
     for (const want of [[5, 3], [3, 3], [0, 0]]) {
       await save(store, { "users/1": new User({ name: `x${want}` }) });
       assert.deepEqual((await counts()).slice(0, 2), want);
     }
   });
 
-  test("answers with ranges and to conditions", async (t) => {
-    const store = await fresh(t);
+  test("supports range requests and conditional requests", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
     await store.operations.send(new client.PutAttachmentOperation("users/1", "a", Buffer.from("0123456789"), "text/plain"));
     const [url, path] = [store.urls[0], `/databases/${store.database}/attachments?id=users%2F1&name=a`];
-    const ask = (headers, method) => raw(url, path, { headers, method });
-    const whole = await ask();
-    assert.equal(whole.text, "0123456789");
-    assert.equal(whole.headers.get("attachment-size"), "10");
-    const part = await ask({ Range: "bytes=2-4" });
-    assert.deepEqual([part.status, part.text, part.headers.get("content-range")], [206, "234", "bytes 2-4/10"]);
-    assert.equal((await ask({ Range: "bytes=-3" })).text, "789");
-    assert.equal((await ask({ Range: "bytes=10-" })).status, 416);
-    const etag = whole.headers.get("etag");
-    assert.equal((await ask({ "If-None-Match": etag })).status, 304);
-    assert.equal((await ask({ "If-None-Match": etag.replaceAll('"', "") }, "HEAD")).status, 304);
-    assert.equal((await ask({ Range: "bytes=0-0", "If-Range": '"other"' })).status, 200);
-    assert.equal((await ask({ "If-Match": '"A:999-x"' }, "DELETE")).status, 409);
-    assert.equal((await ask({ "If-Match": etag }, "DELETE")).status, 204);
-    assert.equal((await ask()).status, 404);
-    assert.equal((await ask({}, "HEAD")).status, 404);
+    const request = (headers, method) => rawRequest(url, path, { headers, method });
+    const fullResponse = await request();
+    assert.equal(fullResponse.text, "0123456789");
+    assert.equal(fullResponse.headers.get("attachment-size"), "10");
+    const partialResponse = await request({ Range: "bytes=2-4" });
+    assert.deepEqual([partialResponse.status, partialResponse.text, partialResponse.headers.get("content-range")], [206, "234", "bytes 2-4/10"]);
+    assert.equal((await request({ Range: "bytes=-3" })).text, "789");
+    assert.equal((await request({ Range: "bytes=10-" })).status, 416);
+    const etag = fullResponse.headers.get("etag");
+    assert.equal((await request({ "If-None-Match": etag })).status, 304);
+    assert.equal((await request({ "If-None-Match": etag.replaceAll('"', "") }, "HEAD")).status, 304);
+    assert.equal((await request({ Range: "bytes=0-0", "If-Range": '"other"' })).status, 200);
+    assert.equal((await request({ "If-Match": '"A:999-x"' }, "DELETE")).status, 409);
+    assert.equal((await request({ "If-Match": etag }, "DELETE")).status, 204);
+    assert.equal((await request()).status, 404);
+    assert.equal((await request({}, "HEAD")).status, 404);
   });
 });

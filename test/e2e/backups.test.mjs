@@ -1,4 +1,5 @@
-// Backup tasks, as the official clients define, run and restore them. The databases are in memory, and their backups on the disk.
+// Tests that define, run and restore backup tasks with the official clients. The databases are in
+// memory, and their backups are on disk.
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
@@ -6,35 +7,35 @@ import path from "node:path";
 import { test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 
-import { forEachClient, openStore, raw, save, User } from "./clients.mjs";
+import { forEachClient, openStore, rawRequest, save, User } from "./clients.mjs";
 import { tempDir } from "./server.mjs";
 
-const RARELY = "0 0 29 2 */7";
+const RARE_SCHEDULE = "0 0 29 2 */7";
 
-// run starts a task now, and waits for its operation.
-async function run(client, store, taskId, isFull) {
+// runBackup starts a backup task immediately, and waits for its operation to complete.
+async function runBackup(client, store, taskId, isFull) {
   const { operationId, responsibleNode } = await store.maintenance.send(new client.StartBackupOperation(isFull, taskId));
   assert.equal(responsibleNode, "A");
   for (;;) {
-    const { json } = await raw(store.urls[0], `/databases/${store.database}/operations/state?id=${operationId}`);
+    const { json } = await rawRequest(store.urls[0], `/databases/${store.database}/operations/state?id=${operationId}`);
     if (json.Status !== "InProgress") return assert.equal(json.Status, "Completed", JSON.stringify(json.Result));
     await pause(10);
   }
 }
 
-forEachClient((client, fresh) => {
+forEachClient((client, newStore) => {
   for (const backupType of ["Backup", "Snapshot"]) {
     test(`a ${backupType} task is defined, run, changed and restored`, async (t) => {
-      const [store, folderPath] = [await fresh(t), tempDir(t)];
+      const [store, folderPath] = [await newStore(t), tempDir(t)];
       const send = (operation) => store.maintenance.send(operation);
       const backupEncryptionSettings = { encryptionMode: "UseProvidedKey", key: Buffer.alloc(32, 7).toString("base64") };
       await save(store, { "users/1": new User({ name: "Ada" }) });
       const { taskId } = await send(new client.UpdatePeriodicBackupOperation({
-        name: "nightly", backupType, fullBackupFrequency: RARELY, incrementalBackupFrequency: RARELY, localSettings: { folderPath }, backupEncryptionSettings,
+        name: "nightly", backupType, fullBackupFrequency: RARE_SCHEDULE, incrementalBackupFrequency: RARE_SCHEDULE, localSettings: { folderPath }, backupEncryptionSettings,
         retentionPolicy: { disabled: false, minimumBackupAgeToKeep: "1.01:00:00" },
       }));
       assert.equal((await send(new client.GetPeriodicBackupStatusOperation(taskId))).status, null);
-      await run(client, store, taskId, true);
+      await runBackup(client, store, taskId, true);
       const { status } = await send(new client.GetPeriodicBackupStatusOperation(taskId));
       assert.ok(status.isFull && status.isEncrypted && status.lastFullBackup instanceof Date && status.localBackup.lastFullBackup instanceof Date);
       assert.ok(existsSync(path.join(status.localBackup.backupDirectory, status.localBackup.fileName)));
@@ -43,42 +44,42 @@ forEachClient((client, fresh) => {
       assert.equal(definition.backupEncryptionSettings.key, "***");
       await send(new client.UpdatePeriodicBackupOperation({ ...definition, name: "renamed" }));
       await save(store, { "users/2": new User({ name: "Grace" }) });
-      await run(client, store, taskId, false);
+      await runBackup(client, store, taskId, false);
       const info = await send(new client.GetOngoingTaskInfoOperation("renamed", "Backup"));
       assert.deepEqual([info.taskId, info.backupDestinations, info.responsibleNode.nodeTag, info.retentionPolicy.minimumBackupAgeToKeep], [taskId, ["Local"], "A", "1.01:00:00"]);
       assert.ok(info.lastIncrementalBackup >= info.lastFullBackup && info.nextBackup.dateTime > new Date());
 
-      const restoring = await store.maintenance.server.send(new client.RestoreBackupOperation({
+      const restoreOperation = await store.maintenance.server.send(new client.RestoreBackupOperation({
         type: "Local", databaseName: "copy", backupLocation: status.localBackup.backupDirectory, backupEncryptionSettings,
       }));
-      await restoring.waitForCompletion();
+      await restoreOperation.waitForCompletion();
       assert.equal((await openStore(t, client, store.urls[0], "copy").openSession().load("users/2")).name, "Grace");
 
       await send(new client.ToggleOngoingTaskStateOperation(taskId, "Backup", true));
       assert.equal((await send(new client.GetOngoingTaskInfoOperation(taskId, "Backup"))).taskState, "Disabled");
       await send(new client.DeleteOngoingTaskOperation(taskId, "Backup"));
-      assert.deepEqual((await raw(store.urls[0], `/databases/${store.database}/tasks`)).json.OngoingTasks, []);
+      assert.deepEqual((await rawRequest(store.urls[0], `/databases/${store.database}/tasks`)).json.OngoingTasks, []);
     });
   }
 
-  test("a server-wide task reaches later databases, but not the excluded", async (t) => {
-    const [excluded, folderPath] = [await fresh(t), tempDir(t)];
+  test("a server-wide task applies to databases created later, but not to excluded ones", async (t) => {
+    const [excluded, folderPath] = [await newStore(t), tempDir(t)];
     const send = (operation) => excluded.maintenance.server.send(operation);
-    const tasksOf = async (store) => (await send(new client.GetDatabaseRecordOperation(store.database))).periodicBackups;
+    const listBackupTasks = async (store) => (await send(new client.GetDatabaseRecordOperation(store.database))).periodicBackups;
     const { name } = await send(new client.PutServerWideBackupConfigurationOperation({
-      fullBackupFrequency: RARELY, localSettings: { folderPath }, excludedDatabases: [excluded.database],
+      fullBackupFrequency: RARE_SCHEDULE, localSettings: { folderPath }, excludedDatabases: [excluded.database],
     }));
-    const later = await fresh(t, excluded.urls[0]);
-    const [task] = await tasksOf(later);
-    assert.deepEqual([await tasksOf(excluded), task.name], [[], `Server Wide Backup, ${name}`]);
-    await run(client, later, task.taskId, true);
+    const later = await newStore(t, excluded.urls[0]);
+    const [task] = await listBackupTasks(later);
+    assert.deepEqual([await listBackupTasks(excluded), task.name], [[], `Server Wide Backup, ${name}`]);
+    await runBackup(client, later, task.taskId, true);
     assert.ok(existsSync(path.join(folderPath, later.database)));
 
     const definition = await send(new client.GetServerWideBackupConfigurationOperation(name));
     await send(new client.PutServerWideBackupConfigurationOperation({ ...definition, excludedDatabases: [] }));
     await send(new client.ToggleServerWideTaskStateOperation(name, "Backup", true));
-    assert.equal((await tasksOf(excluded))[0].disabled, true);
+    assert.equal((await listBackupTasks(excluded))[0].disabled, true);
     await send(new client.DeleteServerWideTaskOperation(name, "Backup"));
-    assert.deepEqual([await tasksOf(later), await send(new client.GetServerWideBackupConfigurationsOperation())], [[], []]);
+    assert.deepEqual([await listBackupTasks(later), await send(new client.GetServerWideBackupConfigurationsOperation())], [[], []]);
   });
 });

@@ -8,8 +8,8 @@ import { forEachClient, save, User } from "./clients.mjs";
 
 const COUNT = 20_000;
 
-// fill inserts count users, and returns the insert when it is done.
-async function fill(store, count, options) {
+// insertUsers bulk-inserts count users, and returns the finished bulk insert.
+async function insertUsers(store, count, options) {
   const bulk = store.bulkInsert(options);
   for (let i = 0; i < count; i++) await bulk.store(new User({ name: `user ${i}` }), `users/${i}`);
   await bulk.finish();
@@ -25,20 +25,20 @@ async function collect(stream) {
   return rows;
 }
 
-forEachClient((client, fresh) => {
+forEachClient((client, newStore) => {
   test("bulk insert stores many documents, with their metadata", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     const bulk = store.bulkInsert();
-    let told = false; // progress comes about once a second: a fast machine stores more until then
-    bulk.on("progress", ({ progress }) => { told ||= progress?.documentsProcessed > 0; });
+    let sawProgress = false; // progress is reported about once per second, so a fast machine stores more than COUNT
+    bulk.on("progress", ({ progress }) => { sawProgress ||= progress?.documentsProcessed > 0; });
     let count = 0;
-    for (const end = Date.now() + 30_000; count < COUNT || !told && Date.now() < end; count++) {
+    for (const end = Date.now() + 30_000; count < COUNT || !sawProgress && Date.now() < end; count++) {
       const metadata = count === 7 ? { "@collection": "Users", mood: "good" } : undefined;
       await bulk.store(new User({ name: `user ${count}`, about: "x".repeat(100) }), `users/${count}`, metadata);
-      if (count % 1000 === 0) await setImmediate(); // or nothing else would get a turn
+      if (count % 1000 === 0) await setImmediate(); // yield to the event loop
     }
     await bulk.finish();
-    assert.ok(told, "no progress was told");
+    assert.ok(sawProgress, "no progress was reported");
     assert.equal((await statistics(client, store)).countOfDocuments, count);
     const session = store.openSession();
     const users = await session.load(["users/7", `users/${COUNT - 1}`], User);
@@ -47,30 +47,30 @@ forEachClient((client, fresh) => {
     assert.equal(users[`users/${COUNT - 1}`].name, `user ${COUNT - 1}`);
   });
 
-  test("skipOverwriteIfUnchanged leaves what is there alone", async (t) => {
-    const store = await fresh(t);
-    await fill(store, 50);
+  test("skipOverwriteIfUnchanged does not rewrite unchanged documents", async (t) => {
+    const store = await newStore(t);
+    await insertUsers(store, 50);
     const before = (await statistics(client, store)).lastDocEtag;
-    await fill(store, 51, { skipOverwriteIfUnchanged: true });
+    await insertUsers(store, 51, { skipOverwriteIfUnchanged: true });
     assert.equal((await statistics(client, store)).lastDocEtag, before + 1);
-    await fill(store, 50, {});
+    await insertUsers(store, 50, {});
     assert.equal((await statistics(client, store)).lastDocEtag, before + 51);
   });
 
-  test("an insert that is aborted says so, and keeps what was stored", async (t) => {
-    const store = await fresh(t);
+  test("an aborted bulk insert fails with BulkInsertAbortedException", async (t) => {
+    const store = await newStore(t);
     const bulk = store.bulkInsert();
     await bulk.store(new User({ name: "first" }), "users/1");
     await bulk.abort();
-    t.after(() => bulk._timer?.dispose()); // its heartbeat goes on when it was refused before its end, and would keep the process
+    t.after(() => bulk._timer?.dispose()); // after an early failure, the heartbeat timer would keep the process alive
     await assert.rejects(async () => {
       for (let i = 0; i < 100_000; i++) await bulk.store(new User({ name: "more" }), `users/${i}`);
       await bulk.finish();
     }, { name: "BulkInsertAbortedException" });
   });
 
-  test("an error in the middle reaches the caller with its reason", async (t) => {
-    const store = await fresh(t);
+  test("an error in the middle of a bulk insert is reported with its cause", async (t) => {
+    const store = await newStore(t);
     const bulk = store.bulkInsert();
     await bulk.store(new User({ name: "fine" }), "users/1");
     await bulk.store({ name: "elsewhere" }, "users/1", { "@collection": "Others" });
@@ -81,8 +81,8 @@ forEachClient((client, fresh) => {
     assert.equal((await store.openSession().load("users/1", User)).name, "fine");
   });
 
-  test("counters, time series and attachments come in the same stream", async (t) => {
-    const store = await fresh(t);
+  test("bulk insert stores counters, time series and attachments", async (t) => {
+    const store = await newStore(t);
     const bulk = store.bulkInsert();
     await bulk.store(new User({ name: "a" }), "users/1");
     const at = new Date(Date.UTC(2024, 0, 2));
@@ -103,9 +103,9 @@ forEachClient((client, fresh) => {
     assert.deepEqual(names.map(({ name, contentType, size }) => [name, contentType, size]), [["photo", "image/png", 9]]);
   });
 
-  test("documents stream by prefix and by query", async (t) => {
-    const store = await fresh(t);
-    await fill(store, 1000);
+  test("streams documents by ID prefix and by query", async (t) => {
+    const store = await newStore(t);
+    await insertUsers(store, 1000);
     const session = store.openSession();
     const byPrefix = await collect(await session.advanced.stream("users/9"));
     assert.equal(byPrefix.length, 111);
@@ -121,8 +121,8 @@ forEachClient((client, fresh) => {
     assert.equal(stats.totalResults, 1000);
   });
 
-  test("lazy requests travel together", async (t) => {
-    const store = await fresh(t);
+  test("lazy operations are sent in one request", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "a" }), "users/2": new User({ name: "b" }) });
     await store.operations.send(new client.PutCompareExchangeValueOperation("key", 17, 0));
     const session = store.openSession();

@@ -1,4 +1,4 @@
-// The changes API, through the clients.
+// Tests for the Changes API with the official clients.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -6,19 +6,20 @@ import { test } from "node:test";
 
 import WebSocket from "ws";
 
-import { forEachClient, openStore, raw, save, User } from "./clients.mjs";
+import { forEachClient, openStore, rawRequest, save, User } from "./clients.mjs";
 import { Server, tempDir, within } from "./server.mjs";
 
-// observe subscribes, waits until the server has confirmed it, and gathers what comes; until(n) waits for n changes.
+// observe subscribes, waits for the server's confirmation, and collects the notifications. The
+// result's until(n) waits for n changes.
 async function observe(observable) {
   const list = [];
   let wake = () => {};
-  const on = (change) => { list.push(change); wake(); };
-  observable.on("data", on);
+  const onChange = (change) => { list.push(change); wake(); };
+  observable.on("data", onChange);
   await within(5000, "the confirmation", observable.ensureSubscribedNow());
   return {
     list,
-    stop: () => observable.off("data", on),
+    stop: () => observable.off("data", onChange),
     async until(n) {
       while (list.length < n) await within(5000, `${n} changes, not ${list.length}`, new Promise((resolve) => { wake = resolve; }));
       return list.map(({ type, id }) => `${type} ${id}`);
@@ -26,23 +27,24 @@ async function observe(observable) {
   };
 }
 
-// connected opens the changes of a store, which end with the test.
-async function connected(t, store) {
+// connectChanges opens a store's Changes API connection, which is closed when the test ends.
+async function connectChanges(t, store) {
   const changes = store.changes();
   t.after(() => changes.dispose());
-  changes.on("error", () => {}); // a connection that broke is opened anew
+  changes.on("error", () => {}); // the client reconnects after an error
   await within(5000, "the connection", changes.ensureConnectedNow());
-  // The first message makes the client watch the topology. Where a server ends before it has confirmed that, the client throws what nobody can catch.
+  // After the first message, the client subscribes to the topology. If the server stops before it
+  // confirms that subscription, the client throws an uncatchable error.
   while (!changes._counters.has("Topology")) await new Promise(setImmediate);
-  await within(5000, "the watch of the topology", changes._counters.get("Topology").ensureSubscribedNow());
+  await within(5000, "the topology subscription", changes._counters.get("Topology").ensureSubscribedNow());
   return changes;
 }
 
-forEachClient((client, fresh) => {
-  test("tells of documents by id, prefix, collection, and of all", async (t) => {
-    const store = await fresh(t);
-    const changes = await connected(t, store);
-    const one = await observe(changes.forDocument("users/1"));
+forEachClient((client, newStore) => {
+  test("notifies of document changes by ID, prefix, collection, and for all documents", async (t) => {
+    const store = await newStore(t);
+    const changes = await connectChanges(t, store);
+    const byId = await observe(changes.forDocument("users/1"));
     const prefix = await observe(changes.forDocumentsStartingWith("users/1"));
     const collection = await observe(changes.forDocumentsInCollection("users"));
     const all = await observe(changes.forAllDocuments());
@@ -53,31 +55,31 @@ forEachClient((client, fresh) => {
     await session.saveChanges();
 
     assert.deepEqual(await all.until(5), ["Put users/1", "Put users/10", "Put users/2", "Put things/1", "Delete users/1"]);
-    assert.deepEqual(await one.until(2), ["Put users/1", "Delete users/1"]);
+    assert.deepEqual(await byId.until(2), ["Put users/1", "Delete users/1"]);
     assert.deepEqual(await prefix.until(3), ["Put users/1", "Put users/10", "Delete users/1"]);
     assert.deepEqual(await collection.until(4), ["Put users/1", "Put users/10", "Put users/2", "Delete users/1"]);
     assert.match(all.list[0].changeVector, /^A:\d+-/);
     assert.equal(all.list[0].collectionName, "Users");
   });
 
-  test("tells nothing after the end of a watch", async (t) => {
-    const store = await fresh(t);
-    const changes = await connected(t, store);
-    const one = await observe(changes.forDocument("users/1"));
+  test("sends no notifications after unsubscribing", async (t) => {
+    const store = await newStore(t);
+    const changes = await connectChanges(t, store);
+    const byId = await observe(changes.forDocument("users/1"));
     const all = await observe(changes.forAllDocuments());
     await save(store, { "users/1": new User({}) });
-    await one.until(1);
-    one.stop();
-    const again = await observe(changes.forDocument("users/3")); // confirmed after the end of the other
+    await byId.until(1);
+    byId.stop();
+    const otherDocument = await observe(changes.forDocument("users/3")); // confirmed after the unsubscribe above
     await save(store, { "users/1": new User({}), "users/3": new User({}) });
-    assert.deepEqual(await again.until(1), ["Put users/3"]);
+    assert.deepEqual(await otherDocument.until(1), ["Put users/3"]);
     assert.equal((await all.until(3)).length, 3);
-    assert.equal(one.list.length, 1);
+    assert.equal(byId.list.length, 1);
   });
 
-  test("accepts watches of indexes, counters, time series and operations", async (t) => {
-    const store = await fresh(t);
-    const changes = await connected(t, store);
+  test("accepts subscriptions to indexes, counters, time series and operations", async (t) => {
+    const store = await newStore(t);
+    const changes = await connectChanges(t, store);
     for (const observable of [
       changes.forAllIndexes(), changes.forIndex("Users/ByName"), changes.forAllOperations(), changes.forOperationId(7),
       changes.forAllCounters(), changes.forCounter("likes"), changes.forCounterOfDocument("users/1", "likes"), changes.forCountersOfDocument("users/1"),
@@ -85,52 +87,53 @@ forEachClient((client, fresh) => {
     ]) await observe(observable);
   });
 
-  test("tells of the priority and the lock mode of an index", async (t) => {
-    const store = await fresh(t);
+  test("notifies of changes to the priority and lock mode of an index", async (t) => {
+    const store = await newStore(t);
     const definition = Object.assign(new client.IndexDefinition(), { name: "ByName", maps: new Set(["map('Users', u => ({ name: u.name }))"]) });
     await store.maintenance.send(new client.PutIndexesOperation(definition));
-    const index = await observe((await connected(t, store)).forIndex("byname"));
+    const index = await observe((await connectChanges(t, store)).forIndex("byname"));
     await store.maintenance.send(new client.SetIndexesPriorityOperation("ByName", "High"));
     await store.maintenance.send(new client.SetIndexesLockOperation("ByName", "LockedError"));
     await index.until(2);
     assert.deepEqual(index.list.map(({ type, name }) => `${type} ${name}`), ["PriorityChanged ByName", "LockModeChanged ByName"]);
   });
 
-  test("connects again after a restart, and watches what was watched", async (t) => {
+  test("reconnects after a restart, and restores its subscriptions", async (t) => {
     const dir = tempDir(t);
-    let server = await Server.start(t, [`--DataDir=${dir}`, "--ServerUrl=http://127.0.0.1:0"]); // its own address, to come back to
+    let server = await Server.start(t, [`--DataDir=${dir}`, "--ServerUrl=http://127.0.0.1:0"]); // bypasses the recorder, so that the restart can reuse the port
     const { port } = new URL(server.url);
-    const store = await fresh(t, server.url);
-    const changes = await connected(t, store);
+    const store = await newStore(t, server.url);
+    const changes = await connectChanges(t, store);
     const users = await observe(changes.forDocumentsInCollection("Users"));
     await save(store, { "users/1": new User({}) });
     await users.until(1);
-    assert.deepEqual(await server.askToStop(), { code: 0, signal: null });
+    assert.deepEqual(await server.shutdown(), { code: 0, signal: null });
     server = await Server.start(t, [`--DataDir=${dir}`, `--ServerUrl=http://127.0.0.1:${port}`]);
-    // The client comes back after a second or more, and says when; a write before that is not told.
+    // The client reconnects after a second or more. It is not notified of earlier writes, so keep
+    // writing until a notification arrives.
     let n = 1;
     while (users.list.length < 2 && n < 100) {
       await save(openStore(t, client, server.url, store.database), { [`users/${++n}`]: new User({}) });
       await new Promise((resolve) => { setTimeout(resolve, 100); });
     }
-    assert.ok(users.list.length > 1, "nothing was told after the restart");
+    assert.ok(users.list.length > 1, "no notification arrived after the restart");
     assert.match(users.list[1].id, /^users\//);
   });
 });
 
-test("refuses a database that is missing, and ends with one that is deleted", async (t) => {
+test("rejects a missing database, and closes the connection when the database is deleted", async (t) => {
   const { url } = await Server.start(t);
   const missing = new WebSocket(`${url.replace("http", "ws")}/databases/none/changes`);
   const [, response] = await within(5000, "the refusal", once(missing, "unexpected-response"));
   assert.equal(response.statusCode, 503);
   assert.equal(response.headers["database-missing"], "none");
   response.destroy();
-  await raw(url, "/admin/databases?name=shop", { method: "PUT", body: { DatabaseName: "shop" } });
+  await rawRequest(url, "/admin/databases?name=shop", { method: "PUT", body: { DatabaseName: "shop" } });
   const socket = new WebSocket(`${url.replace("http", "ws")}/databases/shop/changes`);
   const closed = once(socket, "close");
   await within(5000, "the connection", once(socket, "open"));
-  await raw(url, "/admin/databases", { method: "DELETE", body: { DatabaseNames: ["shop"], HardDelete: true } });
-  const [code, reason] = await within(5000, "the end", closed);
+  await rawRequest(url, "/admin/databases", { method: "DELETE", body: { DatabaseNames: ["shop"], HardDelete: true } });
+  const [code, reason] = await within(5000, "the connection to close", closed);
   assert.equal(code, 1001);
   assert.match(String(reason), /closed/);
 });

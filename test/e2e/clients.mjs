@@ -1,15 +1,15 @@
-// The official clients under test, and what every test does with them.
+// The official clients under test, and helpers shared by all tests.
 
 import { describe } from "node:test";
 
 import { Server } from "./server.mjs";
 
-const NAMES = [
+const CLIENT_PACKAGES = [
   ["client 5.4.3", "ravendb-5"],
   ["client 7.2.6", "ravendb-7"],
 ];
-const CHOSEN = process.env.ROOKERY_CLIENTS === "newest" ? NAMES.slice(-1) : NAMES;
-const CLIENTS = await Promise.all(CHOSEN.map(async ([name, from]) => ({ name, client: await import(from) })));
+const SELECTED_PACKAGES = process.env.ROOKERY_CLIENTS === "newest" ? CLIENT_PACKAGES.slice(-1) : CLIENT_PACKAGES;
+const CLIENTS = await Promise.all(SELECTED_PACKAGES.map(async ([name, packageName]) => ({ name, client: await import(packageName) })));
 
 export class User {
   constructor(fields) { Object.assign(this, fields); }
@@ -19,27 +19,29 @@ export class Order {
   constructor(fields) { Object.assign(this, fields); }
 }
 
-let databases = 0;
+let databaseCount = 0;
 
-// forEachClient declares a suite for each client. In it, fresh(t) gives a store with an empty database of its own.
+// forEachClient declares a suite for each client. It calls declare(client, newStore), where
+// newStore(t, url) returns a store with its own empty database.
 export function forEachClient(declare) {
   for (const { name, client } of CLIENTS) {
     describe(name, { timeout: 120_000 }, () => {
-      declare(client, (t, url) => freshStore(t, client, url));
+      declare(client, (t, url) => createStore(t, client, url));
     });
   }
 }
 
-// freshStore opens a store on a new database, on the server at url or on one in memory that lives as long as the test.
-async function freshStore(t, client, url) {
+// createStore opens a store on a new database on the server at url. Without url, it starts an
+// in-memory server that stops when the test ends.
+async function createStore(t, client, url) {
   url ??= (await Server.start(t)).url;
-  const database = `e2e-${process.pid}-${++databases}`;
+  const database = `e2e-${process.pid}-${++databaseCount}`;
   const store = openStore(t, client, url, database);
   await store.maintenance.server.send(new client.CreateDatabaseOperation({ databaseName: database }));
   return store;
 }
 
-// openStore opens a store on a database that may exist or not.
+// openStore opens a store on a database, which need not exist.
 export function openStore(t, client, url, database) {
   const store = new client.DocumentStore(url, database);
   store.initialize();
@@ -54,8 +56,9 @@ export async function save(store, entities) {
   await session.saveChanges();
 }
 
-// raw sends one request without a client, and returns status, headers and JSON.
-export async function raw(url, path, { method = "GET", body, headers } = {}) {
+// rawRequest sends an HTTP request without a client, and returns the status, headers, text and
+// JSON.
+export async function rawRequest(url, path, { method = "GET", body, headers } = {}) {
   const response = await fetch(url + path, {
     method,
     headers,
@@ -63,6 +66,6 @@ export async function raw(url, path, { method = "GET", body, headers } = {}) {
   });
   const text = await response.text();
   let json = null;
-  try { json = JSON.parse(text); } catch { /* empty, or not JSON: text says */ }
+  try { json = JSON.parse(text); } catch { /* the body is empty or not JSON; callers can read text */ }
   return { status: response.status, headers: response.headers, text, json };
 }

@@ -3,38 +3,38 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { forEachClient, raw, User } from "./clients.mjs";
+import { forEachClient, rawRequest, User } from "./clients.mjs";
 import { Server } from "./server.mjs";
 
-forEachClient((client, fresh) => {
+forEachClient((client, newStore) => {
   const put = (store, key, value, index, metadata) =>
     store.operations.send(new client.PutCompareExchangeValueOperation(key, value, index, metadata));
   const get = (store, key, clazz) => store.operations.send(new client.GetCompareExchangeValueOperation(key, clazz));
 
   test("puts, gets, replaces and deletes a value by its index", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     const first = await put(store, "emails/a b+c", { name: "Ada", n: 1.5 }, 0);
     assert.ok(first.successful && first.index > 0);
-    const clash = await put(store, "emails/a b+c", { name: "Eve" }, 0);
-    assert.equal(clash.successful, false);
-    assert.equal(clash.index, first.index);
-    assert.equal(clash.value.name, "Ada");
+    const conflicting = await put(store, "emails/a b+c", { name: "Eve" }, 0);
+    assert.equal(conflicting.successful, false);
+    assert.equal(conflicting.index, first.index);
+    assert.equal(conflicting.value.name, "Ada");
     const second = await put(store, "emails/a b+c", { name: "Grace" }, first.index);
     assert.ok(second.successful && second.index > first.index);
     const got = await get(store, "emails/a b+c");
     assert.equal(got.value.name, "Grace");
     assert.equal(got.index, second.index);
-    const late = await store.operations.send(new client.DeleteCompareExchangeValueOperation("emails/a b+c", first.index));
-    assert.equal(late.successful, false);
-    const gone = await store.operations.send(new client.DeleteCompareExchangeValueOperation("emails/a b+c", second.index));
-    assert.equal(gone.successful, true);
+    const staleDelete = await store.operations.send(new client.DeleteCompareExchangeValueOperation("emails/a b+c", first.index));
+    assert.equal(staleDelete.successful, false);
+    const deleted = await store.operations.send(new client.DeleteCompareExchangeValueOperation("emails/a b+c", second.index));
+    assert.equal(deleted.successful, true);
     assert.equal(await get(store, "emails/a b+c"), null);
     const missing = await store.operations.send(new client.DeleteCompareExchangeValueOperation("nope", 5));
     assert.equal(missing.successful, false);
   });
 
-  test("keeps numbers, texts, truth values and metadata", async (t) => {
-    const store = await fresh(t);
+  test("stores numbers, strings, booleans and metadata", async (t) => {
+    const store = await newStore(t);
     for (const [key, value] of Object.entries({ a: 7, b: "text", c: true, d: 0 })) {
       assert.ok((await put(store, key, value, 0)).successful);
       assert.equal((await get(store, key)).value, value);
@@ -45,7 +45,7 @@ forEachClient((client, fresh) => {
   });
 
   test("lists by prefix and by keys", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     for (const key of ["b/2", "a", "b/1", "b/3"]) await put(store, key, key, 0);
     const list = async (parameters) =>
       Object.keys(await store.operations.send(new client.GetCompareExchangeValuesOperation(parameters)));
@@ -59,12 +59,12 @@ forEachClient((client, fresh) => {
   });
 
   test("refuses keys that are too long", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     await assert.rejects(put(store, "k".repeat(513), 1, 0), /CompareExchangeKeyTooBig|512/);
   });
 
   test("loads values lazily in a cluster-wide session", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     await put(store, "a", { n: 1 }, 0);
     await put(store, "b", { n: 2 }, 0);
     const session = store.openSession({ transactionMode: "ClusterWide" });
@@ -78,8 +78,8 @@ forEachClient((client, fresh) => {
     assert.equal(values.nope, null);
   });
 
-  test("gives the next number of an identity, and seeds it", async (t) => {
-    const store = await fresh(t);
+  test("increments and seeds an identity", async (t) => {
+    const store = await newStore(t);
     const next = () => store.maintenance.send(new client.NextIdentityForOperation("users|"));
     assert.equal(await next(), 1);
     assert.equal(await next(), 2);
@@ -90,8 +90,8 @@ forEachClient((client, fresh) => {
     assert.deepEqual(await store.maintenance.send(new client.GetIdentitiesOperation()), { "users|": 5 });
   });
 
-  test("completes ids that end with |", async (t) => {
-    const store = await fresh(t);
+  test("generates identity IDs for IDs that end with |", async (t) => {
+    const store = await newStore(t);
     const session = store.openSession();
     const users = [new User({ name: "a" }), new User({ name: "b" })];
     for (const user of users) await session.store(user, "users|");
@@ -106,18 +106,18 @@ forEachClient((client, fresh) => {
     assert.equal((await store.openSession().load("users/2")).name, "b");
   });
 
-  test("removes values whose time has come", async (t) => {
+  test("deletes expired values", async (t) => {
     const server = await Server.start(t, ["--RunInMemory=true", "--Cluster.CompareExchangeExpiredDeleteFrequencyInSec=1"]);
-    const store = await fresh(t, server.url);
+    const store = await newStore(t, server.url);
     await put(store, "gone", 1, 0, { "@expires": "2001-01-01T00:00:00.0000000Z" });
     await put(store, "stays", 1, 0, { "@expires": "2199-01-01T00:00:00.0000000Z" });
     for (const end = Date.now() + 20_000; ; ) {
-      const { json } = await raw(server.url, `/databases/${store.database}/cmpxchg`);
+      const { json } = await rawRequest(server.url, `/databases/${store.database}/cmpxchg`);
       if (json.Results.length === 1) {
         assert.equal(json.Results[0].Key, "stays");
         return;
       }
-      assert.ok(Date.now() < end, "the value stays");
+      assert.ok(Date.now() < end, "the expired value was not deleted");
       await new Promise((done) => setTimeout(done, 100));
     }
   });

@@ -1,13 +1,13 @@
-// Compression of documents: configured for collections, and of long texts without being asked.
+// Tests for document compression: configured per collection, and automatic for long strings.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 
-import { forEachClient, Order, raw, save } from "./clients.mjs";
+import { forEachClient, Order, rawRequest, save } from "./clients.mjs";
 import { BINARY, Server, tempDir } from "./server.mjs";
 
-// order is a document of about 1 KB, the same for the same number.
+// order returns a document of about 1 KB that depends only on n.
 function order(n) {
   const lines = [];
   for (let i = 0; i < 7; i++) {
@@ -17,7 +17,7 @@ function order(n) {
   return new Order({ company: `companies/${n % 91}-A`, employee: `employees/${n % 9}-A`, orderedAt: new Date(8e11 + n * 1e7).toISOString(), lines });
 }
 
-async function write(store, from, to) {
+async function writeOrders(store, from, to) {
   for (let n = from; n < to; n += 500) {
     const orders = {};
     for (let i = n; i < Math.min(to, n + 500); i++) orders[`orders/${i}`] = order(i);
@@ -26,27 +26,28 @@ async function write(store, from, to) {
 }
 
 async function sizes(url, store) {
-  const { json } = await raw(url, `/databases/${store.database}/collections/stats/detailed`);
+  const { json } = await rawRequest(url, `/databases/${store.database}/collections/stats/detailed`);
   const { DocumentsSize, DocumentsSizeBeforeCompression } = json.Collections.Orders;
   return { stored: DocumentsSize.SizeInBytes, before: DocumentsSizeBeforeCompression.SizeInBytes };
 }
 
-forEachClient((client, fresh) => {
-  test("compresses the collections that are named, and gives back what was written", async (t) => {
+forEachClient((client, newStore) => {
+  test("compresses the configured collections, and reads documents back unchanged", async (t) => {
     const dir = tempDir(t);
     const server = await Server.start(t, [`--DataDir=${dir}`]);
-    const store = await fresh(t, server.url);
-    await write(store, 0, 500);
+    const store = await newStore(t, server.url);
+    await writeOrders(store, 0, 500);
     let size = await sizes(server.url, store);
     assert.equal(size.stored, size.before, "nothing is compressed before it is configured");
 
-    const answer = await store.maintenance.send(new client.UpdateDocumentsCompressionConfigurationOperation({
+    const response = await store.maintenance.send(new client.UpdateDocumentsCompressionConfigurationOperation({
       collections: ["Orders"], compressRevisions: true, compressAllCollections: false,
     }));
-    assert.ok(answer.raftCommandIndex > 0);
-    // The first ones teach. Each round writes the same again, until all are compressed with what was learned.
+    assert.ok(response.raftCommandIndex > 0);
+    // The first documents train the dictionary. Each round rewrites the same documents, until all
+    // are compressed with that dictionary.
     for (let round = 0; round < 20 && size.stored > 0.5 * size.before; round++) {
-      await write(store, 0, 3000);
+      await writeOrders(store, 0, 3000);
       size = await sizes(server.url, store);
     }
     assert.ok(size.stored <= 0.5 * size.before, JSON.stringify(size));
@@ -58,16 +59,16 @@ forEachClient((client, fresh) => {
       assert.deepEqual(read, { ...order(n) });
     }
     await store.maintenance.send(new client.UpdateDocumentsCompressionConfigurationOperation({ collections: [] }));
-    assert.equal((await store.openSession().load("orders/7")).company, order(7).company, "what is compressed stays readable");
+    assert.equal((await store.openSession().load("orders/7")).company, order(7).company, "compressed documents must stay readable");
 
-    await server.askToStop();
+    await server.shutdown();
     const checked = spawnSync(BINARY, ["check", dir], { encoding: "utf8" });
     assert.equal(checked.status, 0, checked.stdout + checked.stderr);
   });
 
-  test("compresses long texts without being asked", async (t) => {
+  test("compresses long strings automatically", async (t) => {
     const { url } = await Server.start(t);
-    const store = await fresh(t, url);
+    const store = await newStore(t, url);
     const text = Array.from({ length: 400 }, (_, i) => `Chapter ${i}: it was the best of times, it was the worst of times. `).join("");
     await save(store, { "orders/1": new Order({ text }) });
     assert.equal((await store.openSession().load("orders/1")).text, text);

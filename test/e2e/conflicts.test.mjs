@@ -1,4 +1,5 @@
-// Documents in conflict: several versions, among which nobody has decided yet. They come by an import here, as from any file of export.
+// Tests for documents with unresolved conflicting versions. The conflicts are created by importing
+// a dump.
 
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
@@ -8,11 +9,11 @@ import { test } from "node:test";
 import { forEachClient, save, User } from "./clients.mjs";
 import { tempDir } from "./server.mjs";
 
-const at = (second) => `2024-01-01T00:00:0${second}.0000000Z`;
-const user = (name, id, second) => ({ name, "@metadata": { "@collection": "Users", "@id": id, "@last-modified": at(second) } });
-const version = (id, doc, second) => ({ Id: id, Collection: "Users", ChangeVector: "B:1-1123456789012345678901", LastModified: at(second), Doc: doc });
+const timestamp = (second) => `2024-01-01T00:00:0${second}.0000000Z`;
+const user = (name, id, second) => ({ name, "@metadata": { "@collection": "Users", "@id": id, "@last-modified": timestamp(second) } });
+const version = (id, doc, second) => ({ Id: id, Collection: "Users", ChangeVector: "B:1-1123456789012345678901", LastModified: timestamp(second), Doc: doc });
 
-const FILE = JSON.stringify({
+const DUMP = JSON.stringify({
   BuildVersion: 54117,
   Docs: [user("Ada", "users/1", 1), user("Max", "users/2", 1), { friend: "users/1", "@metadata": { "@id": "things/1", "@collection": "Things" } }],
   CounterGroups: [{ Id: "users/1", Collection: "Users", Counters: { likes: 7 } }],
@@ -21,22 +22,22 @@ const FILE = JSON.stringify({
 
 const names = (results) => results.map(({ doc }) => doc && doc.name);
 
-forEachClient((client, fresh) => {
-  const inConflict = async (t) => {
-    const store = await fresh(t);
+forEachClient((client, newStore) => {
+  const newStoreWithConflicts = async (t) => {
+    const store = await newStore(t);
     const file = path.join(tempDir(t), "conflicts.ravendbdump");
-    writeFileSync(file, FILE);
+    writeFileSync(file, DUMP);
     await (await store.smuggler.import(new client.DatabaseSmugglerImportOptions(), file)).waitForCompletion();
     return store;
   };
-  const conflicts = async (store, id) => {
+  const getConflicts = async (store, id) => {
     const command = new client.GetConflictsCommand(id, store.conventions);
     await store.getRequestExecutor().execute(command);
     return command.result;
   };
 
-  test("a load says that there is a conflict, and queries go without the document", async (t) => {
-    const store = await inConflict(t);
+  test("loading a conflicted document fails, and queries omit it", async (t) => {
+    const store = await newStoreWithConflicts(t);
     await assert.rejects(() => store.openSession().load("users/1"), { name: "DocumentConflictException" });
     const session = store.openSession();
     const thing = await session.include("friend").load("things/1");
@@ -46,44 +47,44 @@ forEachClient((client, fresh) => {
     assert.deepEqual([statistics.countOfDocumentsConflicts, statistics.countOfDocuments], [2, 1]);
   });
 
-  test("the versions are listed, and a write of any of them decides", async (t) => {
-    const store = await inConflict(t);
-    const { results } = await conflicts(store, "users/1");
+  test("conflicting versions are listed, and writing one resolves the conflict", async (t) => {
+    const store = await newStoreWithConflicts(t);
+    const { results } = await getConflicts(store, "users/1");
     assert.deepEqual(names(results), ["Ada", "Eve"]);
     assert.deepEqual(results.map((result) => result.lastModified.getUTCSeconds()), [1, 2]);
-    assert.deepEqual(names((await conflicts(store, "users/2")).results), ["Max", null]);
+    assert.deepEqual(names((await getConflicts(store, "users/2")).results), ["Max", null]);
     await save(store, { "users/1": new User({ name: results[1].doc.name }) });
 
     const session = store.openSession();
     assert.equal((await session.load("users/1", User)).name, "Eve");
-    assert.equal(await session.countersFor("users/1").get("likes"), 7, "what belongs to the document stays");
-    assert.deepEqual((await conflicts(store, "users/1")).results, []);
-    const kept = await session.advanced.revisions.getFor("users/1");
-    assert.deepEqual(kept.map(({ name }) => name).sort(), ["Ada", "Eve"]);
+    assert.equal(await session.countersFor("users/1").get("likes"), 7, "the document must keep its counters");
+    assert.deepEqual((await getConflicts(store, "users/1")).results, []);
+    const revisions = await session.advanced.revisions.getFor("users/1");
+    assert.deepEqual(revisions.map(({ name }) => name).sort(), ["Ada", "Eve"]);
   });
 
-  test("a delete decides too", async (t) => {
-    const store = await inConflict(t);
+  test("a delete resolves a conflict", async (t) => {
+    const store = await newStoreWithConflicts(t);
     const session = store.openSession();
     await session.delete("users/1");
     await session.delete("users/2");
     await session.saveChanges();
     assert.deepEqual(await store.openSession().load(["users/1", "users/2"]), { "users/1": null, "users/2": null });
-    assert.deepEqual((await conflicts(store, "users/1")).results, []);
+    assert.deepEqual((await getConflicts(store, "users/1")).results, []);
   });
 
-  test("an export takes the conflict along", async (t) => {
-    const store = await inConflict(t);
+  test("an export includes conflicts", async (t) => {
+    const store = await newStoreWithConflicts(t);
     const file = path.join(tempDir(t), "again.ravendbdump");
     await (await store.smuggler.export(new client.DatabaseSmugglerExportOptions(), file)).waitForCompletion();
-    const copy = await fresh(t, store.urls[0]);
+    const copy = await newStore(t, store.urls[0]);
     await (await copy.smuggler.import(new client.DatabaseSmugglerImportOptions(), file)).waitForCompletion();
-    assert.deepEqual(names((await conflicts(copy, "users/1")).results), ["Ada", "Eve"]);
-    assert.deepEqual(names((await conflicts(copy, "users/2")).results), ["Max", null]);
+    assert.deepEqual(names((await getConflicts(copy, "users/1")).results), ["Ada", "Eve"]);
+    assert.deepEqual(names((await getConflicts(copy, "users/2")).results), ["Max", null]);
   });
 
-  test("a script of their collection decides", async (t) => {
-    const store = await inConflict(t);
+  test("a collection's resolution script resolves conflicts", async (t) => {
+    const store = await newStoreWithConflicts(t);
     const merge = "if (hasTombstone) return resolveToTombstone; return { name: docs.map(d => d.name).sort().join(' and '), '@metadata': docs[0]['@metadata'] };";
     const solver = new client.ModifyConflictSolverOperation(store.database, { Users: { script: merge } }, true);
     const result = await store.maintenance.server.send(solver);

@@ -1,28 +1,28 @@
-// Counters: what sessions and operations of both clients can do with them.
+// Tests for counters, through the sessions and operations of both clients.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { forEachClient, raw, save, User } from "./clients.mjs";
+import { forEachClient, rawRequest, save, User } from "./clients.mjs";
 import { within } from "./server.mjs";
 
-// names that a client may give a counter, and that have gone wrong somewhere before.
+// Valid counter names of kinds that have caused bugs before.
 const NAMES = ["likes", "Down Votes", "a/b/c", "100% & more?", "été", "счётчик", "数", "👍", "x".repeat(500)];
 
-forEachClient((client, fresh) => {
-  const write = async (store, id, change) => {
+forEachClient((client, newStore) => {
+  const updateCounters = async (store, id, change) => {
     const session = store.openSession();
     change(session.countersFor(id));
     await session.saveChanges();
   };
-  const values = async (store, id) => ({ ...(await store.openSession().countersFor(id).getAll()) });
+  const counterValues = async (store, id) => ({ ...(await store.openSession().countersFor(id).getAll()) });
   const metadata = async (store, id) => {
     const session = store.openSession();
     return session.advanced.getMetadataFor(await session.load(id));
   };
 
   test("increments, reads and deletes in a session", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     const session = store.openSession();
     const user = new User({ name: "Ada" });
     await session.store(user, "users/1");
@@ -30,25 +30,25 @@ forEachClient((client, fresh) => {
     session.countersFor("users/1").increment("downloads", -500);
     session.countersFor("users/1").increment("views");
     await session.saveChanges();
-    assert.deepEqual(await values(store, "users/1"), { downloads: -500, likes: 100, views: 1 });
+    assert.deepEqual(await counterValues(store, "users/1"), { downloads: -500, likes: 100, views: 1 });
 
-    await write(store, "USERS/1", (c) => { c.increment("LIKES", 5); c.delete("views"); c.delete("never"); });
+    await updateCounters(store, "USERS/1", (c) => { c.increment("LIKES", 5); c.delete("views"); c.delete("never"); });
     const counters = store.openSession().countersFor("users/1");
     assert.equal(await counters.get("likes"), 105);
     assert.equal(await counters.get("views"), null);
     assert.deepEqual({ ...(await store.openSession().countersFor("users/1").get(["likes", "missing", "downloads"])) },
       { likes: 105, downloads: -500 });
 
-    await write(store, "users/1", (c) => c.delete("likes"));
-    await write(store, "users/1", (c) => c.increment("likes", 7));
-    assert.equal(await store.openSession().countersFor("users/1").get("likes"), 7, "a deleted counter starts anew");
+    await updateCounters(store, "users/1", (c) => c.delete("likes"));
+    await updateCounters(store, "users/1", (c) => c.increment("likes", 7));
+    assert.equal(await store.openSession().countersFor("users/1").get("likes"), 7, "a deleted counter must restart from zero");
   });
 
-  test("takes all names that clients can send", async (t) => {
-    const store = await fresh(t);
+  test("accepts every counter name that clients can send", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}) });
-    await write(store, "users/1", (c) => NAMES.forEach((name, i) => c.increment(name, i)));
-    assert.deepEqual(await values(store, "users/1"), Object.fromEntries(NAMES.map((name, i) => [name, i])));
+    await updateCounters(store, "users/1", (c) => NAMES.forEach((name, i) => c.increment(name, i)));
+    assert.deepEqual(await counterValues(store, "users/1"), Object.fromEntries(NAMES.map((name, i) => [name, i])));
     for (const [i, name] of NAMES.entries()) assert.equal(await store.openSession().countersFor("users/1").get(name), i);
     const many = await store.openSession().countersFor("users/1").get([...NAMES, "y".repeat(500), "z".repeat(500)]); // too long for a URL
     assert.equal(many["x".repeat(500)], 8);
@@ -56,38 +56,38 @@ forEachClient((client, fresh) => {
     assert.deepEqual([...(await metadata(store, "users/1"))["@counters"]].sort(), [...NAMES].sort());
   });
 
-  test("changes the document with its list of counters, not with their values", async (t) => {
-    const store = await fresh(t);
+  test("adding or removing a counter changes the document, but incrementing does not", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
     const vectors = [];
-    const note = async () => vectors.push((await metadata(store, "users/1"))["@change-vector"]);
-    await note();
-    await write(store, "users/1", (c) => { c.increment("b"); c.increment("A"); });
-    await note();
+    const recordChangeVector = async () => vectors.push((await metadata(store, "users/1"))["@change-vector"]);
+    await recordChangeVector();
+    await updateCounters(store, "users/1", (c) => { c.increment("b"); c.increment("A"); });
+    await recordChangeVector();
     assert.deepEqual([...(await metadata(store, "users/1"))["@counters"]], ["A", "b"]);
     assert.equal((await metadata(store, "users/1"))["@flags"], "HasCounters");
-    await write(store, "users/1", (c) => c.increment("b"));
-    await note();
-    await write(store, "users/1", (c) => { c.delete("a"); c.delete("b"); });
-    await note();
+    await updateCounters(store, "users/1", (c) => c.increment("b"));
+    await recordChangeVector();
+    await updateCounters(store, "users/1", (c) => { c.delete("a"); c.delete("b"); });
+    await recordChangeVector();
     assert.notEqual(vectors[0], vectors[1]);
     assert.equal(vectors[1], vectors[2]);
     assert.notEqual(vectors[2], vectors[3]);
-    const last = await metadata(store, "users/1");
-    assert.ok(!("@counters" in last) && !("@flags" in last));
+    const finalMetadata = await metadata(store, "users/1");
+    assert.ok(!("@counters" in finalMetadata) && !("@flags" in finalMetadata));
 
     const session = store.openSession(); // a document that is saved again keeps its counters
-    await write(store, "users/1", (c) => c.increment("likes", 3));
+    await updateCounters(store, "users/1", (c) => c.increment("likes", 3));
     (await session.load("users/1")).name = "Grace";
     await session.saveChanges();
-    assert.deepEqual(await values(store, "users/1"), { likes: 3 });
+    assert.deepEqual(await counterValues(store, "users/1"), { likes: 3 });
   });
 
   test("includes counters in a load", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}), "users/2": new User({}) });
-    await write(store, "users/1", (c) => { c.increment("likes", 1); c.increment("dislikes", 2); });
-    await write(store, "users/2", (c) => c.increment("likes", 3));
+    await updateCounters(store, "users/1", (c) => { c.increment("likes", 1); c.increment("dislikes", 2); });
+    await updateCounters(store, "users/2", (c) => c.increment("likes", 3));
 
     let session = store.openSession();
     await session.load("users/1", { includes: (b) => b.includeCounter("likes").includeCounter("none") });
@@ -101,15 +101,15 @@ forEachClient((client, fresh) => {
     assert.deepEqual({ ...(await session.countersFor("users/2").getAll()) }, { likes: 3 });
     assert.equal(session.advanced.numberOfRequests, 1);
 
-    // The document is the same and the value another: a cached answer must not be taken for true.
-    await write(store, "users/1", (c) => c.increment("likes", 10));
+    // The counter changes but the document does not. The cached response must not be reused.
+    await updateCounters(store, "users/1", (c) => c.increment("likes", 10));
     session = store.openSession();
     await session.load("users/1", { includes: (b) => b.includeCounter("likes").includeCounter("none") });
     assert.equal(await session.countersFor("users/1").get("likes"), 11);
   });
 
-  test("runs operations on many documents at once, or on none", async (t) => {
-    const store = await fresh(t);
+  test("applies a batch of operations on several documents atomically", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}), "users/2": new User({}) });
     const send = (documents, replyWithAllNodesValues) => {
       const batch = new client.CounterBatch();
@@ -140,42 +140,42 @@ forEachClient((client, fresh) => {
     assert.equal(stats.countOfCounterEntries, 2);
   });
 
-  test("refuses a counter beyond 64 bits, and one of no document", async (t) => {
-    const store = await fresh(t);
+  test("rejects a 64-bit overflow, and a counter of a missing document", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}) });
     const path = `/databases/${store.database}/counters`;
-    const add = (delta) => raw(store.urls[0], path, { method: "POST",
+    const add = (delta) => rawRequest(store.urls[0], path, { method: "POST",
       body: `{"Documents":[{"DocumentId":"users/1","Operations":[{"Type":"Increment","CounterName":"n","Delta":${delta}}]}]}` });
-    const top = await add("9223372036854775807");
-    assert.match(top.text, /"TotalValue":9223372036854775807[,}]/);
-    const over = await add("1");
-    assert.match(over.json.Type, /CounterOverflowException$/);
+    const atMaximum = await add("9223372036854775807");
+    assert.match(atMaximum.text, /"TotalValue":9223372036854775807[,}]/);
+    const overflow = await add("1");
+    assert.match(overflow.json.Type, /CounterOverflowException$/);
     assert.match((await add("0")).text, /"TotalValue":9223372036854775807[,}]/);
-    await assert.rejects(write(store, "users/1", (c) => c.increment("n", 1)), /64 bits/);
-    await assert.rejects(write(store, "users/9", (c) => c.increment("n", 1)), (err) => err.name === "DocumentDoesNotExistException");
+    await assert.rejects(updateCounters(store, "users/1", (c) => c.increment("n", 1)), /64 bits/);
+    await assert.rejects(updateCounters(store, "users/9", (c) => c.increment("n", 1)), (err) => err.name === "DocumentDoesNotExistException");
   });
 
   test("drops counters with their document, and keeps them in revisions", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     const configuration = new client.RevisionsConfiguration();
     configuration.defaultConfig = new client.RevisionsCollectionConfiguration();
     await store.maintenance.send(new client.ConfigureRevisionsOperation(configuration));
     await save(store, { "users/1": new User({ name: "Ada" }) });
-    await write(store, "users/1", (c) => c.increment("likes", 4));
+    await updateCounters(store, "users/1", (c) => c.increment("likes", 4));
     const revisions = await store.openSession().advanced.revisions.getMetadataFor("users/1");
     assert.deepEqual({ ...revisions[0]["@counters-snapshot"] }, { likes: 4 });
     const session = store.openSession();
     await session.delete("users/1");
     await session.saveChanges();
-    assert.deepEqual(await values(store, "users/1"), {});
+    assert.deepEqual(await counterValues(store, "users/1"), {});
     await save(store, { "users/1": new User({ name: "Eve" }) });
-    assert.deepEqual(await values(store, "users/1"), {});
-    await write(store, "users/1", (c) => c.increment("likes", 1));
-    assert.deepEqual(await values(store, "users/1"), { likes: 1 });
+    assert.deepEqual(await counterValues(store, "users/1"), {});
+    await updateCounters(store, "users/1", (c) => c.increment("likes", 1));
+    assert.deepEqual(await counterValues(store, "users/1"), { likes: 1 });
   });
 
-  test("tells of changes to those who watch", async (t) => {
-    const store = await fresh(t);
+  test("notifies subscribers of counter changes", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}), "users/2": new User({}) });
     const changes = store.changes();
     t.after(() => changes.dispose());
@@ -188,28 +188,28 @@ forEachClient((client, fresh) => {
     };
     const all = await watch(changes.forAllCounters());
     const likes = await watch(changes.forCounter("likes"));
-    const ofOne = await watch(changes.forCountersOfDocument("users/1"));
-    const one = await watch(changes.forCounterOfDocument("users/1", "likes"));
-    await write(store, "users/1", (c) => c.increment("likes"));
-    await write(store, "users/1", (c) => { c.increment("likes"); c.increment("views", 3); });
-    await write(store, "users/2", (c) => c.increment("likes", 9));
-    await write(store, "users/1", (c) => c.delete("likes"));
-    const last = changes.forDocument("users/3"); // when it is told of, so is all that was before it
-    const seen = new Promise((resolve) => { last.on("data", resolve); });
-    await within(5000, "the confirmation", last.ensureSubscribedNow());
+    const byDocument = await watch(changes.forCountersOfDocument("users/1"));
+    const byDocumentAndName = await watch(changes.forCounterOfDocument("users/1", "likes"));
+    await updateCounters(store, "users/1", (c) => c.increment("likes"));
+    await updateCounters(store, "users/1", (c) => { c.increment("likes"); c.increment("views", 3); });
+    await updateCounters(store, "users/2", (c) => c.increment("likes", 9));
+    await updateCounters(store, "users/1", (c) => c.delete("likes"));
+    const sentinel = changes.forDocument("users/3"); // notifications are ordered, so this one arrives last
+    const sentinelArrived = new Promise((resolve) => { sentinel.on("data", resolve); });
+    await within(5000, "the confirmation", sentinel.ensureSubscribedNow());
     await save(store, { "users/3": new User({}) });
-    await within(5000, "the last change", seen);
-    const told = ["Put users/1 likes 1", "Increment users/1 likes 2", "Put users/1 views 3", "Put users/2 likes 9", "Delete users/1 likes 0"];
-    assert.deepEqual(all, told);
-    assert.deepEqual(likes, told.filter((c) => c.includes("likes")));
-    assert.deepEqual(ofOne, told.filter((c) => c.includes("users/1")));
-    assert.deepEqual(one, told.filter((c) => c.includes("users/1 likes")));
+    await within(5000, "the last change", sentinelArrived);
+    const want = ["Put users/1 likes 1", "Increment users/1 likes 2", "Put users/1 views 3", "Put users/2 likes 9", "Delete users/1 likes 0"];
+    assert.deepEqual(all, want);
+    assert.deepEqual(likes, want.filter((c) => c.includes("likes")));
+    assert.deepEqual(byDocument, want.filter((c) => c.includes("users/1")));
+    assert.deepEqual(byDocumentAndName, want.filter((c) => c.includes("users/1 likes")));
   });
 
-  test("counts increments of many at once", async (t) => {
-    const store = await fresh(t);
+  test("counts concurrent increments", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}) });
-    await Promise.all(Array.from({ length: 100 }, (_, i) => write(store, "users/1", (c) => { c.increment("likes"); c.increment(`c${i % 10}`, i); })));
+    await Promise.all(Array.from({ length: 100 }, (_, i) => updateCounters(store, "users/1", (c) => { c.increment("likes"); c.increment(`c${i % 10}`, i); })));
     assert.equal(await store.openSession().countersFor("users/1").get("likes"), 100);
     assert.equal(await store.openSession().countersFor("users/1").get("c9"), 9 + 19 + 29 + 39 + 49 + 59 + 69 + 79 + 89 + 99);
   });

@@ -3,12 +3,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { forEachClient, openStore, raw, save, User } from "./clients.mjs";
+import { forEachClient, openStore, rawRequest, save, User } from "./clients.mjs";
 import { Server } from "./server.mjs";
 
-forEachClient((client, fresh) => {
-  test("creates, lists, describes and deletes", async (t) => {
-    const store = await fresh(t);
+forEachClient((client, newStore) => {
+  test("creates, lists, describes and deletes databases", async (t) => {
+    const store = await newStore(t);
     const server = store.maintenance.server;
     await server.send(new client.CreateDatabaseOperation({ databaseName: "Another", settings: { "Indexing.Static.SearchEngineType": "Lucene" } }));
     const names = await server.send(new client.GetDatabaseNamesOperation(0, 10));
@@ -18,47 +18,47 @@ forEachClient((client, fresh) => {
     assert.equal(record.databaseName, "Another");
     assert.ok(record.etag > 0);
     assert.equal(await server.send(new client.GetDatabaseRecordOperation("Nowhere")) ?? null, null);
-    assert.equal((await raw(store.urls[0], "/admin/databases?name=Nowhere")).status, 404);
+    assert.equal((await rawRequest(store.urls[0], "/admin/databases?name=Nowhere")).status, 404);
 
     await server.send(new client.DeleteDatabasesOperation({ databaseNames: ["Another"], hardDelete: true }));
     assert.deepEqual([...await server.send(new client.GetDatabaseNamesOperation(0, 10))], [store.database]);
   });
 
   test("refuses a second database of the same name", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     await assert.rejects(
       store.maintenance.server.send(new client.CreateDatabaseOperation({ databaseName: store.database })),
       { name: "ConcurrencyException" },
     );
   });
 
-  test("says that a database is missing", async (t) => {
+  test("reports a missing database", async (t) => {
     const { url } = await Server.start(t);
     const store = openStore(t, client, url, "Missing");
     const session = store.openSession();
     await assert.rejects(session.load("users/1"), { name: "DatabaseDoesNotExistException" });
-    const answer = await raw(url, "/databases/Missing/docs?id=users%2F1");
-    assert.equal(answer.status, 503);
-    assert.equal(answer.headers.get("database-missing"), "Missing");
-    assert.match(answer.json.Type, /DatabaseDoesNotExistException$/);
+    const response = await rawRequest(url, "/databases/Missing/docs?id=users%2F1");
+    assert.equal(response.status, 503);
+    assert.equal(response.headers.get("database-missing"), "Missing");
+    assert.match(response.json.Type, /DatabaseDoesNotExistException$/);
   });
 
-  test("says that a deleted database is missing", async (t) => {
-    const store = await fresh(t);
+  test("reports a deleted database as missing", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}) });
     await store.maintenance.server.send(new client.DeleteDatabasesOperation({ databaseNames: [store.database], hardDelete: true }));
     await assert.rejects(store.openSession().load("users/1"), { name: "DatabaseDoesNotExistException" });
   });
 
-  test("keeps databases apart", async (t) => {
+  test("isolates databases from each other", async (t) => {
     const { url } = await Server.start(t);
-    const [one, two] = [await fresh(t, url), await fresh(t, url)];
+    const [one, two] = [await newStore(t, url), await newStore(t, url)];
     await save(one, { "users/1": new User({ name: "one" }) });
     assert.equal(await two.openSession().load("users/1"), null);
   });
 
   test("counts documents", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}), "users/2": new User({}), "others/1": { name: "plain", "@metadata": { "@collection": "Others" } } });
     const stats = await store.maintenance.send(new client.GetStatisticsOperation());
     assert.equal(stats.countOfDocuments, 3);
@@ -69,17 +69,17 @@ forEachClient((client, fresh) => {
     assert.equal(collections.collections.Users, 2);
   });
 
-  test("tells its version", async (t) => {
-    const store = await fresh(t);
+  test("reports the server version", async (t) => {
+    const store = await newStore(t);
     const build = await store.maintenance.server.send(new client.GetBuildNumberOperation());
     assert.ok(build.productVersion && build.fullVersion && Number.isInteger(build.buildVersion));
   });
 
   test("fills an empty database with the sample data", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     const path = `/databases/${store.database}/studio/sample-data?operateOnTypes=Documents`;
-    const answer = await raw(store.urls[0], path, { method: "POST" });
-    assert.equal(Math.floor(answer.status / 100), 2, answer.text);
+    const response = await rawRequest(store.urls[0], path, { method: "POST" });
+    assert.equal(Math.floor(response.status / 100), 2, response.text);
 
     const stats = await store.maintenance.send(new client.GetStatisticsOperation());
     assert.equal(stats.countOfDocuments, 1059);
@@ -100,9 +100,9 @@ forEachClient((client, fresh) => {
     const next = new Company("New");
     await session.store(next);
     await session.saveChanges();
-    assert.ok(Number(/^companies\/(\d+)-A$/.exec(next.id)[1]) > 91, `${next.id} meets no company of the sample`);
+    assert.ok(Number(/^companies\/(\d+)-A$/.exec(next.id)[1]) > 91, `${next.id} must not collide with a sample company`);
 
-    const second = await raw(store.urls[0], path, { method: "POST" });
-    assert.ok(second.status >= 400, "a database with documents is not filled again");
+    const second = await rawRequest(store.urls[0], path, { method: "POST" });
+    assert.ok(second.status >= 400, "sample data must be rejected for a non-empty database");
   });
 });

@@ -1,32 +1,32 @@
-// Sessions: store, load, include, delete, concurrency, ids, prefixes, lazy loads.
+// Tests for sessions: store, load, include, delete, concurrency, IDs, prefixes and lazy loads.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { forEachClient, Order, raw, save, User } from "./clients.mjs";
+import { forEachClient, Order, rawRequest, save, User } from "./clients.mjs";
 
-forEachClient((client, fresh) => {
-  test("stores and loads with an id of its own making", async (t) => {
-    const store = await fresh(t);
+forEachClient((client, newStore) => {
+  test("stores and loads a document with a client-generated ID", async (t) => {
+    const store = await newStore(t);
     const user = new User({ name: "Ada", born: 1815, tags: ["a", null, true], nested: { deep: [{ x: 1.5 }] } });
-    const writing = store.openSession();
-    await writing.store(user);
-    await writing.saveChanges();
+    const writer = store.openSession();
+    await writer.store(user);
+    await writer.saveChanges();
     assert.equal(user.id, "users/1-A");
 
-    const reading = store.openSession();
-    const loaded = await reading.load("users/1-A");
+    const reader = store.openSession();
+    const loaded = await reader.load("users/1-A");
     assert.ok(loaded.name === "Ada" && loaded.born === 1815);
     assert.deepEqual(loaded.tags, ["a", null, true]);
     assert.deepEqual(loaded.nested, { deep: [{ x: 1.5 }] });
-    const metadata = reading.advanced.getMetadataFor(loaded);
+    const metadata = reader.advanced.getMetadataFor(loaded);
     assert.equal(metadata["@collection"], "Users");
-    assert.match(reading.advanced.getChangeVectorFor(loaded), /^A:\d+-[\w+/]{22}$/);
-    assert.ok(Math.abs(Date.now() - reading.advanced.getLastModifiedFor(loaded).getTime()) < 60_000);
+    assert.match(reader.advanced.getChangeVectorFor(loaded), /^A:\d+-[\w+/]{22}$/);
+    assert.ok(Math.abs(Date.now() - reader.advanced.getLastModifiedFor(loaded).getTime()) < 60_000);
   });
 
-  test("finds ids without regard to case and keeps their writing", async (t) => {
-    const store = await fresh(t);
+  test("IDs are case-insensitive and keep their original case", async (t) => {
+    const store = await newStore(t);
     await save(store, { "Users/Ada": new User({ name: "Ada" }) });
     const session = store.openSession();
     const loaded = await session.load("uSERS/aDA");
@@ -34,8 +34,8 @@ forEachClient((client, fresh) => {
     assert.equal(session.advanced.getMetadataFor(loaded)["@id"], "Users/Ada");
   });
 
-  test("gives null for what is missing", async (t) => {
-    const store = await fresh(t);
+  test("returns null for missing documents", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
     const session = store.openSession();
     assert.equal(await session.load("users/404"), null);
@@ -45,8 +45,8 @@ forEachClient((client, fresh) => {
     assert.equal(several["users/406"], null);
   });
 
-  test("loads more ids than fit into an address", async (t) => {
-    const store = await fresh(t);
+  test("loads more IDs than fit in a URL", async (t) => {
+    const store = await newStore(t);
     const all = {};
     for (let i = 0; i < 100; i++) all[`users/with-a-rather-long-id-${i}`] = new User({ n: i });
     await save(store, all);
@@ -54,8 +54,8 @@ forEachClient((client, fresh) => {
     assert.deepEqual(Object.values(loaded).map((u) => u.n), Array.from({ length: 100 }, (_, i) => i));
   });
 
-  test("includes what a document refers to", async (t) => {
-    const store = await fresh(t);
+  test("includes referenced documents", async (t) => {
+    const store = await newStore(t);
     await save(store, {
       "companies/1": new User({ name: "Acme" }),
       "products/1": new User({ name: "Tea" }),
@@ -68,53 +68,53 @@ forEachClient((client, fresh) => {
     assert.equal((await session.load(order.company)).name, "Acme");
     assert.equal((await session.load("products/1")).name, "Tea");
     assert.equal((await session.load("products/2")).name, "Ink");
-    assert.equal(session.advanced.numberOfRequests, requests, "included documents are already there");
+    assert.equal(session.advanced.numberOfRequests, requests, "loading included documents must need no request");
   });
 
-  test("changes only what was changed", async (t) => {
-    const store = await fresh(t);
+  test("saves only modified documents", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }), "users/2": new User({ name: "Grace" }) });
     const session = store.openSession();
     const [ada, grace] = [await session.load("users/1"), await session.load("users/2")];
     const before = session.advanced.getChangeVectorFor(grace);
     ada.name = "Augusta";
     await session.saveChanges();
-    const check = store.openSession();
-    assert.equal((await check.load("users/1")).name, "Augusta");
-    assert.equal(check.advanced.getChangeVectorFor(await check.load("users/2")), before);
+    const reader = store.openSession();
+    assert.equal((await reader.load("users/1")).name, "Augusta");
+    assert.equal(reader.advanced.getChangeVectorFor(await reader.load("users/2")), before);
   });
 
-  test("deletes by document and by id", async (t) => {
-    const store = await fresh(t);
+  test("deletes by entity and by ID", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}), "users/2": new User({}), "users/3": new User({}) });
     const session = store.openSession();
     await session.delete(await session.load("users/1"));
     await session.delete("users/2");
     await session.delete("users/404");
     await session.saveChanges();
-    const left = await store.openSession().load(["users/1", "users/2", "users/3"]);
-    assert.deepEqual(Object.keys(left).filter((id) => left[id]), ["users/3"]);
+    const remaining = await store.openSession().load(["users/1", "users/2", "users/3"]);
+    assert.deepEqual(Object.keys(remaining).filter((id) => remaining[id]), ["users/3"]);
   });
 
-  test("refuses to save over what somebody else saved", async (t) => {
-    const store = await fresh(t);
+  test("optimistic concurrency rejects overwriting a concurrent change", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
     const [first, second] = [store.openSession(), store.openSession()];
     second.advanced.useOptimisticConcurrency = true;
-    const mine = await first.load("users/1");
-    const theirs = await second.load("users/1");
-    mine.name = "first";
+    const firstCopy = await first.load("users/1");
+    const secondCopy = await second.load("users/1");
+    firstCopy.name = "first";
     await first.saveChanges();
-    theirs.name = "second";
+    secondCopy.name = "second";
     await second.store(new User({ name: "beside it" }), "users/2");
     await assert.rejects(second.saveChanges(), { name: "ConcurrencyException", message: /users\/1/ });
-    const left = await store.openSession().load(["users/1", "users/2"]);
-    assert.equal(left["users/1"].name, "first");
-    assert.equal(left["users/2"], null, "a refused batch leaves nothing");
+    const remaining = await store.openSession().load(["users/1", "users/2"]);
+    assert.equal(remaining["users/1"].name, "first");
+    assert.equal(remaining["users/2"], null, "a rejected batch must store nothing");
   });
 
-  test("refuses a new document where one is, and a delete of what moved on", async (t) => {
-    const store = await fresh(t);
+  test("optimistic concurrency rejects creating an existing document and deleting a changed one", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
     const create = store.openSession();
     create.advanced.useOptimisticConcurrency = true;
@@ -130,8 +130,8 @@ forEachClient((client, fresh) => {
     assert.equal((await store.openSession().load("users/1")).name, "newer");
   });
 
-  test("serves many sessions at once", async (t) => {
-    const store = await fresh(t);
+  test("serves many concurrent sessions", async (t) => {
+    const store = await newStore(t);
     const ids = await Promise.all(Array.from({ length: 40 }, async (_, s) => {
       const session = store.openSession();
       const users = Array.from({ length: 25 }, (_, i) => new User({ session: s, i }));
@@ -139,13 +139,13 @@ forEachClient((client, fresh) => {
       await session.saveChanges();
       return users.map((user) => user.id);
     }));
-    assert.equal(new Set(ids.flat()).size, 1000, "every document has an id of its own");
+    assert.equal(new Set(ids.flat()).size, 1000, "every document must have a unique ID");
     const stats = await store.maintenance.send(new client.GetCollectionStatisticsOperation());
     assert.equal(stats.collections.Users, 1000);
   });
 
-  test("lets the server complete ids", async (t) => {
-    const store = await fresh(t);
+  test("the server generates IDs for IDs that end with a slash", async (t) => {
+    const store = await newStore(t);
     const session = store.openSession();
     const [a, b] = [new User({ name: "a" }), new User({ name: "b" })];
     await session.store(a, "users/");
@@ -157,39 +157,39 @@ forEachClient((client, fresh) => {
     assert.equal((await store.openSession().load(a.id)).name, "a");
   });
 
-  test("makes ids for documents that come without", async (t) => {
-    const store = await fresh(t);
-    const answer = await raw(store.urls[0], `/databases/${store.database}/bulk_docs`, {
+  test("generates a GUID for a document without an ID", async (t) => {
+    const store = await newStore(t);
+    const response = await rawRequest(store.urls[0], `/databases/${store.database}/bulk_docs`, {
       method: "POST",
       body: { Commands: [{ Type: "PUT", Id: null, Document: { name: "anonymous", "@metadata": { "@collection": "Users" } } }] },
     });
-    assert.equal(answer.status, 201, answer.text);
-    const id = answer.json.Results[0]["@id"];
+    assert.equal(response.status, 201, response.text);
+    const id = response.json.Results[0]["@id"];
     assert.match(id, /^[\da-f]{8}-[\da-f]{4}-[\da-f]{4}-[\da-f]{4}-[\da-f]{12}$/i);
     assert.equal((await store.openSession().load(id)).name, "anonymous");
   });
 
-  test("loads by the beginning of ids", async (t) => {
-    const store = await fresh(t);
+  test("loads by ID prefix", async (t) => {
+    const store = await newStore(t);
     const all = {};
     for (const name of ["Abc", "Aaa", "Ala", "Afa", "Bbb"]) all[`users/${name}`] = new User({ name });
     all["others/1"] = new User({ name: "other" });
     await save(store, all);
-    const f = async (options, want) => {
+    const check = async (options, want) => {
       const found = await store.openSession().advanced.loadStartingWith("users/", options);
       assert.deepEqual(found.map((u) => u.name), want, JSON.stringify(options));
     };
-    await f(undefined, ["Aaa", "Abc", "Afa", "Ala", "Bbb"]);
-    await f({ matches: "A*" }, ["Aaa", "Abc", "Afa", "Ala"]);
-    await f({ matches: "A?a", exclude: "*f*" }, ["Aaa", "Ala"]);
-    await f({ matches: "Aaa|Bbb" }, ["Aaa", "Bbb"]);
-    await f({ start: 1, pageSize: 2 }, ["Abc", "Afa"]);
-    await f({ startAfter: "users/Afa" }, ["Ala", "Bbb"]);
-    await f({ matches: "nothing" }, []);
+    await check(undefined, ["Aaa", "Abc", "Afa", "Ala", "Bbb"]);
+    await check({ matches: "A*" }, ["Aaa", "Abc", "Afa", "Ala"]);
+    await check({ matches: "A?a", exclude: "*f*" }, ["Aaa", "Ala"]);
+    await check({ matches: "Aaa|Bbb" }, ["Aaa", "Bbb"]);
+    await check({ start: 1, pageSize: 2 }, ["Abc", "Afa"]);
+    await check({ startAfter: "users/Afa" }, ["Ala", "Bbb"]);
+    await check({ matches: "nothing" }, []);
   });
 
   test("loads lazily in one request", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }), "users/2": new User({ name: "Grace" }) });
     const session = store.openSession();
     const ada = session.advanced.lazily.load("users/1");
@@ -205,8 +205,8 @@ forEachClient((client, fresh) => {
     assert.equal(session.advanced.numberOfRequests, 1);
   });
 
-  test("answers from the cache of the client while nothing changed", async (t) => {
-    const store = await fresh(t);
+  test("the client's cache is used until the document changes", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
     assert.equal((await store.openSession().load("users/1")).name, "Ada");
     assert.equal((await store.openSession().load("users/1")).name, "Ada");
@@ -214,13 +214,13 @@ forEachClient((client, fresh) => {
     assert.equal((await store.openSession().load("users/1")).name, "Grace");
 
     const path = `/databases/${store.database}/docs?&id=users%2F1`;
-    const full = await raw(store.urls[0], path);
-    const again = await raw(store.urls[0], path, { headers: { "If-None-Match": full.headers.get("etag") } });
+    const full = await rawRequest(store.urls[0], path);
+    const again = await rawRequest(store.urls[0], path, { headers: { "If-None-Match": full.headers.get("etag") } });
     assert.deepEqual([full.status, again.status, again.text], [200, 304, ""]);
   });
 
-  test("loads on condition", async (t) => {
-    const store = await fresh(t);
+  test("a conditional load returns only a changed document", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
     const session = store.openSession();
     const changeVector = session.advanced.getChangeVectorFor(await session.load("users/1"));
@@ -229,20 +229,20 @@ forEachClient((client, fresh) => {
     await save(store, { "users/1": new User({ name: "Grace" }) });
     const changed = await store.openSession().advanced.conditionalLoad("users/1", changeVector, User);
     assert.equal(changed.entity.name, "Grace");
-    const gone = await store.openSession().advanced.conditionalLoad("users/404", changeVector, User);
-    assert.equal(gone.entity, null);
+    const missing = await store.openSession().advanced.conditionalLoad("users/404", changeVector, User);
+    assert.equal(missing.entity, null);
   });
 
-  test("says whether a document exists", async (t) => {
-    const store = await fresh(t);
+  test("reports whether a document exists", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}) });
     const session = store.openSession();
     assert.equal(await session.advanced.exists("users/1"), true);
     assert.equal(await session.advanced.exists("users/404"), false);
   });
 
-  test("keeps every character, number and size", async (t) => {
-    const store = await fresh(t);
+  test("round-trips special characters, extreme numbers and long strings", async (t) => {
+    const store = await newStore(t);
     const value = new User({
       text: "\u0000\u001f\"\\/ Łódź 東京 🦀 \u2028",
       numbers: [0, -0.5, 1e21, 5e-324, 1.7976931348623157e308, 9007199254740991, -1],
@@ -255,8 +255,8 @@ forEachClient((client, fresh) => {
     for (const key of Object.keys(value)) assert.deepEqual(loaded[key], value[key], key.slice(0, 20));
   });
 
-  test("keeps metadata of the caller", async (t) => {
-    const store = await fresh(t);
+  test("keeps custom metadata", async (t) => {
+    const store = await newStore(t);
     const session = store.openSession();
     const user = new User({ name: "Ada" });
     await session.store(user, "users/1");
@@ -264,24 +264,24 @@ forEachClient((client, fresh) => {
     metadata.Reviewed = "yes";
     metadata.Depth = { a: [1, null] };
     await session.saveChanges();
-    const reading = store.openSession();
-    const found = reading.advanced.getMetadataFor(await reading.load("users/1"));
+    const reader = store.openSession();
+    const found = reader.advanced.getMetadataFor(await reader.load("users/1"));
     assert.equal(found.Reviewed, "yes");
     assert.deepEqual(JSON.parse(JSON.stringify(found.Depth)), { a: [1, null] });
   });
 
-  test("names the place of a mistake in JSON", async (t) => {
-    const store = await fresh(t);
-    const f = async (body, want) => {
-      const answer = await raw(store.urls[0], `/databases/${store.database}/docs?id=users%2F1`, { method: "PUT", body });
-      assert.equal(answer.status, 400, answer.text);
-      assert.match(answer.json.Error, want);
-      assert.ok(answer.json.Type && answer.json.Message && answer.json.Url);
+  test("reports the position of a JSON syntax error", async (t) => {
+    const store = await newStore(t);
+    const check = async (body, want) => {
+      const response = await rawRequest(store.urls[0], `/databases/${store.database}/docs?id=users%2F1`, { method: "PUT", body });
+      assert.equal(response.status, 400, response.text);
+      assert.match(response.json.Error, want);
+      assert.ok(response.json.Type && response.json.Message && response.json.Url);
     };
-    await f(`{"a": 1,, "b": 2}`, /line 1/i);
-    await f(`{"a": 1, "a": 2}`, /"?a"?/);
-    await f(`{"a": 1} x`, /line 1/i);
-    await f("[".repeat(200) + "]".repeat(200), /128/);
-    assert.equal((await raw(store.urls[0], `/databases/${store.database}/docs?id=users%2F1`)).status, 404);
+    await check(`{"a": 1,, "b": 2}`, /line 1/i);
+    await check(`{"a": 1, "a": 2}`, /"?a"?/);
+    await check(`{"a": 1} x`, /line 1/i);
+    await check("[".repeat(200) + "]".repeat(200), /128/);
+    assert.equal((await rawRequest(store.urls[0], `/databases/${store.database}/docs?id=users%2F1`)).status, 404);
   });
 });

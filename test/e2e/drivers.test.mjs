@@ -3,14 +3,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { forEachClient, openStore, raw, save, User } from "./clients.mjs";
+import { forEachClient, openStore, rawRequest, save, User } from "./clients.mjs";
 import { Server, within } from "./server.mjs";
 
-const FORM_MS = 10_000; // the drivers allow 40 s for a whole test
+const CLUSTER_TIMEOUT_MS = 10_000; // the drivers allow 40 s for a whole test
 
-// script sends a script to one node, without any topology.
-async function script(url, text) {
-  const { status, json, text: body } = await raw(url, "/admin/console?serverScript=true", { method: "POST", body: { Script: text } });
+// runScript runs an admin console script on one node, bypassing the client's topology.
+async function runScript(url, text) {
+  const { status, json, text: body } = await rawRequest(url, "/admin/console?serverScript=true", { method: "POST", body: { Script: text } });
   assert.equal(status, 200, body);
   return json.Result;
 }
@@ -19,13 +19,13 @@ async function script(url, text) {
 async function formCluster(t, n) {
   const nodes = await Promise.all(Array.from({ length: n }, () => Server.start(t, ["--RunInMemory=true", "--Cluster.ElectionTimeoutInMs=3000"])));
   const tags = nodes.map((_, i) => String.fromCharCode(65 + i));
-  for (const { url } of nodes) assert.equal(await script(url, "return server.ServerStore.LicenseManager.LicenseStatus.Type !== 'Invalid'"), true);
-  await script(nodes[0].url, `server.ServerStore.EnsureNotPassiveAsync(null, "${tags[0]}").Wait();server.ServerStore.ValidateFixedPort = false;`);
+  for (const { url } of nodes) assert.equal(await runScript(url, "return server.ServerStore.LicenseManager.LicenseStatus.Type !== 'Invalid'"), true);
+  await runScript(nodes[0].url, `server.ServerStore.EnsureNotPassiveAsync(null, "${tags[0]}").Wait();server.ServerStore.ValidateFixedPort = false;`);
   for (const [i, { url }] of nodes.entries()) {
     if (i === 0) continue;
-    await script(nodes[0].url, "server.ServerStore.ValidateFixedPort = false;"
+    await runScript(nodes[0].url, "server.ServerStore.ValidateFixedPort = false;"
       + `server.ServerStore.AddNodeToClusterAsync("${url}", "${tags[i]}", false, false, server.ServerStore.ServerShutdown).Wait();`);
-    await script(url, "server.ServerStore.WaitForTopology(0, server.ServerStore.ServerShutdown).Wait();");
+    await runScript(url, "server.ServerStore.WaitForTopology(0, server.ServerStore.ServerShutdown).Wait();");
   }
   return nodes;
 }
@@ -34,36 +34,36 @@ async function formCluster(t, n) {
 async function createDatabase(t, client, nodes, databaseName) {
   const { maintenance } = openStore(t, client, nodes[0].url, databaseName);
   const { raftCommandIndex } = await maintenance.server.send(new client.CreateDatabaseOperation({ databaseName }, nodes.length));
-  for (const { url } of nodes) await script(url, `server.ServerStore.Cluster.WaitForIndexNotification("${raftCommandIndex}").Wait()`);
+  for (const { url } of nodes) await runScript(url, `server.ServerStore.Cluster.WaitForIndexNotification("${raftCommandIndex}").Wait()`);
 }
 
 forEachClient((client) => {
   test("test drivers form a cluster, and write and read on each node", async (t) => {
-    const nodes = await within(FORM_MS, "the cluster", formCluster(t, 3));
+    const nodes = await within(CLUSTER_TIMEOUT_MS, "the cluster", formCluster(t, 3));
     await createDatabase(t, client, nodes, "Shop");
     for (const [i, { url }] of nodes.entries()) {
       const store = new client.DocumentStore(url, "Shop");
-      store.conventions.disableTopologyUpdates = true; // this node, and no other
+      store.conventions.disableTopologyUpdates = true; // use only this node
       store.initialize();
       t.after(() => store.dispose());
       await save(store, { [`users/${i}`]: new User({ name: `by ${i}` }) });
       assert.equal((await store.openSession().load(`users/${i}`)).name, `by ${i}`);
     }
     for (const { url } of nodes) {
-      while ((await raw(url, "/databases/Shop/stats")).json.CountOfDocuments < nodes.length);
+      while ((await rawRequest(url, "/databases/Shop/stats")).json.CountOfDocuments < nodes.length);
     }
   });
 
-  test("an identity advances once when the preferred node answers no more", async (t) => {
+  test("an identity advances only once when the preferred node stops responding", async (t) => {
     const nodes = await formCluster(t, 3);
     await createDatabase(t, client, nodes, "Shop");
     const store = openStore(t, client, nodes[0].url, "Shop");
     const next = () => store.maintenance.send(new client.NextIdentityForOperation("users|"));
     assert.equal(await next(), 1);
-    await script(nodes[0].url, "server.ServerStore.InitializationCompleted.Reset(true); server.ServerStore.Initialized = false; "
+    await runScript(nodes[0].url, "server.ServerStore.InitializationCompleted.Reset(true); server.ServerStore.Initialized = false; "
       + "var leader = server.ServerStore.Engine.CurrentLeader; if (leader) leader.StepDown();");
-    assert.equal(await within(FORM_MS, "the next identity", next()), 2);
-    await script(nodes[1].url, "server.Dispose()");
+    assert.equal(await within(CLUSTER_TIMEOUT_MS, "the next identity", next()), 2);
+    await runScript(nodes[1].url, "server.Dispose()");
     assert.equal((await nodes[1].exit()).code, 0);
   });
 });

@@ -1,19 +1,20 @@
-// Encrypted databases: what clients write is nowhere on the disk, and only the right master key brings it back.
+// Tests for encrypted databases: no plaintext reaches the disk, and only the correct master key can
+// decrypt the data.
 
 import assert from "node:assert/strict";
 import { chmodSync, readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 
-import { forEachClient, openStore, raw, save, User } from "./clients.mjs";
+import { forEachClient, openStore, rawRequest, save, User } from "./clients.mjs";
 import { Server, tempDir } from "./server.mjs";
 
-// A machine that runs tests may not let us lock memory; this one has no TLS.
-const ALLOWED = ["--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true"];
+// The test server has no TLS, and the test machine may not allow locking memory.
+const ALLOW_ENCRYPTION_ARGS = ["--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true"];
 const MARKER = "Clark Kent is Superman";
 
-// filesWith names the files below dir that hold text.
-function filesWith(dir, text) {
+// filesContaining returns the names of the files under dir that contain text.
+function filesContaining(dir, text) {
   return readdirSync(dir, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && readFileSync(path.join(entry.parentPath ?? entry.path, entry.name)).includes(text))
     .map((entry) => entry.name);
@@ -22,7 +23,7 @@ function filesWith(dir, text) {
 forEachClient((client) => {
   test("creates an encrypted database, writes, restarts, reads", async (t) => {
     const dir = tempDir(t);
-    let server = await Server.start(t, [`--DataDir=${dir}`, ...ALLOWED]);
+    let server = await Server.start(t, [`--DataDir=${dir}`, ...ALLOW_ENCRYPTION_ARGS]);
     let store = openStore(t, client, server.url, "Secret");
     await store.maintenance.server.send(new client.CreateDatabaseOperation({ databaseName: "Secret", encrypted: true }));
     await store.maintenance.server.send(new client.CreateDatabaseOperation({ databaseName: "Plain" }));
@@ -30,18 +31,18 @@ forEachClient((client) => {
     assert.equal(record.encrypted, true);
     await save(store, { "users/1": new User({ name: MARKER }), "users/2": new User({ name: MARKER, friend: "users/1" }) });
     await save(openStore(t, client, server.url, "Plain"), { "users/1": new User({ name: "everybody may know" }) });
-    const wide = store.openSession({ transactionMode: "ClusterWide" }); // what it writes goes through the cluster's log
-    await wide.store(new User({ name: MARKER }), `secrets/${MARKER}`);
-    wide.advanced.clusterTransaction.createCompareExchangeValue(MARKER, MARKER);
-    await wide.saveChanges();
+    const clusterSession = store.openSession({ transactionMode: "ClusterWide" }); // its writes go through the Raft log
+    await clusterSession.store(new User({ name: MARKER }), `secrets/${MARKER}`);
+    clusterSession.advanced.clusterTransaction.createCompareExchangeValue(MARKER, MARKER);
+    await clusterSession.saveChanges();
     await store.maintenance.send(new client.NextIdentityForOperation(`${MARKER}|`));
     store.dispose();
 
-    for (const stop of ["askToStop", "terminate"]) {
+    for (const stop of ["shutdown", "terminate"]) {
       assert.deepEqual(await server[stop](), { code: 0, signal: null }, server.output);
-      assert.deepEqual(filesWith(dir, MARKER), [], "what was written is in the clear");
-      assert.ok(filesWith(dir, "everybody may know").length > 0, "the search finds what is in the clear");
-      server = await Server.start(t, [`--DataDir=${dir}`]); // what is there opens without the setting
+      assert.deepEqual(filesContaining(dir, MARKER), [], "plaintext was found on disk");
+      assert.ok(filesContaining(dir, "everybody may know").length > 0, "the search must find the unencrypted database's text");
+      server = await Server.start(t, [`--DataDir=${dir}`]); // an existing database opens without the setting
       store = openStore(t, client, server.url, "Secret");
       const session = store.openSession();
       assert.equal((await session.load("users/1")).name, MARKER);
@@ -53,9 +54,9 @@ forEachClient((client) => {
     }
   });
 
-  test("refuses a wrong master key, and runs all other databases", async (t) => {
+  test("a wrong master key fails only the encrypted database", async (t) => {
     const dir = tempDir(t);
-    let server = await Server.start(t, [`--DataDir=${dir}`, ...ALLOWED]);
+    let server = await Server.start(t, [`--DataDir=${dir}`, ...ALLOW_ENCRYPTION_ARGS]);
     const admin = openStore(t, client, server.url, "Plain");
     await admin.maintenance.server.send(new client.CreateDatabaseOperation({ databaseName: "Plain" }));
     await admin.maintenance.server.send(new client.CreateDatabaseOperation({ databaseName: "Secret", encrypted: true }));
@@ -69,16 +70,16 @@ forEachClient((client) => {
     server = await Server.start(t, [`--DataDir=${dir}`]);
     assert.equal((await openStore(t, client, server.url, "Plain").openSession().load("users/1")).name, "Ada");
     await assert.rejects(openStore(t, client, server.url, "Secret").openSession().load("users/1"), /master key|AllTopologyNodesDown/);
-    const answer = await raw(server.url, "/databases/Secret/docs?id=users%2F1");
-    assert.equal(answer.status, 503);
-    assert.match(answer.json.Message, /wrapped under master key/);
+    const response = await rawRequest(server.url, "/databases/Secret/docs?id=users%2F1");
+    assert.equal(response.status, 503);
+    assert.match(response.json.Message, /wrapped under master key/);
     await server.terminate();
 
     renameSync(master + ".kept", master);
     if (process.platform !== "win32") {
       chmodSync(master, 0o644);
       server = await Server.start(t, [`--DataDir=${dir}`]);
-      assert.match((await raw(server.url, "/databases/Secret/stats")).json.Message, /chmod 600/);
+      assert.match((await rawRequest(server.url, "/databases/Secret/stats")).json.Message, /chmod 600/);
       await server.terminate();
       chmodSync(master, 0o600);
     }
@@ -86,7 +87,7 @@ forEachClient((client) => {
     assert.equal((await openStore(t, client, server.url, "Secret").openSession().load("users/1")).name, MARKER);
   });
 
-  test("makes no encrypted database in the clear unless somebody accepts that", async (t) => {
+  test("without TLS, creating an encrypted database requires an explicit setting", async (t) => {
     const server = await Server.start(t);
     const store = openStore(t, client, server.url, "Secret");
     await assert.rejects(

@@ -1,4 +1,5 @@
-// ETL tasks, as the official clients define them. Those to another database run; the others lead to a closed port.
+// Tests for ETL tasks defined by the official clients. Tasks that target another database run; the
+// others point to a closed port.
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -6,17 +7,18 @@ import net from "node:net";
 import { test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 
-import { forEachClient, raw, save, User } from "./clients.mjs";
+import { forEachClient, rawRequest, save, User } from "./clients.mjs";
 import { Server } from "./server.mjs";
 
-const made = (Class, members) => Object.assign(new Class(), members);
+const construct = (Class, properties) => Object.assign(new Class(), properties);
 
-const start = async (t) => (await Server.start(t, ["--RunInMemory=true", "--Outgoing.AllowLoopback=true"])).url;
+const startServer = async (t) => (await Server.start(t, ["--RunInMemory=true", "--Outgoing.AllowLoopback=true"])).url;
 
-// until returns what look has found. The suite's timeout ends it.
-async function until(t, look) {
+// until polls probe until it returns a truthy value, and returns that value. Only the suite's
+// timeout limits the wait.
+async function until(t, probe) {
   for (;;) {
-    const found = await look();
+    const found = await probe();
     if (found) return found;
     await pause(10, null, { signal: t.signal });
   }
@@ -36,32 +38,32 @@ async function remove(store, id) {
   await session.saveChanges();
 }
 
-forEachClient((client, fresh) => {
-  test("documents go to another database, with and without a script, and again after a reset", async (t) => {
-    const url = await start(t);
-    const [source, copy] = [await fresh(t, url), await fresh(t, url)];
+forEachClient((client, newStore) => {
+  test("ETL copies documents to another database, with and without a script, and again after a reset", async (t) => {
+    const url = await startServer(t);
+    const [source, copy] = [await newStore(t, url), await newStore(t, url)];
     const send = (operation) => source.maintenance.send(operation);
-    const arrives = (id, name) => until(t, async () => (await copy.openSession().load(id))?.name === name);
+    const waitForName = (id, name) => until(t, async () => (await copy.openSession().load(id))?.name === name);
     await save(source, { "users/1": new User({ name: "Ada" }), "users/2": new User({ name: "Grace" }) });
-    await send(new client.PutConnectionStringOperation(made(client.RavenConnectionString, { name: "copy", database: copy.database, topologyDiscoveryUrls: [url] })));
-    const transform = made(client.Transformation, { name: "users", collections: ["Users"] });
-    const etl = made(client.RavenEtlConfiguration, { name: "etl", connectionStringName: "copy", transforms: [transform] });
+    await send(new client.PutConnectionStringOperation(construct(client.RavenConnectionString, { name: "copy", database: copy.database, topologyDiscoveryUrls: [url] })));
+    const transform = construct(client.Transformation, { name: "users", collections: ["Users"] });
+    const etl = construct(client.RavenEtlConfiguration, { name: "etl", connectionStringName: "copy", transforms: [transform] });
     const added = await send(new client.AddEtlOperation(etl));
-    await arrives("users/2", "Grace");
+    await waitForName("users/2", "Grace");
     await remove(source, "users/2");
-    await arrives("users/2", undefined);
+    await waitForName("users/2", undefined);
 
     transform.script = "this.name = this.name.toUpperCase(); loadToUsers(this);";
     const updated = await send(new client.UpdateEtlOperation(added.taskId, etl));
     assert.ok(updated.taskId > added.taskId);
     await save(source, { "users/3": new User({ name: "Edsger" }) });
     await until(t, () => copy.openSession().load("users/3"));
-    await arrives("users/1", "Ada"); // a change is for later documents
+    await waitForName("users/1", "Ada"); // a new script applies only to later writes
 
     await remove(copy, "users/3");
     await send(new client.ResetEtlOperation("etl", "users"));
-    await arrives("users/1", "ADA");
-    await arrives("users/3", "EDSGER");
+    await waitForName("users/1", "ADA");
+    await waitForName("users/3", "EDSGER");
 
     const info = await send(new client.GetOngoingTaskInfoOperation(updated.taskId, "RavenEtl"));
     assert.deepEqual([info.taskState, info.taskConnectionStatus, info.destinationUrl, info.configuration.transforms[0].script], ["Enabled", "Active", url, transform.script]);
@@ -69,8 +71,8 @@ forEachClient((client, fresh) => {
     await assert.rejects(send(new client.UpdateEtlOperation(updated.taskId, etl)), /transform "users"/);
   });
 
-  test("tasks whose destinations do not answer are added, read, updated, reset and deleted", async (t) => {
-    const [store, port] = [await fresh(t, await start(t)), await closedPort()];
+  test("tasks with unreachable destinations are added, read, updated, reset and deleted", async (t) => {
+    const [store, port] = [await newStore(t, await startServer(t)), await closedPort()];
     const send = (operation) => store.maintenance.send(operation);
     await save(store, { "users/1": new User({ name: "Ada" }) });
     const kinds = [
@@ -85,20 +87,20 @@ forEachClient((client, fresh) => {
       ["QueueEtl", "QueueEtlConfiguration", { brokerType: "RabbitMq" },
         "QueueConnectionString", { brokerType: "RabbitMq", rabbitMqConnectionSettings: { connectionString: `amqp://etl:hunter2@127.0.0.1:${port}/` } }],
     ];
-    for (const [type, Configuration, options, ConnectionString, to] of kinds) {
-      await send(new client.PutConnectionStringOperation(made(client[ConnectionString], { name: "to", ...to })));
+    for (const [type, Configuration, options, ConnectionString, destination] of kinds) {
+      await send(new client.PutConnectionStringOperation(construct(client[ConnectionString], { name: "to", ...destination })));
       const script = type === "OlapEtl" ? "loadToUsers(noPartition(), { name: this.name })" : "loadToUsers({ name: this.name })";
-      const transforms = [made(client.Transformation, { name: "users", collections: ["Users"], script })];
-      const etl = made(client[Configuration], { name: "etl", connectionStringName: "to", transforms, ...options });
+      const transforms = [construct(client.Transformation, { name: "users", collections: ["Users"], script })];
+      const etl = construct(client[Configuration], { name: "etl", connectionStringName: "to", transforms, ...options });
       const added = await send(new client.AddEtlOperation(etl));
       const { taskId } = await send(new client.UpdateEtlOperation(added.taskId, etl));
       await send(new client.ResetEtlOperation("etl", "users"));
       const info = await send(new client.GetOngoingTaskInfoOperation(taskId, type));
       assert.deepEqual([info.taskName, info.taskState, info.configuration.transforms[0].script], ["etl", "Enabled", script]);
 
-      const tried = await raw(store.urls[0], `/databases/${store.database}/admin/etl/test?name=etl`, { method: "POST", body: {} });
-      assert.match(JSON.stringify(tried.json.Results?.[0].Steps), /Ada/, tried.text);
-      assert.doesNotMatch((await raw(store.urls[0], `/databases/${store.database}/etl/stats`)).text + tried.text, /hunter2/);
+      const dryRun = await rawRequest(store.urls[0], `/databases/${store.database}/admin/etl/test?name=etl`, { method: "POST", body: {} });
+      assert.match(JSON.stringify(dryRun.json.Results?.[0].Steps), /Ada/, dryRun.text);
+      assert.doesNotMatch((await rawRequest(store.urls[0], `/databases/${store.database}/etl/stats`)).text + dryRun.text, /hunter2/);
       await send(new client.DeleteOngoingTaskOperation(taskId, type));
     }
     assert.equal((await store.openSession().load("users/1")).name, "Ada");

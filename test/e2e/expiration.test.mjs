@@ -1,23 +1,24 @@
-// Documents that are deleted, or change, at a time that they name.
+// Tests for document expiration (@expires) and refresh (@refresh).
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { forEachClient, raw, save, User } from "./clients.mjs";
+import { forEachClient, rawRequest, save, User } from "./clients.mjs";
 
-// until asks again and again, as users do who wait for a pass.
-async function until(what, ask) {
+// until polls probe until it returns a truthy value, as a user would who waits for the next
+// background run.
+async function until(what, probe) {
   const end = Date.now() + 20_000;
   for (;;) {
-    const answer = await ask();
-    if (answer) return answer;
+    const result = await probe();
+    if (result) return result;
     assert.ok(Date.now() < end, `${what} did not happen`);
     await new Promise((resolve) => { setTimeout(resolve, 50); });
   }
 }
 
-forEachClient((client, fresh) => {
-  const storeWith = async (store, id, key, value) => {
+forEachClient((client, newStore) => {
+  const storeWithMetadata = async (store, id, key, value) => {
     const session = store.openSession();
     const user = new User({ name: id });
     await session.store(user, id);
@@ -26,27 +27,27 @@ forEachClient((client, fresh) => {
   };
   const ago = (ms) => new Date(Date.now() - ms).toISOString();
 
-  test("deletes documents that have expired, also those from before", async (t) => {
-    const store = await fresh(t);
-    await storeWith(store, "users/1", client.CONSTANTS.Documents.Metadata.EXPIRES, ago(1000));
-    await storeWith(store, "users/2", "@expires", ago(-3600_000));
+  test("deletes expired documents, including those stored before expiration was enabled", async (t) => {
+    const store = await newStore(t);
+    await storeWithMetadata(store, "users/1", client.CONSTANTS.Documents.Metadata.EXPIRES, ago(1000));
+    await storeWithMetadata(store, "users/2", "@expires", ago(-3600_000));
     await save(store, { "users/3": new User({ name: "stays" }) });
-    assert.ok(await store.openSession().load("users/1"), "nothing is deleted while nothing is configured");
-    const answer = await store.maintenance.send(new client.ConfigureExpirationOperation({ disabled: false, deleteFrequencyInSec: 1 }));
-    assert.ok(answer.raftCommandIndex > 0);
+    assert.ok(await store.openSession().load("users/1"), "nothing may be deleted before expiration is configured");
+    const result = await store.maintenance.send(new client.ConfigureExpirationOperation({ disabled: false, deleteFrequencyInSec: 1 }));
+    assert.ok(result.raftCommandIndex > 0);
     await until("the delete", async () => await store.openSession().load("users/1") === null);
     assert.ok(await store.openSession().load("users/2"));
     assert.ok(await store.openSession().load("users/3"));
-    await storeWith(store, "users/2", "@expires", ago(1));
+    await storeWithMetadata(store, "users/2", "@expires", ago(1));
     await until("the second delete", async () => await store.openSession().load("users/2") === null);
-    const configured = await raw(store.urls[0], `/databases/${store.database}/expiration/config`);
+    const configured = await rawRequest(store.urls[0], `/databases/${store.database}/expiration/config`);
     assert.equal(configured.json.DeleteFrequencyInSec, 1);
   });
 
   test("refreshes documents once", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     await store.maintenance.send(new client.ConfigureRefreshOperation({ disabled: false, refreshFrequencyInSec: 1 }));
-    await storeWith(store, "users/1", "@refresh", ago(-1500));
+    await storeWithMetadata(store, "users/1", "@refresh", ago(-1500));
     const metadata = async () => {
       const session = store.openSession();
       return session.advanced.getMetadataFor(await session.load("users/1"));
@@ -60,8 +61,8 @@ forEachClient((client, fresh) => {
     assert.notEqual(after["@change-vector"], before["@change-vector"]);
   });
 
-  test("refuses what is no date", async (t) => {
-    const store = await fresh(t);
-    await assert.rejects(storeWith(store, "users/1", "@expires", "tomorrow"), /@expires must be a date/);
+  test("rejects an @expires value that is not a date", async (t) => {
+    const store = await newStore(t);
+    await assert.rejects(storeWithMetadata(store, "users/1", "@expires", "tomorrow"), /@expires must be a date/);
   });
 });

@@ -1,4 +1,5 @@
-// What a database does with its disk, seen from outside: answers, a live feed, and the picture that the binary draws.
+// Tests for disk I/O metrics: the HTTP responses, the live feed, and the timeline drawn by "rookery
+// inspect io".
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -9,22 +10,23 @@ import { test } from "node:test";
 
 import WebSocket from "ws";
 
-import { raw } from "./clients.mjs";
+import { rawRequest } from "./clients.mjs";
 import { BINARY, Server, tempDir, within } from "./server.mjs";
 
-// started gives a server on a real disk with one database, and a way to put documents into it.
-async function started(t) {
+// startServer starts an on-disk server with one database, and returns it with functions that put a
+// document and call a debug route.
+async function startServer(t) {
   const server = await Server.start(t, [`--DataDir=${tempDir(t)}`]);
-  const created = await raw(server.url, "/admin/databases?name=shop&replicationFactor=1", { method: "PUT", body: { DatabaseName: "shop" } });
+  const created = await rawRequest(server.url, "/admin/databases?name=shop&replicationFactor=1", { method: "PUT", body: { DatabaseName: "shop" } });
   assert.equal(created.status, 201, created.text);
   const put = async (id) => {
-    const answer = await raw(server.url, `/databases/shop/docs?id=${id}`, { method: "PUT", body: { id } });
-    assert.equal(answer.status, 201, answer.text);
+    const response = await rawRequest(server.url, `/databases/shop/docs?id=${id}`, { method: "PUT", body: { id } });
+    assert.equal(response.status, 201, response.text);
   };
-  return { server, put, debug: (route) => raw(server.url, `/databases/shop/debug/${route}`) };
+  return { server, put, debug: (route) => rawRequest(server.url, `/databases/shop/debug/${route}`) };
 }
 
-// watch opens a feed and gathers its events.
+// watch opens the live feed and collects its events.
 async function watch(t, server, options) {
   const socket = new WebSocket(`${server.url.replace("http", "ws")}/databases/shop/debug/io-metrics/live`, options);
   t.after(() => socket.terminate());
@@ -37,17 +39,17 @@ async function watch(t, server, options) {
   return feed;
 }
 
-const ofType = (events, type) => events.filter((e) => e.Type === type);
+const filterByType = (events, type) => events.filter((e) => e.Type === type);
 
-test("figures, batches, transactions and hints of a known load", async (t) => {
-  const { put, debug } = await started(t);
+test("reports metrics, batches, transactions and hints for a known workload", async (t) => {
+  const { put, debug } = await startServer(t);
   for (let i = 0; i < 10; i++) await put(`a/${i}`);
   const [env] = (await debug("io-metrics")).json.Environments;
   const writes = env.Totals.find((total) => total.Type === "JournalWrite");
   assert.equal(env.Name, "documents");
   assert.equal(writes.Count, 10);
   assert.equal(writes.Size, 10 * 4096);
-  const listed = env.Files.flatMap((file) => ofType(file.Recent, "JournalWrite"));
+  const listed = env.Files.flatMap((file) => filterByType(file.Recent, "JournalWrite"));
   assert.equal(listed.length, 10);
   for (const event of listed) assert.ok(event.Duration > 0 && Date.parse(event.Start) > Date.now() - 60_000, JSON.stringify(event));
   const perf = (await debug("perf-metrics")).json;
@@ -57,21 +59,21 @@ test("figures, batches, transactions and hints of a known load", async (t) => {
   assert.equal((await debug("performance-hints")).status, 200);
 });
 
-test("a feed shows what was and what comes, to several clients, and ends with the server", async (t) => {
-  const { server, put } = await started(t);
+test("the feed sends past and new events to several clients, and closes when the server stops", async (t) => {
+  const { server, put } = await startServer(t);
   await put("before");
   const feeds = [await watch(t, server), await watch(t, server, { perMessageDeflate: false })];
   await put("after");
   for (const { socket, events } of feeds) {
-    while (ofType(events, "JournalWrite").length < 2) await within(5000, "two journal writes", once(socket, "seen"));
-    assert.deepEqual(events.map((e) => e.Sequence), events.map((_, i) => i + 1), "no gap, nothing twice");
+    while (filterByType(events, "JournalWrite").length < 2) await within(5000, "two journal writes", once(socket, "seen"));
+    assert.deepEqual(events.map((e) => e.Sequence), events.map((_, i) => i + 1), "sequence numbers must have no gaps or duplicates");
   }
-  assert.deepEqual(await server.askToStop(), { code: 0, signal: null });
+  assert.deepEqual(await server.shutdown(), { code: 0, signal: null });
   for (const { closed } of feeds) await within(5000, "the feed to end", closed);
 });
 
-test("a page of another server gets no feed", async (t) => {
-  const { server } = await started(t);
+test("the feed rejects a page from another origin", async (t) => {
+  const { server } = await startServer(t);
   const foreign = new WebSocket(`${server.url.replace("http", "ws")}/databases/shop/debug/io-metrics/live`, { origin: "http://evil.example" });
   const [error] = await within(5000, "the refusal", once(foreign, "error"));
   assert.match(error.message, /403/);
@@ -79,7 +81,7 @@ test("a page of another server gets no feed", async (t) => {
 });
 
 test("a recording is drawn from a file, from standard input and from the server", async (t) => {
-  const { server, put, debug } = await started(t);
+  const { server, put, debug } = await startServer(t);
   for (let i = 0; i < 5; i++) await put(`a/${i}`);
   const recording = (await debug("io-metrics?format=file")).text;
   const file = path.join(tempDir(t), "recording.ndjson");
@@ -95,8 +97,8 @@ test("a recording is drawn from a file, from standard input and from the server"
   assert.match(drawn.stdout, /^ {2}JournalWrite +5 +20\.0 KiB/m);
   assert.deepEqual(inspect(["-"], recording), drawn);
   assert.match(inspect([`${server.url}/databases/shop`, "--width", "40"]).stdout, /^ {2}journal \|.{40}\|$/m);
-  const cut = inspect(["-"], recording.slice(0, -20));
-  assert.equal(cut.status, 2, "a bad file is a mistake in the call");
-  assert.match(cut.stderr, /line \d+/);
+  const truncated = inspect(["-"], recording.slice(0, -20));
+  assert.equal(truncated.status, 2, "an invalid file must be a usage error");
+  assert.match(truncated.stderr, /line \d+/);
   assert.equal(inspect([path.join(tempDir(t), "none")]).status, 1);
 });

@@ -1,34 +1,35 @@
-// A cluster of real processes, and a bounded way to wait for it.
+// Helpers that start a cluster of real processes, and poll with a timeout.
 
 import { setTimeout as pause } from "node:timers/promises";
 
-import { raw } from "./clients.mjs";
+import { rawRequest } from "./clients.mjs";
 import { freePort } from "./recorder.mjs";
 import { Server, tempDir } from "./server.mjs";
 
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
-// until polls until holds returns something truthy.
-export async function until(what, holds) {
-  const deadline = Date.now() + PATIENCE_MS;
-  while (!await holds()) {
-    if (Date.now() > deadline) throw new Error(`waited ${PATIENCE_MS} ms until ${what}`);
+// until polls condition until it returns a truthy value, and throws after TIMEOUT_MS.
+export async function until(what, condition) {
+  const deadline = Date.now() + TIMEOUT_MS;
+  while (!await condition()) {
+    if (Date.now() > deadline) throw new Error(`waited ${TIMEOUT_MS} ms until ${what}`);
     await pause(20);
   }
 }
 
-// startCluster starts the voting nodes A, B and C. After kill, start brings a node back with its URL and data.
+// startCluster starts the voting nodes A, B and C. After node.kill, node.start restarts a node with
+// the same URL and data.
 export async function startCluster(t, args = []) {
   const nodes = [];
   t.after(() => Promise.all(nodes.map((node) => node.kill()))); // before their directories are removed
   for (const tag of ["A", "B", "C"]) {
     const url = `http://127.0.0.1:${await freePort()}`;
-    const own = [`--ServerUrl=${url}`, `--DataDir=${tempDir(t)}`, ...args, ...(nodes.length > 0 ? ["--join", nodes[0].url] : [])];
+    const nodeArgs = [`--ServerUrl=${url}`, `--DataDir=${tempDir(t)}`, ...args, ...(nodes.length > 0 ? ["--join", nodes[0].url] : [])];
     let server;
-    const start = async () => { server = await Server.start(t, own); };
+    const start = async () => { server = await Server.start(t, nodeArgs); };
     await start();
     nodes.push({ tag, url, start, kill: () => server.kill() });
-    await until(`${tag} votes`, async () => tag in (await raw(url, "/cluster/topology")).json.Topology.Members);
+    await until(`${tag} is a voter`, async () => tag in (await rawRequest(url, "/cluster/topology")).json.Topology.Members);
   }
   return nodes;
 }

@@ -1,16 +1,17 @@
-// Patches: what sessions make of increment, patch and their like, patch operations, and scripts that fail.
+// Tests for patches: session methods such as increment and patch, patch operations, and failing
+// scripts.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { forEachClient, raw, save, User } from "./clients.mjs";
+import { forEachClient, rawRequest, save, User } from "./clients.mjs";
 
-forEachClient((client, fresh) => {
-  const request = (script, values) => Object.assign(client.PatchRequest.forScript(script), values && { values });
+forEachClient((client, newStore) => {
+  const patchRequest = (script, values) => Object.assign(client.PatchRequest.forScript(script), values && { values });
   const load = (store, id) => store.openSession().load(id);
 
-  test("patches through a session, several of one document in one request", async (t) => {
-    const store = await fresh(t);
+  test("a session applies several patches to one document in one request", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada", stuff: [1, 2, 3], age: 30, address: { city: "Riga" } }) });
     const session = store.openSession();
     session.advanced.patch("users/1", "name", "Eve");
@@ -27,22 +28,22 @@ forEachClient((client, fresh) => {
       { name: "Eve", address: { city: "Oslo" }, born: { year: 1815 }, age: 32, visits: 5, stuff: [2, 3, 4, 5] });
   });
 
-  test("refreshes what a session has loaded", async (t) => {
-    const store = await fresh(t);
+  test("a patch refreshes the entity that the session has loaded", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada", age: 30 }) });
     const session = store.openSession();
     const user = await session.load("users/1");
     session.advanced.increment(user, "age", 1);
     await session.saveChanges();
     assert.equal(user.age, 31);
-    user.name = "Eve"; // with the change vector that the patch gave it
+    user.name = "Eve"; // saved with the change vector that the patch returned
     session.advanced.useOptimisticConcurrency = true;
     await session.saveChanges();
     assert.deepEqual([(await load(store, "users/1")).name, (await load(store, "users/1")).age], ["Eve", 31]);
   });
 
-  test("adds where there is nothing to patch", async (t) => {
-    const store = await fresh(t);
+  test("addOrPatch and its variants create a missing document", async (t) => {
+    const store = await newStore(t);
     const run = async (act) => {
       const session = store.openSession();
       act(session.advanced);
@@ -62,31 +63,31 @@ forEachClient((client, fresh) => {
     }
   });
 
-  test("tells the outcome of a patch operation", async (t) => {
-    const store = await fresh(t);
+  test("a patch operation returns its status", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
-    const status = async (...given) => (await store.operations.send(new client.PatchOperation(...given))).status;
+    const status = async (...args) => (await store.operations.send(new client.PatchOperation(...args))).status;
     for (const want of ["Patched", "NotModified"]) {
-      const result = await store.operations.send(new client.PatchOperation("users/1", null, request("this.name = args.name", { name: "Eve" })), undefined, User);
+      const result = await store.operations.send(new client.PatchOperation("users/1", null, patchRequest("this.name = args.name", { name: "Eve" })), undefined, User);
       assert.equal(result.status, want);
       assert.equal(result.document.name, "Eve");
     }
-    assert.equal(await status("users/9", null, request("this.name = 1")), "DocumentDoesNotExist");
-    assert.equal(await status("users/9", null, request("this.name = 1"), request("this.name = 2")), "Created");
+    assert.equal(await status("users/9", null, patchRequest("this.name = 1")), "DocumentDoesNotExist");
+    assert.equal(await status("users/9", null, patchRequest("this.name = 1"), patchRequest("this.name = 2")), "Created");
     assert.equal((await load(store, "users/9")).name, 2);
-    const stale = new client.PatchOperation("users/1", "A:1-nobody", request("this.name = 1"));
+    const stale = new client.PatchOperation("users/1", "A:1-nobody", patchRequest("this.name = 1"));
     await assert.rejects(store.operations.send(stale), { name: "ConcurrencyException" });
-    assert.equal(await status("users/1", "A:1-nobody", request("this.name = 1"), null, true), "Skipped");
+    assert.equal(await status("users/1", "A:1-nobody", patchRequest("this.name = 1"), null, true), "Skipped");
   });
 
-  test("patches many with one script, or none", async (t) => {
-    const store = await fresh(t);
+  test("a batch patch applies to all documents or to none", async (t) => {
+    const store = await newStore(t);
     const ids = ["users/1", "users/2", "users/3", "users/4"];
     await save(store, Object.fromEntries(ids.map((id) => [id, new User({ name: id })])));
     const names = () => Promise.all(ids.map(async (id) => (await load(store, id)).name));
     const run = async (list) => {
       const session = store.openSession();
-      session.advanced.defer(new client.BatchPatchCommandData(request("this.name = args.name", { name: "x" }), null, ...list));
+      session.advanced.defer(new client.BatchPatchCommandData(patchRequest("this.name = args.name", { name: "x" }), null, ...list));
       await session.saveChanges();
     };
     await assert.rejects(run([{ id: ids[0], changeVector: "invalidCV" }, { id: ids[1], changeVector: null }]), { name: "ConcurrencyException" });
@@ -95,29 +96,29 @@ forEachClient((client, fresh) => {
     assert.deepEqual(await names(), ["x", "x", "x", "x"]);
   });
 
-  test("says what is wrong with a script, and goes on", async (t) => {
-    const store = await fresh(t);
+  test("reports script errors, and leaves the document unchanged", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
-    for (const [script, part] of [
+    for (const [script, pattern] of [
       ["throw 5", /script: 5/],
       ["this.name = = 1", /line 1, column 13/],
       ["let x;\nx.y.z = 1", /line 2.*TypeError/],
       ["while (true) {}", /over the limit on steps/],
     ]) {
-      const operation = store.operations.send(new client.PatchOperation("users/1", null, request(script)));
-      await assert.rejects(operation, (error) => error.name === "JavaScriptException" && part.test(error.message), script);
+      const operation = store.operations.send(new client.PatchOperation("users/1", null, patchRequest(script)));
+      await assert.rejects(operation, (error) => error.name === "JavaScriptException" && pattern.test(error.message), script);
     }
     assert.equal((await load(store, "users/1")).name, "Ada");
   });
 
-  test("keeps numbers that no double can hold", async (t) => {
-    const store = await fresh(t);
+  test("preserves numbers that a double cannot represent", async (t) => {
+    const store = await newStore(t);
     const path = `/databases/${store.database}/docs?id=n`;
-    await raw(store.urls[0], path, { method: "PUT", body: `{"n":9007199254740993,"d":0.12345678901234567890123,"l":[1.50]}` });
+    await rawRequest(store.urls[0], path, { method: "PUT", body: `{"n":9007199254740993,"d":0.12345678901234567890123,"l":[1.50]}` });
     const session = store.openSession();
     session.advanced.increment("n", "count", 1);
     session.advanced.patchArray("n", "l", (list) => list.push(2));
     await session.saveChanges();
-    assert.match((await raw(store.urls[0], path)).text, /"n":9007199254740993,"d":0\.12345678901234567890123,"l":\[1\.50,2\],"count":1/);
+    assert.match((await rawRequest(store.urls[0], path)).text, /"n":9007199254740993,"d":0\.12345678901234567890123,"l":\[1\.50,2\],"count":1/);
   });
 });

@@ -1,17 +1,17 @@
-// The process: restart with data kept, and every way to end it.
+// Tests for the server process: restarts that keep data, and every way to stop it.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { test } from "node:test";
 
-import { forEachClient, openStore, raw, save, User } from "./clients.mjs";
+import { forEachClient, openStore, rawRequest, save, User } from "./clients.mjs";
 import { Server, tempDir } from "./server.mjs";
 
-forEachClient((client, fresh) => {
-  test("keeps data over a restart", async (t) => {
+forEachClient((client, newStore) => {
+  test("keeps data across a restart", async (t) => {
     const dir = tempDir(t);
     let server = await Server.start(t, [`--DataDir=${dir}`]);
-    let store = await fresh(t, server.url);
+    let store = await newStore(t, server.url);
     const { database } = store;
     await save(store, { "users/1": new User({ name: "Ada" }), "users/2": new User({ name: "Grace" }) });
     const session = store.openSession();
@@ -21,7 +21,7 @@ forEachClient((client, fresh) => {
     await session.saveChanges();
     store.dispose();
 
-    for (const stop of ["askToStop", "terminate"]) {
+    for (const stop of ["shutdown", "terminate"]) {
       assert.deepEqual(await server[stop](), { code: 0, signal: null }, `${stop}:\n${server.output}`);
       server = await Server.start(t, [`--DataDir=${dir}`]);
       store = openStore(t, client, server.url, database);
@@ -32,31 +32,31 @@ forEachClient((client, fresh) => {
       const newer = new User({ name: "newer" });
       await again.store(newer);
       await again.saveChanges();
-      assert.notEqual(newer.id, generated.id, "ids are not given out twice");
+      assert.notEqual(newer.id, generated.id, "an ID must not be generated twice");
     }
     const stats = await store.maintenance.send(new client.GetCollectionStatisticsOperation());
     assert.equal(stats.collections.Users, 5);
   });
 });
 
-test("ends on the words of the drivers, without a line end", async (t) => {
+test("exits on the test drivers' shutdown command, which has no newline", async (t) => {
   const server = await Server.start(t);
-  assert.deepEqual(await server.askToStop(), { code: 0, signal: null });
+  assert.deepEqual(await server.shutdown(), { code: 0, signal: null });
 });
 
-test("ends on SIGTERM", async (t) => {
+test("exits on SIGTERM", async (t) => {
   const server = await Server.start(t);
   assert.deepEqual(await server.terminate(), { code: 0, signal: null });
 });
 
-test("stays when standard input ends", async (t) => {
+test("keeps running when standard input is closed", async (t) => {
   const server = await Server.start(t);
   server.child.stdin.end();
-  for (let i = 0; i < 5; i++) assert.equal((await raw(server.url, "/build/version")).status, 200);
+  for (let i = 0; i < 5; i++) assert.equal((await rawRequest(server.url, "/build/version")).status, 200);
   assert.equal(server.child.exitCode, null);
 });
 
-test("ends with the process that started it", async (t) => {
+test("exits when its parent process exits", async (t) => {
   const parent = spawn(process.execPath, ["-e", "setInterval(() => {}, 1000)"]);
   t.after(() => parent.kill("SIGKILL"));
   const server = await Server.start(t, ["--RunInMemory=true"], { parent: parent.pid });
@@ -64,9 +64,9 @@ test("ends with the process that started it", async (t) => {
   await server.exit();
 });
 
-test("writes its address on a line of its own, and answers there", async (t) => {
+test("prints its URL on a separate line, and serves requests there", async (t) => {
   const server = await Server.start(t);
   assert.match(server.output, /^Server available on: http:\/\/127\.0\.0\.1:\d+$/m);
-  const topology = await raw(server.url, "/cluster/topology");
+  const topology = await rawRequest(server.url, "/cluster/topology");
   assert.deepEqual(Object.values(topology.json.Topology.Members), [server.url]);
 });

@@ -1,13 +1,13 @@
-// What queries make of their rows: fields, JavaScript, related documents, time series, includes.
+// Tests for query projections: fields, JavaScript, related documents, time series and includes.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { forEachClient, Order, save, User } from "./clients.mjs";
 
-forEachClient((client, fresh) => {
-  async function filled(t) {
-    const store = await fresh(t);
+forEachClient((client, newStore) => {
+  async function newSeededStore(t) {
+    const store = await newStore(t);
     await save(store, {
       "users/1": new User({ name: "Ann", age: 41, address: { city: "Paris" } }),
       "users/2": new User({ name: "Bob", age: 29 }),
@@ -18,18 +18,18 @@ forEachClient((client, fresh) => {
   }
 
   test("selects fields, one or several", async (t) => {
-    const session = (await filled(t)).openSession();
+    const session = (await newSeededStore(t)).openSession();
     const names = await session.query({ collection: "Users" }).selectFields("name").all();
     assert.deepEqual(names, ["Ann", "Bob"]);
     const rows = await session.query({ collection: "Users" }).selectFields(["name", "age"]).all();
     assert.deepEqual(rows.map(({ name, age }) => [name, age]), [["Ann", 41], ["Bob", 29]]);
     const cities = await session.advanced.rawQuery("from Users as u select u.address.city as city, id(u) as key").all();
     assert.deepEqual(cities.map((r) => [r.city, r.key]), [["Paris", "users/1"], [null, "users/2"]]);
-    assert.equal(session.advanced.hasChanges(), false); // rows are no documents
+    assert.equal(session.advanced.hasChanges(), false); // the session does not track projections
   });
 
   test("selects with JavaScript and related documents", async (t) => {
-    const session = (await filled(t)).openSession();
+    const session = (await newSeededStore(t)).openSession();
     const rows = await session.advanced.rawQuery(`
       declare function total(o) { return o.lines.reduce((sum, line) => sum + line.price * line.count, 0); }
       from Orders as o load o.user as u
@@ -45,8 +45,8 @@ forEachClient((client, fresh) => {
     });
   });
 
-  test("select distinct counts the rows that are left", async (t) => {
-    const store = await filled(t);
+  test("select distinct counts only distinct results", async (t) => {
+    const store = await newSeededStore(t);
     await save(store, { "users/3": new User({ name: "Ann", age: 3 }) });
     let stats;
     const names = await store.openSession().query({ collection: "Users" }).statistics((s) => { stats = s; }).selectFields("name").distinct().all();
@@ -55,7 +55,7 @@ forEachClient((client, fresh) => {
   });
 
   test("filters without an index", async (t) => {
-    const session = (await filled(t)).openSession();
+    const session = (await newSeededStore(t)).openSession();
     let stats;
     const found = await session.query({ collection: "Users" }).filter((f) => f.greaterThan("age", 30)).statistics((s) => { stats = s; }).all();
     assert.deepEqual(found.map((u) => u.name), ["Ann"]);
@@ -66,7 +66,7 @@ forEachClient((client, fresh) => {
   });
 
   test("includes counters and compare-exchange values", async (t) => {
-    const store = await filled(t);
+    const store = await newSeededStore(t);
     const writer = store.openSession();
     writer.countersFor("users/1").increment("likes", 7);
     await writer.saveChanges();
@@ -90,7 +90,7 @@ forEachClient((client, fresh) => {
   });
 
   test("selects and includes time series", async (t) => {
-    const store = await filled(t);
+    const store = await newSeededStore(t);
     const writer = store.openSession();
     const series = writer.timeSeriesFor("users/1", "HeartRate");
     const begin = Date.UTC(2024, 2, 1, 10);
@@ -113,8 +113,8 @@ forEachClient((client, fresh) => {
     assert.equal(session.advanced.numberOfRequests, requests);
   });
 
-  test("does the same with what an index finds", async (t) => {
-    const session = (await filled(t)).openSession();
+  test("projects, filters and includes the results of an index query", async (t) => {
+    const session = (await newSeededStore(t)).openSession();
     const names = await session.query({ collection: "Users" }).whereGreaterThan("age", 30).selectFields("name").all();
     assert.deepEqual(names, ["Ann"]);
     const rows = await session.advanced.rawQuery(`
@@ -127,8 +127,8 @@ forEachClient((client, fresh) => {
     assert.equal(session.advanced.numberOfRequests, requests);
   });
 
-  test("streams projected rows", async (t) => {
-    const session = (await filled(t)).openSession();
+  test("streams projected results", async (t) => {
+    const session = (await newSeededStore(t)).openSession();
     const stream = await session.advanced.stream(session.advanced.rawQuery("from Users as u select { n: u.name }"));
     const names = [];
     for await (const item of stream) names.push(item.document.n);

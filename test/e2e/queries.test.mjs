@@ -1,13 +1,13 @@
-// Queries that collections answer without an index.
+// Tests for collection queries, which need no index.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { forEachClient, Order, save, User } from "./clients.mjs";
 
-forEachClient((client, fresh) => {
-  async function filled(t) {
-    const store = await fresh(t);
+forEachClient((client, newStore) => {
+  async function newSeededStore(t) {
+    const store = await newStore(t);
     const all = {};
     for (let i = 1; i <= 9; i++) all[`users/${i}`] = new User({ n: i, boss: "users/1" });
     for (let i = 1; i <= 3; i++) all[`orders/${i}`] = new Order({ n: i });
@@ -17,20 +17,20 @@ forEachClient((client, fresh) => {
 
   const numbers = (found) => found.map((d) => d.n).sort((a, b) => a - b);
 
-  test("from a collection, and from all documents", async (t) => {
-    const store = await filled(t);
+  test("queries a collection, and all documents", async (t) => {
+    const store = await newSeededStore(t);
     const session = store.openSession();
     assert.deepEqual(numbers(await session.advanced.rawQuery("from Users").all()), [1, 2, 3, 4, 5, 6, 7, 8, 9]);
     assert.deepEqual(numbers(await session.advanced.rawQuery("from 'orders'").all()), [1, 2, 3]);
     assert.deepEqual(numbers(await session.query({ collection: "Users" }).all()), [1, 2, 3, 4, 5, 6, 7, 8, 9]);
     const everything = await session.advanced.rawQuery("from @all_docs").all();
     assert.ok(everything.length >= 12, `got ${everything.length}`);
-    assert.equal((await session.query({ collection: "@all_docs" }).all()).length, everything.length); // it puts the name in quotes
+    assert.equal((await session.query({ collection: "@all_docs" }).all()).length, everything.length); // the client quotes the name
     assert.deepEqual(await session.advanced.rawQuery("from Nobody").all(), []);
   });
 
-  test("by id", async (t) => {
-    const session = (await filled(t)).openSession();
+  test("queries by ID", async (t) => {
+    const session = (await newSeededStore(t)).openSession();
     const one = session.advanced.rawQuery("from Users where id() = $id").addParameter("id", "USERS/3");
     assert.deepEqual(numbers(await one.all()), [3]);
     const several = session.advanced.rawQuery("from Users where id() in ($ids)").addParameter("ids", ["users/2", "users/5", "users/404"]);
@@ -40,14 +40,14 @@ forEachClient((client, fresh) => {
     assert.deepEqual(numbers(await other.all()), []);
   });
 
-  test("by the beginning of an id", async (t) => {
-    const session = (await filled(t)).openSession();
+  test("queries by ID prefix", async (t) => {
+    const session = (await newSeededStore(t)).openSession();
     const found = session.advanced.rawQuery("from @all_docs where startsWith(id(), 'orders/')");
     assert.deepEqual(numbers(await found.all()), [1, 2, 3]);
   });
 
-  test("page by page, with the number of all", async (t) => {
-    const session = (await filled(t)).openSession();
+  test("pages through results, and reports the total count", async (t) => {
+    const session = (await newSeededStore(t)).openSession();
     const seen = [];
     for (let start = 0; start < 12; start += 4) {
       let stats;
@@ -60,16 +60,16 @@ forEachClient((client, fresh) => {
     assert.equal(limited.length, 3);
   });
 
-  test("with includes", async (t) => {
-    const session = (await filled(t)).openSession();
+  test("includes referenced documents", async (t) => {
+    const session = (await newSeededStore(t)).openSession();
     await session.advanced.rawQuery("from Users where id() = 'users/7' include boss").all();
     const requests = session.advanced.numberOfRequests;
     assert.equal((await session.load("users/1")).n, 1);
     assert.equal(session.advanced.numberOfRequests, requests);
   });
 
-  test("refuses what cannot be read, and says where", async (t) => {
-    const session = (await filled(t)).openSession();
+  test("rejects a syntax error, and reports its position", async (t) => {
+    const session = (await newSeededStore(t)).openSession();
     await assert.rejects(session.advanced.rawQuery("from Users wher n = 3").all(), (err) => {
       assert.match(String(err.message), /wher|line 1/i);
       return true;

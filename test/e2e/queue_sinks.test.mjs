@@ -3,13 +3,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { forEachClient, raw } from "./clients.mjs";
+import { forEachClient, rawRequest } from "./clients.mjs";
 
-forEachClient((client, fresh) => {
+forEachClient((client, newStore) => {
   if (!client.AddQueueSinkOperation) return;
 
-  test("a queue sink is defined, tried, changed and deleted", async (t) => {
-    const store = await fresh(t);
+  test("a queue sink is defined, tested, updated and deleted", async (t) => {
+    const store = await newStore(t);
     const send = (operation) => store.maintenance.send(operation);
     const broker = Object.assign(new client.QueueConnectionString(), { name: "events", brokerType: "Kafka", kafkaConnectionSettings: { bootstrapServers: "127.0.0.1:9092" } });
     await send(new client.PutConnectionStringOperation(broker));
@@ -22,12 +22,12 @@ forEachClient((client, fresh) => {
     assert.deepEqual([info.taskName, info.taskState, info.mentorNode, info.brokerType, info.url], ["in", "Disabled", "A", "Kafka", "127.0.0.1:9092"]);
     assert.deepEqual(info.configuration.scripts, sink.scripts);
 
-    const { json } = await raw(store.urls[0], `/databases/${store.database}/admin/queue-sink/test?name=in`, { method: "POST", body: { Message: '{"Id":"users/1"}' } });
+    const { json } = await rawRequest(store.urls[0], `/databases/${store.database}/admin/queue-sink/test?name=in`, { method: "POST", body: { Message: '{"Id":"users/1"}' } });
     assert.deepEqual(json.Commands, [{ Type: "PUT", Id: "users/1", Document: { Id: "users/1", "@metadata": { "@collection": "Users" } } }]);
 
     const changed = await send(new client.UpdateQueueSinkOperation(taskId, { ...info.configuration, name: "renamed" }));
     assert.equal((await send(new client.GetOngoingTaskInfoOperation("renamed", "QueueSink"))).taskId, changed.taskId);
     await send(new client.DeleteOngoingTaskOperation(changed.taskId, "QueueSink"));
-    assert.equal((await raw(store.urls[0], `/databases/${store.database}/task?type=QueueSink&taskName=renamed`)).status, 404);
+    assert.equal((await rawRequest(store.urls[0], `/databases/${store.database}/task?type=QueueSink&taskName=renamed`)).status, 404);
   });
 });

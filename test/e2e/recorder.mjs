@@ -1,8 +1,11 @@
-// Stands between clients and a server and keeps what they say to each other: a line of JSON for each request with its answer, in the members of
-// RoundTrip in internal/server/api/apitest/contract.go, which reads them.
+// A recording proxy between clients and a server. It writes one line of JSON for each request and
+// its response, with the fields of RoundTrip in internal/server/api/apitest/contract.go, which
+// reads the records.
 //
-// The bytes go through as they come, in both directions, so that neither side can tell that somebody listens: a server may answer a bulk insert while the client still sends. What is kept is read
-// from a copy. All that happens in a thread of its own, as clients may be busy for seconds.
+// Bytes are forwarded unchanged as they arrive, in both directions, so that the proxy is
+// transparent: a server may respond to a bulk insert while the client is still sending. The records
+// are parsed from a copy. The proxy runs in a worker thread, because clients may block the main
+// thread for seconds.
 
 import { appendFileSync, mkdirSync } from "node:fs";
 import net from "node:net";
@@ -10,14 +13,14 @@ import path from "node:path";
 import { isMainThread, parentPort, Worker } from "node:worker_threads";
 import zlib from "node:zlib";
 
-// TRAFFIC is the folder for the records; without it nothing is recorded.
-export const TRAFFIC = process.env.ROOKERY_TRAFFIC;
+// TRAFFIC_DIR is the directory for the records. If it is not set, nothing is recorded.
+export const TRAFFIC_DIR = process.env.ROOKERY_TRAFFIC;
 
-const KEEP_BYTES = 1 << 20; // of a body; what is longer is marked as cut
-const FILE_BYTES = 16 << 20; // of all records of a process: what comes later goes through without one
-const UNPACK = { identity: (body) => body, gzip: zlib.gunzipSync, deflate: zlib.inflateSync, zstd: zlib.zstdDecompressSync };
+const BODY_BYTES_MAX = 1 << 20; // a longer body is marked as truncated
+const FILE_BYTES_MAX = 16 << 20; // per process; later traffic is forwarded but not recorded
+const DECODERS = { identity: (body) => body, gzip: zlib.gunzipSync, deflate: zlib.inflateSync, zstd: zlib.zstdDecompressSync };
 
-// freePort is a port that nobody listens on.
+// freePort returns an unused TCP port.
 export async function freePort() {
   const server = net.createServer();
   await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -28,155 +31,158 @@ export async function freePort() {
 
 let thread;
 
-// record listens in front of the server on port until the test t ends, and returns the URL for clients.
+// record starts a proxy for the server on port, and returns the proxy's URL. The proxy stops when
+// the test t ends.
 export async function record(t, port) {
   if (!thread) {
     thread = new Worker(new URL(import.meta.url));
     thread.unref();
   }
-  const answer = new Promise((resolve) => {
-    thread.on("message", function take(message) {
+  const listening = new Promise((resolve) => {
+    thread.on("message", function onMessage(message) {
       if (message.port !== port) return;
-      thread.off("message", take);
-      resolve(message.front);
+      thread.off("message", onMessage);
+      resolve(message.proxyPort);
     });
   });
   thread.postMessage({ open: port });
-  const front = await answer;
+  const proxyPort = await listening;
   t.after(() => thread.postMessage({ close: port }));
-  return `http://127.0.0.1:${front}`;
+  return `http://127.0.0.1:${proxyPort}`;
 }
 
-// serve is the thread: it listens before the servers on the ports that it is told.
+// serve runs in the worker thread. It starts and stops proxies as the main thread requests.
 function serve() {
-  mkdirSync(TRAFFIC, { recursive: true });
-  const file = path.join(TRAFFIC, `${process.pid}.ndjson`);
-  let left = FILE_BYTES;
-  const keep = (exchange) => {
-    const line = JSON.stringify(exchange) + "\n";
-    left -= line.length;
-    if (left > 0) appendFileSync(file, line);
+  mkdirSync(TRAFFIC_DIR, { recursive: true });
+  const file = path.join(TRAFFIC_DIR, `${process.pid}.ndjson`);
+  let bytesLeft = FILE_BYTES_MAX;
+  const writeRecord = (roundTrip) => {
+    const line = JSON.stringify(roundTrip) + "\n";
+    bytesLeft -= line.length;
+    if (bytesLeft > 0) appendFileSync(file, line);
   };
-  const fronts = new Map();
+  const stopByPort = new Map();
   parentPort.on("message", ({ open, close }) => {
-    fronts.get(close)?.();
-    if (open) fronts.set(open, listen(open, keep));
+    stopByPort.get(close)?.();
+    if (open) stopByPort.set(open, listen(open, writeRecord));
   });
 }
 
-// listen passes connections on to the server on port, and returns what ends that.
-function listen(port, keep) {
+// listen forwards connections to the server on port, and returns a function that stops the proxy.
+function listen(port, writeRecord) {
   const open = new Set();
-  const front = net.createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
+  const proxy = net.createServer({ allowHalfOpen: true, noDelay: true }, (client) => {
     const server = net.connect({ port, host: "127.0.0.1", allowHalfOpen: true, noDelay: true });
-    const talk = new Conversation(keep);
-    for (const [from, to, hears] of [[client, server, talk.asked], [server, client, talk.answered]]) {
+    const recorder = new ConnectionRecorder(writeRecord);
+    for (const [from, to, parser] of [[client, server, recorder.requests], [server, client, recorder.responses]]) {
       open.add(from);
-      from.on("data", (bytes) => hears.take(bytes));
+      from.on("data", (bytes) => parser.write(bytes));
       from.pipe(to);
       from.on("error", () => to.destroy());
-      from.on("close", () => { hears.end(); open.delete(from); if (from.readableEnded) to.end(); else to.destroy(); });
+      from.on("close", () => { parser.end(); open.delete(from); if (from.readableEnded) to.end(); else to.destroy(); });
     }
   });
-  front.listen(0, "127.0.0.1", () => parentPort.postMessage({ port, front: front.address().port }));
+  proxy.listen(0, "127.0.0.1", () => parentPort.postMessage({ port, proxyPort: proxy.address().port }));
   return () => {
-    front.close();
+    proxy.close();
     for (const socket of open) socket.destroy();
   };
 }
 
-// Conversation is what is said on one connection: requests, and their answers in the same order.
-class Conversation {
-  constructor(keep) {
-    this.waiting = []; // requests without an answer
-    this.asked = new Messages((message) => { this.waiting.push(message); });
-    this.answered = new Messages((message) => { message.of = this.waiting[0]; }, (message) => {
-      if (message.status === 101) this.asked.deaf = this.answered.deaf = true; // a WebSocket, which no document tells of
+// ConnectionRecorder pairs the requests on one connection with their responses, which arrive in the
+// same order.
+class ConnectionRecorder {
+  constructor(writeRecord) {
+    this.pending = []; // requests without a response
+    this.requests = new MessageParser((message) => { this.pending.push(message); });
+    this.responses = new MessageParser((message) => { message.request = this.pending[0]; }, (message) => {
+      if (message.status === 101) this.requests.upgraded = this.responses.upgraded = true; // a WebSocket, which the API description does not cover
       if (message.status < 200) return;
-      const request = this.waiting.shift();
-      if (!request) return; // the server gave up on what it could not read
+      const request = this.pending.shift();
+      if (!request) return; // the server rejected a request that it could not parse
       const [method, target] = request.start;
-      keep({
-        Method: method, Target: target, Type: request.headers["content-type"] ?? "", Body: request.text(), BodyCut: request.cut,
-        Status: message.status, AnswerType: message.headers["content-type"] ?? "", Answer: message.text(), Cut: message.cut,
+      writeRecord({
+        Method: method, Target: target, Type: request.headers["content-type"] ?? "", Body: request.text(), BodyCut: request.truncated,
+        Status: message.status, AnswerType: message.headers["content-type"] ?? "", Answer: message.text(), Cut: message.truncated,
       });
     });
   }
 }
 
-// Messages reads the messages of HTTP/1.1 (RFC 9112) that come in one direction, and tells of the beginning and the end of each.
-class Messages {
-  constructor(begins, ends = () => {}) {
-    Object.assign(this, { begins, ends, rest: Buffer.alloc(0), message: null, deaf: false });
+// MessageParser parses the HTTP/1.1 messages (RFC 9112) in one direction of a connection. It calls
+// onStart after the header of each message, and onEnd after its body.
+class MessageParser {
+  constructor(onStart, onEnd = () => {}) {
+    Object.assign(this, { onStart, onEnd, buffer: Buffer.alloc(0), message: null, upgraded: false });
   }
 
-  take(bytes) {
-    this.rest = this.rest.length ? Buffer.concat([this.rest, bytes]) : bytes;
-    while (!this.deaf && this.#step());
-    if (this.deaf) this.rest = Buffer.alloc(0);
+  write(bytes) {
+    this.buffer = this.buffer.length ? Buffer.concat([this.buffer, bytes]) : bytes;
+    while (!this.upgraded && this.#step());
+    if (this.upgraded) this.buffer = Buffer.alloc(0);
   }
 
-  // end tells that no more comes, which ends an answer without a length.
+  // end signals the end of the stream, which completes a response that has no length.
   end() {
-    if (this.message?.left === Infinity) this.#finish();
+    if (this.message?.remaining === Infinity) this.#finish();
   }
 
-  // #step reads what is next, and says whether there was enough of it.
+  // #step parses the next piece of input, and reports whether enough data was available.
   #step() {
     const { message } = this;
-    if (!message) return this.#head();
-    if (message.left > 0) {
-      const part = this.rest.subarray(0, message.left);
-      message.keep(part);
-      message.left -= part.length;
-      this.rest = this.rest.subarray(part.length);
-      if (message.left === 0 && !message.chunked) this.#finish();
+    if (!message) return this.#readHeader();
+    if (message.remaining > 0) {
+      const part = this.buffer.subarray(0, message.remaining);
+      message.appendBody(part);
+      message.remaining -= part.length;
+      this.buffer = this.buffer.subarray(part.length);
+      if (message.remaining === 0 && !message.chunked) this.#finish();
       return part.length > 0;
     }
-    const line = this.#until("\r\n"); // of a chunk: its length, the end of its bytes, or a trailer
+    const line = this.#readUntil("\r\n"); // a chunk size, the end of a chunk, or a trailer
     if (line === null) return false;
-    if (message.last && line === "") this.#finish();
-    else if (!message.last && line !== "") {
-      message.left = parseInt(line, 16);
-      message.last = message.left === 0;
+    if (message.lastChunk && line === "") this.#finish();
+    else if (!message.lastChunk && line !== "") {
+      message.remaining = parseInt(line, 16);
+      message.lastChunk = message.remaining === 0;
     }
     return true;
   }
 
-  #head() {
-    const head = this.#until("\r\n\r\n");
+  #readHeader() {
+    const head = this.#readUntil("\r\n\r\n");
     if (head === null) return false;
     const [start, ...lines] = head.split("\r\n");
     const message = this.message = new Message(start.split(" "), lines);
-    this.begins(message);
+    this.onStart(message);
     const { headers, status } = message;
-    const bodiless = status < 200 || status === 204 || status === 304 || message.of?.start[0] === "HEAD";
+    const bodiless = status < 200 || status === 204 || status === 304 || message.request?.start[0] === "HEAD";
     message.chunked = !bodiless && /chunked/i.test(headers["transfer-encoding"] ?? "");
-    if (!message.chunked && !bodiless) message.left = Number(headers["content-length"] ?? (status ? Infinity : 0));
-    if (!message.chunked && message.left === 0) this.#finish();
+    if (!message.chunked && !bodiless) message.remaining = Number(headers["content-length"] ?? (status ? Infinity : 0));
+    if (!message.chunked && message.remaining === 0) this.#finish();
     return true;
   }
 
-  #until(mark) {
-    const end = this.rest.indexOf(mark);
+  #readUntil(delimiter) {
+    const end = this.buffer.indexOf(delimiter);
     if (end < 0) return null;
-    const text = this.rest.toString("latin1", 0, end);
-    this.rest = this.rest.subarray(end + mark.length);
+    const text = this.buffer.toString("latin1", 0, end);
+    this.buffer = this.buffer.subarray(end + delimiter.length);
     return text;
   }
 
   #finish() {
     const { message } = this;
-    message.whole = true;
+    message.complete = true;
     this.message = null;
-    this.ends(message);
+    this.onEnd(message);
   }
 }
 
-// Message is a request or an answer, with the beginning of its body.
+// Message is a request or a response, with its body if that fits in BODY_BYTES_MAX.
 class Message {
   constructor(start, lines) {
-    Object.assign(this, { start, headers: {}, left: 0, last: false, whole: false, cut: false, bytes: 0, parts: [] });
+    Object.assign(this, { start, headers: {}, remaining: 0, lastChunk: false, complete: false, truncated: false, bytes: 0, parts: [] });
     this.status = start[0].startsWith("HTTP/") ? Number(start[1]) : undefined;
     for (const line of lines) {
       const colon = line.indexOf(":");
@@ -184,23 +190,24 @@ class Message {
     }
   }
 
-  keep(part) {
+  appendBody(part) {
     this.bytes += part.length;
-    if (this.bytes > KEEP_BYTES) {
-      this.cut = true;
+    if (this.bytes > BODY_BYTES_MAX) {
+      this.truncated = true;
       this.parts = [];
     } else this.parts.push(Buffer.from(part));
   }
 
-  // text is the body, or nothing when not all of it was kept, or it does not unpack.
+  // text returns the decoded body. If the body is incomplete or cannot be decompressed, it marks
+  // the message as truncated and returns "".
   text() {
-    this.cut ||= !this.whole;
-    if (this.cut) return "";
+    this.truncated ||= !this.complete;
+    if (this.truncated) return "";
     const body = Buffer.concat(this.parts);
     try {
-      return UNPACK[this.headers["content-encoding"] ?? "identity"](body).toString("utf8");
+      return DECODERS[this.headers["content-encoding"] ?? "identity"](body).toString("utf8");
     } catch {
-      this.cut = true;
+      this.truncated = true;
       return "";
     }
   }

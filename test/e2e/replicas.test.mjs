@@ -6,12 +6,12 @@ import { writeFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 
-import { forEachClient, openStore, raw, save, User } from "./clients.mjs";
+import { forEachClient, openStore, rawRequest, save, User } from "./clients.mjs";
 import { startCluster, until } from "./nodes.mjs";
 import { Server, tempDir } from "./server.mjs";
 
 forEachClient((client) => {
-  test("nodes and replicas come, move and go", async (t) => {
+  test("nodes are added, and replicas are added, reordered, moved and deleted", async (t) => {
     const nodes = await Promise.all([0, 1, 2].map(() => Server.start(t)));
     const [a, b, c] = nodes.map(({ url }) => url);
     const store = openStore(t, client, a, "Shop");
@@ -23,55 +23,56 @@ forEachClient((client) => {
 
     const { server } = store.maintenance;
     const topology = async () => (await server.send(new client.GetDatabaseRecordOperation("Shop"))).topology;
-    // members waits until the database has these, in this order, and clients are told so by each node.
-    const members = async (...tags) => {
+    // waitForMembers waits until the database has these members in this order, and every node
+    // reports that topology to clients.
+    const waitForMembers = async (...tags) => {
       await until(`the members are ${tags}`, async () => JSON.stringify((await topology()).members) === JSON.stringify(tags));
       for (const url of [a, b, c]) {
-        await until(`${url} says so`, async () => JSON.stringify((await raw(url, "/topology?name=Shop")).json.Nodes.map((n) => n.ClusterTag)) === JSON.stringify(tags));
+        await until(`${url} reports the new topology`, async () => JSON.stringify((await rawRequest(url, "/topology?name=Shop")).json.Nodes.map((n) => n.ClusterTag)) === JSON.stringify(tags));
       }
     };
-    const made = await server.send(new client.CreateDatabaseOperation({ databaseName: "Shop" }));
-    assert.deepEqual(made.topology.members, ["A"]);
+    const created = await server.send(new client.CreateDatabaseOperation({ databaseName: "Shop" }));
+    assert.deepEqual(created.topology.members, ["A"]);
     await save(store, { "users/1": new User({ name: "Ada" }) });
 
     const added = await server.send(new client.AddDatabaseNodeOperation("Shop", "B"));
     assert.deepEqual(added.topology.promotables, ["B"]);
-    await members("A", "B");
+    await waitForMembers("A", "B");
     await server.send(new client.AddDatabaseNodeOperation("Shop"));
-    await members("A", "B", "C");
-    await server.send(new client.PromoteDatabaseNodeOperation("Shop", "C")); // it is one already
+    await waitForMembers("A", "B", "C");
+    await server.send(new client.PromoteDatabaseNodeOperation("Shop", "C")); // C is already a member
     await assert.rejects(server.send(new client.AddDatabaseNodeOperation("Shop")), /already exists on all the nodes of the cluster/);
 
     await server.send(new client.ReorderDatabaseMembersOperation("Shop", ["C", "A", "B"]));
-    await members("C", "A", "B");
-    const onTwo = { ...await topology(), members: ["B", "C"] };
-    const moved = await server.send(new client.ModifyDatabaseTopologyOperation("Shop", onTwo, onTwo)); // version 7 reads the last one
+    await waitForMembers("C", "A", "B");
+    const twoNodeTopology = { ...await topology(), members: ["B", "C"] };
+    const moved = await server.send(new client.ModifyDatabaseTopologyOperation("Shop", twoNodeTopology, twoNodeTopology)); // client 7 reads the last argument
     assert.ok(moved.raftCommandIndex > 0);
-    await members("B", "C");
+    await waitForMembers("B", "C");
 
     const deleted = await server.send(new client.DeleteDatabasesOperation({ databaseNames: ["Shop"], hardDelete: true, fromNodes: ["B"], timeToWaitForConfirmation: 15000 }));
     assert.deepEqual(deleted.pendingDeletes, []);
-    await members("C");
+    await waitForMembers("C");
     // The client knows only A. It fails once, and then finds the last replica.
     const load = () => store.openSession().load("users/1");
     assert.equal((await load().catch(load)).name, "Ada");
   });
 });
 
-test("a node that is removed hands over an encrypted database", async (t) => {
+test("a removed node hands over its replica of an encrypted database", async (t) => {
   const masterKey = path.join(tempDir(t), "master.key");
   writeFileSync(masterKey, randomBytes(32), { mode: 0o600 });
   const [a, b] = await startCluster(t, [`--Security.MasterKey.Path=${masterKey}`, "--Security.UnsecuredEncryption.Allowed=true"]);
   const key = randomBytes(32).toString("base64");
-  for (const { url } of [a, b]) await raw(url, "/admin/secrets?name=Shop", { method: "POST", body: key });
-  await raw(b.url, "/admin/databases?name=Shop", { method: "PUT", body: { DatabaseName: "Shop", Encrypted: true, Topology: { Members: ["A", "B"] } } });
-  await raw(b.url, "/databases/Shop/docs?id=last", { method: "PUT", body: {} });
-  const removed = await raw(a.url, "/admin/cluster/node?nodeTag=B", { method: "DELETE" });
+  for (const { url } of [a, b]) await rawRequest(url, "/admin/secrets?name=Shop", { method: "POST", body: key });
+  await rawRequest(b.url, "/admin/databases?name=Shop", { method: "PUT", body: { DatabaseName: "Shop", Encrypted: true, Topology: { Members: ["A", "B"] } } });
+  await rawRequest(b.url, "/databases/Shop/docs?id=last", { method: "PUT", body: {} });
+  const removed = await rawRequest(a.url, "/admin/cluster/node?nodeTag=B", { method: "DELETE" });
   assert.equal(removed.status, 200, removed.text);
-  assert.equal((await raw(a.url, "/databases/Shop/docs?id=last")).status, 200);
+  assert.equal((await rawRequest(a.url, "/databases/Shop/docs?id=last")).status, 200);
 });
 
-test("a node with another election timeout cannot join", async (t) => {
+test("a node with a different election timeout cannot join", async (t) => {
   const [a, b] = await Promise.all([Server.start(t), Server.start(t, ["--RunInMemory=true", "--Cluster.ElectionTimeoutInMs=500"])]);
-  assert.match((await raw(a.url, `/admin/cluster/node?url=${b.url}`, { method: "PUT" })).text, /ElectionTimeoutInMs is 300 on node A .* and 500 on the joining node/);
+  assert.match((await rawRequest(a.url, `/admin/cluster/node?url=${b.url}`, { method: "PUT" })).text, /ElectionTimeoutInMs is 300 on node A .* and 500 on the joining node/);
 });

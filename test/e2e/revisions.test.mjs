@@ -1,19 +1,19 @@
-// Revisions: configuration, reading, deletes, and those that a session asks for.
+// Tests for revisions: configuration, reads, deletes, and forced creation from a session.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { forEachClient, raw, save, User } from "./clients.mjs";
+import { forEachClient, rawRequest, save, User } from "./clients.mjs";
 
-forEachClient((client, fresh) => {
-  const keep = async (store, fields) => {
+forEachClient((client, newStore) => {
+  const configureRevisions = async (store, fields) => {
     const collection = Object.assign(new client.RevisionsCollectionConfiguration(), fields);
     const configuration = new client.RevisionsConfiguration();
     configuration.collections = new Map([["Users", collection]]);
-    const answer = await store.maintenance.send(new client.ConfigureRevisionsOperation(configuration));
-    assert.ok(answer.raftCommandIndex > 0);
+    const response = await store.maintenance.send(new client.ConfigureRevisionsOperation(configuration));
+    assert.ok(response.raftCommandIndex > 0);
   };
-  const write = async (store, id, name) => {
+  const writeName = async (store, id, name) => {
     const session = store.openSession();
     const user = await session.load(id);
     if (user) user.name = name;
@@ -21,10 +21,10 @@ forEachClient((client, fresh) => {
     await session.saveChanges();
   };
 
-  test("keeps each state of a document", async (t) => {
-    const store = await fresh(t);
-    await keep(store, { minimumRevisionsToKeep: 10 });
-    for (const name of ["Ada", "Eve", "Joy"]) await write(store, "users/1", name);
+  test("keeps a revision for each write", async (t) => {
+    const store = await newStore(t);
+    await configureRevisions(store, { minimumRevisionsToKeep: 10 });
+    for (const name of ["Ada", "Eve", "Joy"]) await writeName(store, "users/1", name);
     const session = store.openSession();
     const revisions = await session.advanced.revisions.getFor("users/1");
     assert.deepEqual(revisions.map((r) => r.name), ["Joy", "Eve", "Ada"]);
@@ -39,21 +39,21 @@ forEachClient((client, fresh) => {
     assert.equal(stats.countOfRevisionDocuments, 3);
   });
 
-  test("gives etags to a document and then to its revision", async (t) => {
-    const store = await fresh(t);
-    await keep(store, {});
+  test("assigns an etag to a document, and the next etag to its revision", async (t) => {
+    const store = await newStore(t);
+    await configureRevisions(store, {});
     await save(store, { "users/1": new User({ name: "a" }), "users/2": new User({ name: "b" }) });
     const stats = await store.maintenance.send(new client.GetStatisticsOperation());
     const session = store.openSession();
     assert.equal((await session.advanced.revisions.get(`A:3-${stats.databaseId}`)).name, "b");
-    for (let i = 0; i < 10; i++) await write(store, "users/1", `name ${i}`);
+    for (let i = 0; i < 10; i++) await writeName(store, "users/1", `name ${i}`);
     assert.equal((await store.openSession().advanced.revisions.get(`A:23-${stats.databaseId}`)).name, "name 9");
   });
 
-  test("keeps the newest, finds one by date, and remembers deletes", async (t) => {
-    const store = await fresh(t);
-    await keep(store, { minimumRevisionsToKeep: 4 });
-    for (let i = 0; i < 6; i++) await write(store, "users/1", `name ${i}`);
+  test("keeps the newest revisions, finds one by date, and records deletes", async (t) => {
+    const store = await newStore(t);
+    await configureRevisions(store, { minimumRevisionsToKeep: 4 });
+    for (let i = 0; i < 6; i++) await writeName(store, "users/1", `name ${i}`);
     const session = store.openSession();
     const kept = await session.advanced.revisions.getFor("users/1");
     assert.deepEqual(kept.map((r) => r.name), ["name 5", "name 4", "name 3", "name 2"]);
@@ -66,19 +66,19 @@ forEachClient((client, fresh) => {
     assert.match(after[0]["@flags"], /DeleteRevision/);
   });
 
-  test("purges with the document where that is wanted", async (t) => {
-    const store = await fresh(t);
-    await keep(store, { purgeOnDelete: true });
-    await write(store, "users/1", "a");
-    await write(store, "users/1", "b");
+  test("purgeOnDelete deletes the revisions with their document", async (t) => {
+    const store = await newStore(t);
+    await configureRevisions(store, { purgeOnDelete: true });
+    await writeName(store, "users/1", "a");
+    await writeName(store, "users/1", "b");
     const session = store.openSession();
     await session.delete("users/1");
     await session.saveChanges();
     assert.deepEqual(await store.openSession().advanced.revisions.getFor("users/1"), []);
   });
 
-  test("makes one when a session asks for it", async (t) => {
-    const store = await fresh(t);
+  test("a session can force the creation of a revision", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "a" }) });
     const session = store.openSession();
     const user = await session.load("users/1");
@@ -98,12 +98,12 @@ forEachClient((client, fresh) => {
     await assert.rejects(unsaved.saveChanges(), /Can't force revision creation - the document was not saved on the server yet/);
   });
 
-  test("comes with the documents that name it", async (t) => {
-    const store = await fresh(t);
-    await keep(store, {});
-    await write(store, "users/1", "a");
+  test("includes revisions that a document references", async (t) => {
+    const store = await newStore(t);
+    await configureRevisions(store, {});
+    await writeName(store, "users/1", "a");
     const [first] = await store.openSession().advanced.revisions.getMetadataFor("users/1");
-    await write(store, "users/1", "b");
+    await writeName(store, "users/1", "b");
     await save(store, { "users/2": new User({ contract: first["@change-vector"] }) });
     const session = store.openSession();
     await session.load("users/2", { includes: (i) => i.includeRevisions("contract") });
@@ -112,13 +112,13 @@ forEachClient((client, fresh) => {
     assert.equal(session.advanced.numberOfRequests, 1);
   });
 
-  // begin starts an operation and waits for its result.
-  const begin = async (store, path, body) => {
+  // runOperation starts an operation and waits for its result.
+  const runOperation = async (store, path, body) => {
     const url = `/databases/${store.database}`;
-    const started = await raw(store.urls[0], url + path, { method: "POST", body });
+    const started = await rawRequest(store.urls[0], url + path, { method: "POST", body });
     assert.equal(started.status, 202, started.text);
     for (;;) {
-      const { json } = await raw(store.urls[0], `${url}/operations/state?id=${started.json.OperationId}`);
+      const { json } = await rawRequest(store.urls[0], `${url}/operations/state?id=${started.json.OperationId}`);
       if (json.Status !== "InProgress") {
         assert.equal(json.Status, "Completed", JSON.stringify(json));
         return json.Result;
@@ -127,30 +127,30 @@ forEachClient((client, fresh) => {
     }
   };
 
-  test("brings a document back, and a whole database", async (t) => {
-    const store = await fresh(t);
-    await keep(store, {});
-    await write(store, "users/1", "a");
+  test("reverts a document, and a whole database", async (t) => {
+    const store = await newStore(t);
+    await configureRevisions(store, {});
+    await writeName(store, "users/1", "a");
     await save(store, { "users/2": new User({ name: "stays" }) });
-    const attach = store.openSession();
-    attach.advanced.attachments.store("users/1", "note.txt", Buffer.from("hello"), "text/plain");
-    attach.countersFor("users/1").increment("likes", 3);
-    await attach.saveChanges();
-    const [then] = await store.openSession().advanced.revisions.getMetadataFor("users/1");
-    const time = new Date(Date.parse(then["@last-modified"]) + 1).toISOString();
+    const attachSession = store.openSession();
+    attachSession.advanced.attachments.store("users/1", "note.txt", Buffer.from("hello"), "text/plain");
+    attachSession.countersFor("users/1").increment("likes", 3);
+    await attachSession.saveChanges();
+    const [target] = await store.openSession().advanced.revisions.getMetadataFor("users/1");
+    const time = new Date(Date.parse(target["@last-modified"]) + 1).toISOString();
     await new Promise((resolve) => { setTimeout(resolve, 5); });
 
     const session = store.openSession();
     session.advanced.attachments.delete("users/1", "note.txt");
     session.countersFor("users/1").delete("likes");
     await session.saveChanges();
-    await write(store, "users/1", "b");
-    await write(store, "users/3", "new");
-    const reverted = await raw(store.urls[0], `/databases/${store.database}/revisions/revert/docs`, {
-      method: "POST", body: { IdToChangeVector: { "users/1": then["@change-vector"] } },
+    await writeName(store, "users/1", "b");
+    await writeName(store, "users/3", "new");
+    const reverted = await rawRequest(store.urls[0], `/databases/${store.database}/revisions/revert/docs`, {
+      method: "POST", body: { IdToChangeVector: { "users/1": target["@change-vector"] } },
     });
     assert.equal(reverted.status, 204, reverted.text);
-    const isBack = async () => {
+    const assertReverted = async () => {
       const reader = store.openSession();
       const user = await reader.load("users/1");
       assert.equal(user.name, "a");
@@ -158,29 +158,29 @@ forEachClient((client, fresh) => {
       assert.deepEqual(reader.advanced.attachments.getNames(user).map((a) => a.name), ["note.txt"]);
       assert.match(reader.advanced.getMetadataFor(user)["@flags"], /Reverted/);
     };
-    await isBack();
+    await assertReverted();
 
-    const gone = store.openSession();
-    await gone.delete("users/1");
-    await gone.saveChanges();
-    const result = await begin(store, "/revisions/revert", { Time: time });
+    const deleteSession = store.openSession();
+    await deleteSession.delete("users/1");
+    await deleteSession.saveChanges();
+    const result = await runOperation(store, "/revisions/revert", { Time: time });
     assert.equal(result.RevertedDocuments, 2);
-    await isBack();
+    await assertReverted();
     const reader = store.openSession();
     assert.equal(await reader.load("users/3"), null);
     assert.equal((await reader.load("users/2")).name, "stays");
   });
 
   test("enforces the configuration, and deletes revisions", async (t) => {
-    const store = await fresh(t);
-    await keep(store, {});
-    for (let i = 0; i < 5; i++) await write(store, "users/1", `name ${i}`);
-    await keep(store, { minimumRevisionsToKeep: 2 });
+    const store = await newStore(t);
+    await configureRevisions(store, {});
+    for (let i = 0; i < 5; i++) await writeName(store, "users/1", `name ${i}`);
+    await configureRevisions(store, { minimumRevisionsToKeep: 2 });
     const count = () => store.openSession().advanced.revisions.getCountFor("users/1");
     assert.equal(await count(), 5);
-    assert.equal((await begin(store, "/admin/revisions/config/enforce", {})).RemovedRevisions, 3);
+    assert.equal((await runOperation(store, "/admin/revisions/config/enforce", {})).RemovedRevisions, 3);
     assert.equal(await count(), 2);
-    const deleted = await raw(store.urls[0], `/databases/${store.database}/admin/revisions`, { method: "DELETE", body: { DocumentIds: ["users/1"] } });
+    const deleted = await rawRequest(store.urls[0], `/databases/${store.database}/admin/revisions`, { method: "DELETE", body: { DocumentIds: ["users/1"] } });
     assert.deepEqual(deleted.json, { TotalDeletes: 2 });
     assert.equal(await count(), 0);
   });

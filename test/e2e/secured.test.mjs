@@ -1,4 +1,4 @@
-// A server with TLS: the official clients use the certificates that it makes, and manage them.
+// Tests a server with TLS: the official clients use and manage the certificates that it issues.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -13,14 +13,14 @@ forEachClient((client) => {
   test("a certificate is created, used, changed and revoked", async (t) => {
     const dir = tempDir(t);
     const args = ["--secure", "--ServerUrl=https://127.0.0.1:0", "--RunInMemory=true", `--DataDir=${dir}`];
-    const { url } = await Server.start(t, args, { startMs: 60_000 }); // finding an RSA key takes a random time
+    const { url } = await Server.start(t, args, { startMs: 60_000 }); // generating an RSA key takes a random amount of time
     const open = (file) => {
       const store = new client.DocumentStore(url, "Shop", { type: "pfx", certificate: readFileSync(path.join(dir, file)), password: "" });
       t.after(() => store.dispose());
       return store.initialize();
     };
     const cert = (verb, ...rest) => execFileSync(BINARY, ["cert", verb, url, ...rest, "--cert=certificates/admin.pem"], { cwd: dir, encoding: "utf8", stdio: "pipe" });
-    const refused = (work) => assert.rejects(work, { name: "AuthorizationException" });
+    const assertUnauthorized = (action) => assert.rejects(action, { name: "AuthorizationException" });
 
     const admin = open("certificates/admin.pfx");
     await admin.maintenance.server.send(new client.CreateDatabaseOperation({ databaseName: "Shop", encrypted: true }));
@@ -30,7 +30,7 @@ forEachClient((client) => {
     assert.throws(() => cert("create", "app.pfx"), /exists/);
     const app = open("app.pfx");
     assert.equal((await app.openSession().load("users/1")).name, "Ada");
-    await refused(() => save(app, { "users/2": new User({}) }));
+    await assertUnauthorized(() => save(app, { "users/2": new User({}) }));
 
     const { thumbprint } = (await admin.maintenance.server.send(new client.GetCertificatesOperation(0, 20))).find((c) => c.name === "app");
     cert("edit", thumbprint, "--access=Shop=ReadWrite");
@@ -38,12 +38,12 @@ forEachClient((client) => {
     await save(app, { "users/2": new User({}) });
 
     await admin.maintenance.server.send(new client.DeleteCertificateOperation(thumbprint));
-    await refused(() => app.openSession().load("users/1"));
+    await assertUnauthorized(() => app.openSession().load("users/1"));
     cert("add", "app.pfx", "--clearance=Operator");
     assert.ok(await app.openSession().load("users/2"));
     const { rawData } = await app.maintenance.server.send(new client.CreateClientCertificateOperation("other", {}, "ValidUser"));
     assert.equal(rawData.subarray(0, 2).toString(), "PK");
     cert("revoke", thumbprint);
-    await refused(() => app.openSession().load("users/2"));
+    await assertUnauthorized(() => app.openSession().load("users/2"));
   });
 });

@@ -1,4 +1,5 @@
-// Three secured nodes from the lines that the first one prints, and the official clients on them.
+// Tests the official clients against three secured nodes, which join with the command that the
+// first node prints.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -11,25 +12,25 @@ import { until } from "./nodes.mjs";
 import { BINARY, Server, tempDir } from "./server.mjs";
 
 forEachClient((client) => {
-  test("three nodes join with one line, and serve through a rotation and a kill", async (t) => {
+  test("three nodes join with one command, and keep serving after a CA rotation and a node failure", async (t) => {
     const dir = tempDir(t);
     const start = (name, args) => Server.start(t, ["--ServerUrl=https://127.0.0.1:0", `--DataDir=${path.join(dir, name)}`, ...args], { startMs: 60_000 });
     const pfx = path.join(dir, "a", "certificates", "admin.pfx");
     const run = (...args) => execFileSync(BINARY, [...args, `--cert=${pfx}`], { encoding: "utf8", stdio: "pipe" });
-    const joining = (text) => /rookery serve (--join \S+ --token \S+)\n/.exec(text)?.[1].split(" ");
+    const parseJoinArgs = (text) => /rookery serve (--join \S+ --token \S+)\n/.exec(text)?.[1].split(" ");
 
     const a = await start("a", ["--secure"]);
-    await until("the line to join with", () => joining(a.output));
-    const others = await Promise.all(["b", "c"].map((name) => start(name, joining(a.output))));
-    await until("they say so", () => others.every((n) => /This is node [BC] of the cluster/.test(n.output)));
-    await until("all vote", () => run("cluster", "status", a.url).match(/"Role":"Member"/g)?.length === 3);
+    await until("the join command is printed", () => parseJoinArgs(a.output));
+    const others = await Promise.all(["b", "c"].map((name) => start(name, parseJoinArgs(a.output))));
+    await until("both nodes report that they have joined", () => others.every((n) => /This is node [BC] of the cluster/.test(n.output)));
+    await until("all nodes are voters", () => run("cluster", "status", a.url).match(/"Role":"Member"/g)?.length === 3);
     assert.match(run("cluster", "token", "list", a.url), /first start +Member .* 2\b/);
 
-    const revoked = joining(run("cluster", "token", "create", a.url, "--name=late", "--uses=1"));
+    const revoked = parseJoinArgs(run("cluster", "token", "create", a.url, "--name=late", "--uses=1"));
     run("cluster", "token", "revoke", a.url, /(\S+) +late/.exec(run("cluster", "token", "list", a.url))[1]);
     const late = await start("d", revoked);
     assert.equal((await late.exit()).code, 1);
-    await until("its message", () => /join token.*\[token-unknown\]/.test(late.output));
+    await until("the revoked token is reported", () => /join token.*\[token-unknown\]/.test(late.output));
     assert.throws(() => execFileSync(BINARY, ["serve", `--ServerUrl=${a.url}`, "--RunInMemory=true"], { stdio: "pipe" }), /port-in-use/);
 
     const store = new client.DocumentStore([a.url, ...others.map((n) => n.url)], "Shop", { type: "pfx", certificate: readFileSync(pfx), password: "" });

@@ -7,17 +7,18 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { fileURLToPath } from "node:url";
 
-import { freePort, record, TRAFFIC } from "./recorder.mjs";
+import { freePort, record, TRAFFIC_DIR } from "./recorder.mjs";
 
 const here = path.dirname(fileURLToPath(import.meta.url));
 
-// BINARY is what is tested: "make build" puts it there, ROOKERY_BIN names another one.
+// BINARY is the path of the binary under test: the output of "make build", or ROOKERY_BIN if set.
 export const BINARY = process.env.ROOKERY_BIN ?? path.join(here, "..", "..", "bin", "rookery");
 
-const START_MS = 5000; // what the clients' driver allows
-const STOP_MS = 10000;
+const START_TIMEOUT_MS = 5000; // the limit of the clients' test drivers
+const STOP_TIMEOUT_MS = 10000;
 
-// A folder that is removed when the test (or suite) t ends. On the disk of the checkout: some temporary folders are in memory.
+// tempDir creates a directory that is removed when the test or suite t ends. Some systems keep
+// temporary directories in memory; set ROOKERY_E2E_DIR to use a real disk, such as the checkout's.
 export function tempDir(t) {
   const dir = mkdtempSync(path.join(process.env.ROOKERY_E2E_DIR ?? tmpdir(), "rookery-e2e-"));
   t.after(() => rmSync(dir, { recursive: true, force: true }));
@@ -25,11 +26,12 @@ export function tempDir(t) {
 }
 
 export class Server {
-  // start runs the binary with the arguments that drivers pass, args behind them, and waits for its address.
-  static async start(t, args = ["--RunInMemory=true"], { parent = process.pid, startMs = START_MS } = {}) {
+  // start runs the binary with the test drivers' arguments followed by args, and waits until it
+  // prints its URL.
+  static async start(t, args = ["--RunInMemory=true"], { parent = process.pid, startMs = START_TIMEOUT_MS } = {}) {
     const settings = path.join(tempDir(t), "settings.json");
     writeFileSync(settings, "{}");
-    const recorded = TRAFFIC && !args.some((arg) => /ServerUrl/i.test(arg));
+    const recorded = TRAFFIC_DIR && !args.some((arg) => /ServerUrl/i.test(arg));
     const port = recorded ? await freePort() : 0;
     const child = spawn(BINARY, [
       "--config-path", settings,
@@ -44,33 +46,34 @@ export class Server {
     ], { stdio: ["pipe", "pipe", "pipe"] });
     const server = new Server(child);
     t.after(() => server.kill());
-    server.url = await server.#address(startMs);
+    server.url = await server.#waitForUrl(startMs);
     return server;
   }
 
   constructor(child) {
     this.child = child;
     this.output = "";
-    this.ended = once(child, "exit").then(([code, signal]) => ({ code, signal }));
+    this.exited = once(child, "exit").then(([code, signal]) => ({ code, signal }));
     for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding("utf8");
       stream.on("data", (text) => { this.output += text; });
     }
   }
 
-  async #address(startMs) {
+  async #waitForUrl(startMs) {
     const found = new Promise((resolve) => {
       this.child.stdout.on("data", () => {
         const match = /^Server available on: (\S+)$/m.exec(this.output);
         if (match) resolve(match[1]);
       });
     });
-    const gone = this.ended.then(({ code }) => { throw new Error(`the server ended with ${code}:\n${this.output}`); });
-    return within(startMs, "the server's address", Promise.race([found, gone]));
+    const exitedEarly = this.exited.then(({ code }) => { throw new Error(`the server exited with ${code}:\n${this.output}`); });
+    return within(startMs, "the server's address", Promise.race([found, exitedEarly]));
   }
 
-  // askToStop ends the server as the drivers do: the words, without a line end.
-  askToStop() {
+  // shutdown stops the server as the test drivers do: it writes the shutdown command to standard
+  // input, without a newline.
+  shutdown() {
     this.child.stdin.write("shutdown no-confirmation");
     return this.exit();
   }
@@ -82,17 +85,17 @@ export class Server {
 
   async kill() {
     if (this.child.exitCode === null && this.child.signalCode === null) this.child.kill("SIGKILL");
-    return this.ended;
+    return this.exited;
   }
 
   exit() {
-    return within(STOP_MS, "the server's end", this.ended);
+    return within(STOP_TIMEOUT_MS, "the server to exit", this.exited);
   }
 }
 
 // within fails when promise takes longer than ms.
 export function within(ms, what, promise) {
   let timer;
-  const late = new Promise((_, reject) => { timer = setTimeout(() => reject(new Error(`waited ${ms} ms for ${what}`)), ms); });
-  return Promise.race([promise, late]).finally(() => clearTimeout(timer));
+  const timeout = new Promise((_, reject) => { timer = setTimeout(() => reject(new Error(`waited ${ms} ms for ${what}`)), ms); });
+  return Promise.race([promise, timeout]).finally(() => clearTimeout(timer));
 }

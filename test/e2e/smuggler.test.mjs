@@ -1,4 +1,5 @@
-// Export and import, as the official clients do them: to a file, from one, and from database to database.
+// Tests for export and import with the official clients: to a file, from a file, and between
+// databases.
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -9,18 +10,18 @@ import { gunzipSync } from "node:zlib";
 
 import * as client5 from "ravendb-5";
 
-import { forEachClient, raw, save, User } from "./clients.mjs";
+import { forEachClient, rawRequest, save, User } from "./clients.mjs";
 import { BINARY, Server, tempDir } from "./server.mjs";
 
-forEachClient((client, fresh) => {
-  const options = (fields) => Object.assign(new client.DatabaseSmugglerExportOptions(), fields);
+forEachClient((client, newStore) => {
+  const exportOptions = (fields) => Object.assign(new client.DatabaseSmugglerExportOptions(), fields);
   const importOptions = (fields) => Object.assign(new client.DatabaseSmugglerImportOptions(), fields);
-  const anotherDatabase = async (store) => {
+  const createCopyDatabase = async (store) => {
     const name = `${store.database}-copy`;
     await store.maintenance.server.send(new client.CreateDatabaseOperation({ databaseName: name }));
     return name;
   };
-  const fill = async (store) => {
+  const seed = async (store) => {
     await save(store, {
       "users/1": new User({ name: "Ada", age: 36 }),
       "users/2": new User({ name: "Eve", age: 17 }),
@@ -32,7 +33,7 @@ forEachClient((client, fresh) => {
     session.timeSeriesFor("users/1", "HeartRate").append(new Date(Date.UTC(2024, 0, 1)), 61, "watches/1");
     await session.saveChanges();
   };
-  const wantCopy = async (store, database) => {
+  const assertCopied = async (store, database) => {
     const session = store.openSession(database);
     const user = await session.load("users/1");
     assert.equal(user.name, "Ada");
@@ -45,49 +46,49 @@ forEachClient((client, fresh) => {
   };
 
   test("exports to a file, and imports it", async (t) => {
-    const store = await fresh(t);
-    await fill(store);
+    const store = await newStore(t);
+    await seed(store);
     const file = path.join(tempDir(t), "all.ravendbdump");
-    const exported = await store.smuggler.export(options({}), file);
+    const exported = await store.smuggler.export(exportOptions({}), file);
     await exported.waitForCompletion();
     assert.match(gunzipSync(readFileSync(file)).toString(), /"Docs":\[/);
 
-    const copy = await anotherDatabase(store);
+    const copy = await createCopyDatabase(store);
     const imported = await store.smuggler.forDatabase(copy).import(importOptions({}), file);
     await imported.waitForCompletion();
-    await wantCopy(store, copy);
+    await assertCopied(store, copy);
   });
 
   const skip = client !== client5 && "this client exports to files only";
   test("exports directly into another database", { skip }, async (t) => {
-    const store = await fresh(t);
-    await fill(store);
-    const copy = await anotherDatabase(store);
-    const operation = await store.smuggler.export(options({}), store.smuggler.forDatabase(copy));
+    const store = await newStore(t);
+    await seed(store);
+    const copy = await createCopyDatabase(store);
+    const operation = await store.smuggler.export(exportOptions({}), store.smuggler.forDatabase(copy));
     await operation.waitForCompletion();
-    await wantCopy(store, copy);
+    await assertCopied(store, copy);
   });
 
-  test("takes what the options ask for", async (t) => {
-    const store = await fresh(t);
-    await fill(store);
-    const copy = await anotherDatabase(store);
+  test("exports only the selected item types and collections", async (t) => {
+    const store = await newStore(t);
+    await seed(store);
+    const copy = await createCopyDatabase(store);
     const file = path.join(tempDir(t), "some.ravendbdump");
-    await (await store.smuggler.export(options({ operateOnTypes: ["Documents"], collections: ["users"] }), file)).waitForCompletion();
+    await (await store.smuggler.export(exportOptions({ operateOnTypes: ["Documents"], collections: ["users"] }), file)).waitForCompletion();
     await (await store.smuggler.forDatabase(copy).import(importOptions({}), file)).waitForCompletion();
     const session = store.openSession(copy);
     assert.equal(await session.load("plain/1"), null);
     const user = await session.load("users/1");
     assert.equal(user.name, "Ada");
-    assert.equal(session.advanced.getMetadataFor(user)["@flags"], undefined, "neither attachments nor counters came along");
+    assert.equal(session.advanced.getMetadataFor(user)["@flags"], undefined, "attachments and counters must not be exported");
   });
 
-  test("transforms documents by a script, and leaves some out", async (t) => {
-    const store = await fresh(t);
-    await fill(store);
+  test("a transform script changes and skips documents", async (t) => {
+    const store = await newStore(t);
+    await seed(store);
     const file = path.join(tempDir(t), "all.ravendbdump");
-    await (await store.smuggler.export(options({}), file)).waitForCompletion();
-    const copy = await anotherDatabase(store);
+    await (await store.smuggler.export(exportOptions({}), file)).waitForCompletion();
+    const copy = await createCopyDatabase(store);
     const transformScript = "if (this.age < 18) throw 'skip'; this.adult = true; delete this.age;";
     const imported = await store.smuggler.forDatabase(copy).import(importOptions({ transformScript }), file);
     await imported.waitForCompletion();
@@ -97,8 +98,8 @@ forEachClient((client, fresh) => {
     assert.equal(await session.load("users/2"), null);
   });
 
-  test("says where a file is broken", async (t) => {
-    const store = await fresh(t);
+  test("reports the position of an error in a dump", async (t) => {
+    const store = await newStore(t);
     const file = path.join(tempDir(t), "broken.ravendbdump");
     writeFileSync(file, '{"BuildVersion":54117,\n"Docs":[\n{"n":1,"@metadata":{"@id":"a"}},\n{"n":1,"n":2,"@metadata":{"@id":"b"}}\n]}');
     await assert.rejects(store.smuggler.import(importOptions({}), file), /line 4, column 8.*appears twice/s);
@@ -108,29 +109,29 @@ forEachClient((client, fresh) => {
   });
 });
 
-test("imports and exports tables", async (t) => {
+test("imports CSV, and exports CSV and JSON Lines", async (t) => {
   const { url } = await Server.start(t);
-  await raw(url, "/admin/databases?name=shop", { method: "PUT", body: { DatabaseName: "shop" } });
+  await rawRequest(url, "/admin/databases?name=shop", { method: "PUT", body: { DatabaseName: "shop" } });
   const csv = "Sku,Name,Price.Amount\n7,Tea,1.50\n8,\"Milk, fresh\",0.99\n";
-  const done = await raw(url, "/databases/shop/smuggler/import?collection=Products&id=Sku&idPrefix=products/", { method: "POST", body: csv });
+  const done = await rawRequest(url, "/databases/shop/smuggler/import?collection=Products&id=Sku&idPrefix=products/", { method: "POST", body: csv });
   assert.equal(done.status, 200, done.text);
   assert.equal(done.json.Items.Documents.WrittenCount, 2);
-  const table = await raw(url, "/databases/shop/smuggler/export?format=csv", { method: "POST" });
+  const table = await rawRequest(url, "/databases/shop/smuggler/export?format=csv", { method: "POST" });
   assert.equal(table.text, "@id,@collection,Sku,Name,Price.Amount\nproducts/7,Products,7,Tea,1.50\nproducts/8,Products,8,\"Milk, fresh\",0.99\n");
-  const lines = await raw(url, "/databases/shop/smuggler/export?format=lines&collections=products", { method: "POST" });
+  const lines = await rawRequest(url, "/databases/shop/smuggler/export?format=lines&collections=products", { method: "POST" });
   assert.deepEqual(lines.text.trim().split("\n").map((line) => JSON.parse(line).Price.Amount), [1.5, 0.99]);
 });
 
-test("exports and imports from the command line, and goes on where it stopped", async (t) => {
+test("exports and imports from the command line, and resumes a stopped import", async (t) => {
   const { url } = await Server.start(t);
-  for (const name of ["shop", "copy"]) await raw(url, `/admin/databases?name=${name}`, { method: "PUT", body: { DatabaseName: name } });
+  for (const name of ["shop", "copy"]) await rawRequest(url, `/admin/databases?name=${name}`, { method: "PUT", body: { DatabaseName: name } });
   const run = (args, input) => spawnSync(BINARY, args, { input, encoding: "utf8" });
   const lines = '{"n":1,"@metadata":{"@id":"a"}}\n{"n":1,}\n{"n":3,"@metadata":{"@id":"c"}}\n';
   const stopped = run(["import", `${url}/shop`, "-"], lines);
   assert.equal(stopped.status, 1);
   assert.match(stopped.stderr, /-:2:8: Documents/);
-  const [, mark] = stopped.stderr.match(/resume=(\d+:\d+)/);
-  const done = run(["import", `${url}/shop`, "-", "--errors", "1", "--resume", mark], lines);
+  const [, marker] = stopped.stderr.match(/resume=(\d+:\d+)/);
+  const done = run(["import", `${url}/shop`, "-", "--errors", "1", "--resume", marker], lines);
   assert.equal(done.status, 0, done.stderr);
 
   const file = path.join(tempDir(t), "shop.ravendbdump");

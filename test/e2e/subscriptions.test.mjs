@@ -6,15 +6,15 @@ import { test } from "node:test";
 import { forEachClient, Order, save, User } from "./clients.mjs";
 import { users, Worker } from "./workers.mjs";
 
-forEachClient((client, fresh) => {
-  test("a worker gets what there is and what comes, over one connection", async (t) => {
-    const store = await fresh(t);
+forEachClient((client, newStore) => {
+  test("a worker receives existing and new documents over one connection", async (t) => {
+    const store = await newStore(t);
     await save(store, { ...users(1, 5), "orders/1": new Order({}) });
     const name = await store.subscriptions.create(User);
-    const first = await new Worker(t, store, name, { maxDocsPerBatch: 2 }).confirms(5);
+    const first = await new Worker(t, store, name, { maxDocsPerBatch: 2 }).waitForAcks(5);
     assert.deepEqual(first.sizes, [2, 2, 1]);
     await save(store, { "users/😀": new User({ "名前𠀋": "Zoë 😀" }) });
-    await first.confirms(6);
+    await first.waitForAcks(6);
     assert.deepEqual(first.ids, [...Object.keys(users(1, 5)), "users/😀"]);
     assert.equal(first.items[5].result["名前𠀋"], "Zoë 😀");
     assert.deepEqual(first.retries, []);
@@ -24,27 +24,27 @@ forEachClient((client, fresh) => {
     first.close();
     const second = new Worker(t, store, name);
     await save(store, users(7, 7));
-    assert.deepEqual((await second.confirms(1)).ids, ["users/7"]);
+    assert.deepEqual((await second.waitForAcks(1)).ids, ["users/7"]);
   });
 
-  test("a worker follows an update, and ends when it is dropped", async (t) => {
-    const store = await fresh(t);
+  test("a worker follows an updated query, and stops when it is dropped", async (t) => {
+    const store = await newStore(t);
     await save(store, users(1, 2));
     const name = await store.subscriptions.create({ name: "young", query: "from Users where age < 2" });
-    const worker = await new Worker(t, store, name).confirms(1);
+    const worker = await new Worker(t, store, name).waitForAcks(1);
     await store.subscriptions.update({ name, query: "from Users as u where u.age > 3 select { twice: u.age * 2 }" });
     await worker.until("a new connection", () => worker.retries.length > 0);
     await save(store, users(3, 4));
-    await worker.confirms(2);
+    await worker.waitForAcks(2);
     assert.deepEqual(worker.ids, ["users/1", "users/4"]);
     assert.equal(worker.items[1].result.twice, 8);
     await store.subscriptions.dropConnection(name);
-    assert.equal(await worker.ends(), "SubscriptionClosedException");
-    assert.equal(await new Worker(t, store, "unknown").ends(), "SubscriptionDoesNotExistException");
+    assert.equal(await worker.waitForError(), "SubscriptionClosedException");
+    assert.equal(await new Worker(t, store, "unknown").waitForError(), "SubscriptionDoesNotExistException");
   });
 
-  test("a session of a batch has its includes, and saves its items", async (t) => {
-    const store = await fresh(t);
+  test("a batch's session has the included documents, and saves changes to the items", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }), "orders/1": new Order({ by: "users/1" }) });
     const name = await store.subscriptions.create({ query: "from Orders as o where o.seenBy == null include o.by" });
     const handle = async (batch) => {
@@ -55,7 +55,7 @@ forEachClient((client, fresh) => {
       assert.equal(session.advanced.numberOfRequests, 0);
       await session.saveChanges();
     };
-    await new Worker(t, store, name, { handle, documentType: Order }).confirms(1);
+    await new Worker(t, store, name, { handle, documentType: Order }).waitForAcks(1);
     assert.equal((await store.openSession().load("orders/1")).seenBy, "Ada");
   });
 });

@@ -6,7 +6,7 @@ import { readFileSync } from "node:fs";
 import path from "node:path";
 import { test } from "node:test";
 
-import { forEachClient, openStore, raw, save } from "./clients.mjs";
+import { forEachClient, openStore, rawRequest, save } from "./clients.mjs";
 import { startCluster, until } from "./nodes.mjs";
 import { BINARY, Server, tempDir } from "./server.mjs";
 import { users, Worker } from "./workers.mjs";
@@ -19,7 +19,7 @@ forEachClient((client) => {
   };
   const createShop = (store, replicas) => store.maintenance.server.send(new client.CreateDatabaseOperation({ databaseName: "Shop" }, replicas));
 
-  test("a worker on the https port needs write access, and ends with it", async (t) => {
+  test("a worker on the HTTPS port needs write access, and stops when it is revoked", async (t) => {
     const dir = tempDir(t);
     const { url } = await Server.start(t, ["--secure", "--ServerUrl=https://127.0.0.1:0", "--RunInMemory=true", `--DataDir=${dir}`], { startMs: 60_000 });
     const cert = (verb, ...rest) => execFileSync(BINARY, ["cert", verb, url, ...rest, "--cert=certificates/admin.pem"], { cwd: dir, stdio: "pipe" });
@@ -30,13 +30,13 @@ forEachClient((client) => {
 
     cert("create", "app.pfx", "--access=Shop=Read");
     const app = openSecured(t, url, path.join(dir, "app.pfx"));
-    assert.equal(await new Worker(t, app, "feed").ends(), "AuthorizationException");
+    assert.equal(await new Worker(t, app, "feed").waitForError(), "AuthorizationException");
     const { thumbprint } = (await admin.maintenance.server.send(new client.GetCertificatesOperation(0, 20))).find((c) => c.name === "app");
     cert("edit", thumbprint, "--access=Shop=ReadWrite");
-    const worker = await new Worker(t, app, "feed").confirms(3);
+    const worker = await new Worker(t, app, "feed").waitForAcks(3);
     assert.deepEqual(worker.retries, []);
     cert("revoke", thumbprint);
-    assert.equal(await worker.ends(), "AuthorizationException");
+    assert.equal(await worker.waitForError(), "AuthorizationException");
   });
 
   for (const [name, extension, port] of [
@@ -63,33 +63,33 @@ forEachClient((client) => {
     });
   }
 
-  test("a worker finds the owner, is redirected, and outlives the owner", async (t) => {
+  test("a worker finds the owner node, follows a redirect, and survives the owner's failure", async (t) => {
     const nodes = await startCluster(t);
     const store = openStore(t, client, nodes.map((n) => n.url), "Shop");
     await createShop(store, 3);
-    const replicated = async (documents) => {
+    const saveReplicated = async (documents) => {
       const session = store.openSession();
       session.advanced.waitForReplicationAfterSaveChanges({ replicas: 2 });
       for (const [id, user] of Object.entries(documents)) await session.store(user, id);
       await session.saveChanges();
     };
-    const owner = async (node) => (await raw(node.url, "/info/remote-task/tcp?database=Shop&remote-task=feed")).json?.NodeTag;
-    const knownAs = (tag) => until(`all know that ${tag} owns it`, async () => (await Promise.all(nodes.map(owner))).every((told) => told === tag));
+    const owner = async (node) => (await rawRequest(node.url, "/info/remote-task/tcp?database=Shop&remote-task=feed")).json?.NodeTag;
+    const waitForOwner = (tag) => until(`all nodes report ${tag} as the owner`, async () => (await Promise.all(nodes.map(owner))).every((reported) => reported === tag));
     await store.subscriptions.create({ name: "feed", query: "from Users", mentorNode: "B" });
-    await knownAs("B");
-    await replicated(users(1, 10));
-    const worker = await new Worker(t, store, "feed").confirms(10);
-    assert.deepEqual([worker.official.currentNodeTag, worker.retries], ["B", []]);
+    await waitForOwner("B");
+    await saveReplicated(users(1, 10));
+    const worker = await new Worker(t, store, "feed").waitForAcks(10);
+    assert.deepEqual([worker.clientWorker.currentNodeTag, worker.retries], ["B", []]);
 
     await store.subscriptions.update({ name: "feed", mentorNode: "C" });
     await worker.until("a redirect", () => worker.retries.length > 0);
     assert.deepEqual([worker.retries[0].name, worker.retries[0].appropriateNode], ["SubscriptionDoesNotBelongToNodeException", "C"]);
-    await replicated(users(11, 20));
-    await worker.confirms(20);
+    await saveReplicated(users(11, 20));
+    await worker.waitForAcks(20);
 
     await nodes[2].kill();
     await save(store, users(21, 30));
-    await worker.until("the rest", () => worker.ids.includes("users/30") && worker.confirmed === worker.items.length);
+    await worker.until("the remaining documents", () => worker.ids.includes("users/30") && worker.confirmed === worker.items.length);
     assert.deepEqual(worker.ids, Object.keys(users(1, 30)));
   });
 
@@ -97,20 +97,20 @@ forEachClient((client) => {
     const dir = tempDir(t);
     const nodes = [];
     const start = async (name, args) => nodes.push(await Server.start(t, ["--ServerUrl=https://127.0.0.1:0", `--DataDir=${path.join(dir, name)}`, ...args], { startMs: 60_000 }));
-    const joining = () => /rookery serve (--join \S+ --token \S+)\n/.exec(nodes[0].output)?.[1].split(" ");
+    const joinArgs = () => /rookery serve (--join \S+ --token \S+)\n/.exec(nodes[0].output)?.[1].split(" ");
     await start("a", ["--secure"]);
-    await until("the line to join with", joining);
-    for (const name of ["b", "c"]) await start(name, joining());
+    await until("the join command is printed", joinArgs);
+    for (const name of ["b", "c"]) await start(name, joinArgs());
     const pfx = path.join(dir, "a", "certificates", "admin.pfx");
     const status = () => execFileSync(BINARY, ["cluster", "status", nodes[0].url, `--cert=${pfx}`], { encoding: "utf8", stdio: "pipe" });
-    await until("all vote", () => status().match(/"Role":"Member"/g)?.length === 3);
+    await until("all nodes are voters", () => status().match(/"Role":"Member"/g)?.length === 3);
 
     const store = openSecured(t, nodes[0].url, pfx);
     await createShop(store, 3);
     await save(store, users(1, 3));
     for (const tag of ["A", "B", "C"]) {
-      const worker = await new Worker(t, store, await store.subscriptions.create({ query: "from Users", mentorNode: tag })).confirms(3);
-      assert.deepEqual([worker.official.currentNodeTag, worker.retries], [tag, []]);
+      const worker = await new Worker(t, store, await store.subscriptions.create({ query: "from Users", mentorNode: tag })).waitForAcks(3);
+      assert.deepEqual([worker.clientWorker.currentNodeTag, worker.retries], [tag, []]);
       worker.close();
     }
     await Promise.all(nodes.map((node) => node.kill())); // before their directories are removed

@@ -1,4 +1,4 @@
-// What the query and the starting point of a subscription make a worker see.
+// Tests how a subscription's query and starting point determine what a worker receives.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -6,18 +6,18 @@ import { test } from "node:test";
 import { forEachClient, Order, save, User } from "./clients.mjs";
 import { users, Worker } from "./workers.mjs";
 
-forEachClient((client, fresh) => {
-  // drain returns a worker that has handled all that a new subscription has.
+forEachClient((client, newStore) => {
+  // drain creates a subscription, and returns a worker that has processed all of its documents.
   const drain = async (t, store, definition, options) => {
     const worker = new Worker(t, store, await store.subscriptions.create(definition), { closeWhenNoDocsLeft: true, ...options });
-    if (await worker.ends() !== "SubscriptionClosedException") throw worker.error;
+    if (await worker.waitForError() !== "SubscriptionClosedException") throw worker.error;
     assert.deepEqual(worker.retries, []);
     return worker;
   };
   const fields = ({ rawResult: { "@metadata": _, id, ...rest } }) => rest;
 
   test("filters in RQL and in JavaScript", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     await save(store, {
       "users/1": new User({ name: "Ada", age: 36, address: { city: "London" }, tags: ["a", "b"] }),
       "users/2": new User({ name: "Alan", age: 12, address: { city: "Bath" }, tags: [] }),
@@ -43,7 +43,7 @@ forEachClient((client, fresh) => {
   });
 
   test("projections, and a script that throws for one document", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     await save(store, users(1, 4));
     const plain = await drain(t, store, { query: "from Users as u where u.age == 1 select { years: u.age, key: id(u) }" });
     assert.deepEqual(plain.items.map(fields), [{ years: 1, key: "users/1" }]);
@@ -62,21 +62,21 @@ forEachClient((client, fresh) => {
   });
 
   test("starting points", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     await save(store, users(1, 3));
     const all = await drain(t, store, { name: "all", query: "from Users" });
     const state = await store.subscriptions.getSubscriptionState("all");
     const late = await store.subscriptions.create({ query: "from Users", changeVector: "LastDocument" });
     await save(store, users(4, 4));
-    assert.deepEqual((await new Worker(t, store, late).confirms(1)).ids, ["users/4"]);
+    assert.deepEqual((await new Worker(t, store, late).waitForAcks(1)).ids, ["users/4"]);
     assert.deepEqual((await drain(t, store, { query: "from Users", changeVector: all.items[1].changeVector })).ids, ["users/3", "users/4"]);
     assert.deepEqual((await drain(t, store, { query: "from Users", changeVector: state.changeVectorForNextBatchStartingPoint })).ids, ["users/4"]);
     await store.subscriptions.delete("all");
     assert.equal((await drain(t, store, { name: "all", query: "from Users" })).ids.length, 4);
   });
 
-  test("a document appears once in its latest state, and not after its delete", async (t) => {
-    const store = await fresh(t);
+  test("a document is sent once, in its latest version, and not after it is deleted", async (t) => {
+    const store = await newStore(t);
     await save(store, users(1, 3));
     await save(store, users(1, 1, () => ({ age: 99 })));
     const session = store.openSession();
@@ -88,7 +88,7 @@ forEachClient((client, fresh) => {
   });
 
   test("includes of documents, counters and time series need no request", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     const session = store.openSession();
     await session.store(new User({ name: "Ada" }), "users/1");
     await session.store(new User({ name: "Eve" }), "users/2");
@@ -100,10 +100,10 @@ forEachClient((client, fresh) => {
     session.timeSeriesFor("orders/1", "Price").append(yesterday, 1.5, "tag");
     await session.saveChanges();
 
-    const check = async (includes, look) => {
+    const check = async (includes, verify) => {
       const handle = async (batch) => {
         const s = batch.openSession();
-        await look(s, batch);
+        await verify(s, batch);
         assert.equal(s.advanced.numberOfRequests, 0);
       };
       assert.equal((await drain(t, store, { documentType: Order, includes }, { handle, documentType: Order })).confirmed, 2);
@@ -119,17 +119,17 @@ forEachClient((client, fresh) => {
       assert.equal(await s.countersFor("orders/2").get("likes"), null);
     });
     await check((b) => b.includeAllCounters(), async (s) => assert.deepEqual(await s.countersFor("orders/1").getAll(), { likes: 5, views: 7 }));
-    const price = async (s) => {
+    const assertPrice = async (s) => {
       const entries = await s.timeSeriesFor("orders/1", "Price").get(yesterday, null);
       assert.deepEqual(entries.map((e) => [e.value, e.tag]), [[1.5, "tag"]]);
     };
-    await check((b) => b.includeTimeSeries("Price", "Last", client.TimeValue.ofMonths(1)), price);
-    await check((b) => b.includeTimeSeries("Price", "Last", 10), price);
-    await check((b) => b.includeAllTimeSeries("Last", client.TimeValue.ofDays(7)), price);
+    await check((b) => b.includeTimeSeries("Price", "Last", client.TimeValue.ofMonths(1)), assertPrice);
+    await check((b) => b.includeTimeSeries("Price", "Last", 10), assertPrice);
+    await check((b) => b.includeAllTimeSeries("Last", client.TimeValue.ofDays(7)), assertPrice);
   });
 
-  test("revisions come as pairs in their order, with includes of both", async (t) => {
-    const store = await fresh(t);
+  test("revisions arrive in order as previous and current pairs, with includes from both", async (t) => {
+    const store = await newStore(t);
     const name = await store.subscriptions.createForRevisions({ documentType: Order }); // before revisions are configured
     const configuration = new client.RevisionsConfiguration();
     configuration.collections = new Map([["Orders", new client.RevisionsCollectionConfiguration()]]);
@@ -138,7 +138,7 @@ forEachClient((client, fresh) => {
     const worker = new Worker(t, store, name, { revisions: true, documentType: Order });
     for (const n of [1, 3, 2]) await save(store, { "orders/1": new Order({ total: n, by: `users/${n}` }) });
     const pairs = ({ items }) => items.map(({ result }) => [result.previous?.total ?? null, result.current.total]);
-    assert.deepEqual(pairs(await worker.confirms(3)), [[null, 1], [1, 3], [3, 2]]);
+    assert.deepEqual(pairs(await worker.waitForAcks(3)), [[null, 1], [1, 3], [3, 2]]);
     await store.subscriptions.update({ name, query: "from Orders (Revisions = true)" });
     await worker.until("a new connection", () => worker.retries.length > 0);
 
@@ -148,11 +148,11 @@ forEachClient((client, fresh) => {
     };
     const query = "from Orders (Revisions = true) as d where d.Previous != null && d.Current.total > d.Previous.total include d.Current.by, d.Previous.by";
     const rising = new Worker(t, store, await store.subscriptions.create({ query }), { revisions: true, handle });
-    assert.deepEqual(pairs(await rising.confirms(1)), [[1, 3]]);
+    assert.deepEqual(pairs(await rising.waitForAcks(1)), [[1, 3]]);
   });
 
   test("large batches", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     await save(store, users(1, 5000, (n) => ({ text: "é".repeat(n === 7 ? 400_000 : 50) })));
     const worker = await drain(t, store, { documentType: User });
     assert.deepEqual(worker.ids, Object.keys(users(1, 5000)));

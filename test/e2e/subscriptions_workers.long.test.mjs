@@ -1,26 +1,26 @@
-// Managing subscriptions, strategies, and all the ways in which a worker ends.
+// Tests for managing subscriptions, opening strategies, and every way in which a worker stops.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 
-import { forEachClient, openStore, raw, save } from "./clients.mjs";
+import { forEachClient, openStore, rawRequest, save } from "./clients.mjs";
 import { until } from "./nodes.mjs";
 import { freePort } from "./recorder.mjs";
 import { Server, tempDir } from "./server.mjs";
 import { users, Worker } from "./workers.mjs";
 
-forEachClient((client, fresh) => {
-  // feed returns a store with the subscription "feed" and some users.
-  const feed = async (t, count, definition, url) => {
-    const store = await fresh(t, url);
+forEachClient((client, newStore) => {
+  // newStoreWithFeed returns a store with a subscription named "feed" and count users.
+  const newStoreWithFeed = async (t, count, definition, url) => {
+    const store = await newStore(t, url);
     await store.subscriptions.create({ name: "feed", query: "from Users", ...definition });
     if (count > 0) await save(store, users(1, count));
     return store;
   };
-  const api = async (store, path, options) => (await raw(store.urls[0], `/databases/${store.database}/subscriptions/${path}`, options)).json;
-  const connected = (store, count) => until(`${count} workers`, async () => (await api(store, "status?name=feed")).Results[0].Workers.length === count);
-  // gate returns a handler that waits until it is opened.
+  const api = async (store, path, options) => (await rawRequest(store.urls[0], `/databases/${store.database}/subscriptions/${path}`, options)).json;
+  const waitForWorkerCount = (store, count) => until(`${count} workers`, async () => (await api(store, "status?name=feed")).Results[0].Workers.length === count);
+  // gate returns a batch handler, handle, that blocks until open is called.
   const gate = () => {
     let open;
     const opened = new Promise((resolve) => { open = resolve; });
@@ -28,7 +28,7 @@ forEachClient((client, fresh) => {
   };
 
   test("create, list, update and delete", async (t) => {
-    const { subscriptions } = await fresh(t);
+    const { subscriptions } = await newStore(t);
     for (const name of ["a", "b b/😀", "c"]) assert.equal(await subscriptions.create({ name, query: "from Users" }), name);
     const names = async (start, take) => (await subscriptions.getSubscriptions(start, take)).map((s) => s.subscriptionName);
     assert.deepEqual(await names(0, 10), ["a", "b b/😀", "c"]);
@@ -49,156 +49,156 @@ forEachClient((client, fresh) => {
     assert.deepEqual((await names(0, 10)).sort(), ["b", "c", "d"]);
   });
 
-  test("a worker that is there before the documents gets several waves", async (t) => {
-    const store = await fresh(t);
+  test("a worker that connects to an empty collection receives several rounds of writes", async (t) => {
+    const store = await newStore(t);
     const worker = new Worker(t, store, await store.subscriptions.create({ name: "100% a/b 😀", query: "from Users" }));
-    for (let wave = 0; wave < 3; wave++) {
-      await save(store, users(wave * 10 + 1, wave * 10 + 10));
-      await worker.confirms(wave * 10 + 10);
-      await pause(wave * 700); // heartbeats pass
+    for (let round = 0; round < 3; round++) {
+      await save(store, users(round * 10 + 1, round * 10 + 10));
+      await worker.waitForAcks(round * 10 + 10);
+      await pause(round * 700); // leave time for heartbeats
     }
     assert.deepEqual(worker.ids, Object.keys(users(1, 30)));
     assert.deepEqual(worker.retries, []);
   });
 
   test("OpenIfFree, TakeOver and WaitForFree", async (t) => {
-    const store = await feed(t, 1);
+    const store = await newStoreWithFeed(t, 1);
     const start = (strategy) => new Worker(t, store, "feed", { strategy });
-    const first = await start("OpenIfFree").confirms(1);
-    assert.equal(await start("OpenIfFree").ends(), "SubscriptionInUseException");
-    assert.equal(await start("Concurrent").ends(), "SubscriptionInUseException");
+    const first = await start("OpenIfFree").waitForAcks(1);
+    assert.equal(await start("OpenIfFree").waitForError(), "SubscriptionInUseException");
+    assert.equal(await start("Concurrent").waitForError(), "SubscriptionInUseException");
 
     const second = start("TakeOver");
-    assert.equal(await first.ends(), "SubscriptionInUseException");
+    assert.equal(await first.waitForError(), "SubscriptionInUseException");
     await save(store, users(2, 2));
-    assert.deepEqual((await second.confirms(1)).ids, ["users/2"]);
-    assert.equal(await start("TakeOver").ends(), "SubscriptionInUseException");
+    assert.deepEqual((await second.waitForAcks(1)).ids, ["users/2"]);
+    assert.equal(await start("TakeOver").waitForError(), "SubscriptionInUseException");
 
     const impatient = start("WaitForFree");
-    await connected(store, 2);
+    await waitForWorkerCount(store, 2);
     const third = start("WaitForFree");
-    await connected(store, 3);
+    await waitForWorkerCount(store, 3);
     impatient.close();
-    await connected(store, 2);
+    await waitForWorkerCount(store, 2);
     second.close();
-    await connected(store, 1);
+    await waitForWorkerCount(store, 1);
     await save(store, users(3, 3));
-    assert.deepEqual((await third.confirms(1)).ids, ["users/3"]);
+    assert.deepEqual((await third.waitForAcks(1)).ids, ["users/3"]);
     assert.deepEqual(third.retries, []);
 
     const waiting = start("WaitForFree");
-    await connected(store, 2);
+    await waitForWorkerCount(store, 2);
     await store.subscriptions.delete("feed");
-    for (const worker of [third, waiting]) assert.match(await worker.ends(), /^Subscription(Closed|DoesNotExist)Exception$/);
+    for (const worker of [third, waiting]) assert.match(await worker.waitForError(), /^Subscription(Closed|DoesNotExist)Exception$/);
   });
 
-  test("a worker that is in its handler survives an update and learns of a takeover", async (t) => {
-    const store = await feed(t, 1);
-    let busy = gate();
-    const first = new Worker(t, store, "feed", { handle: () => busy.handle() });
+  test("a worker that is busy in its handler survives an update and detects a takeover", async (t) => {
+    const store = await newStoreWithFeed(t, 1);
+    let handlerGate = gate();
+    const first = new Worker(t, store, "feed", { handle: () => handlerGate.handle() });
     await first.until("a batch", () => first.items.length === 1);
     await store.subscriptions.update({ name: "feed", query: "from Users where age > 0" });
-    await connected(store, 0);
-    busy.open();
-    busy = gate();
+    await waitForWorkerCount(store, 0);
+    handlerGate.open();
+    handlerGate = gate();
     await first.until("the batch again", () => first.items.length === 2);
 
-    assert.deepEqual((await new Worker(t, store, "feed", { strategy: "TakeOver" }).confirms(1)).ids, ["users/1"]);
-    busy.open();
-    assert.equal(await first.ends(), "SubscriptionInUseException");
+    assert.deepEqual((await new Worker(t, store, "feed", { strategy: "TakeOver" }).waitForAcks(1)).ids, ["users/1"]);
+    handlerGate.open();
+    assert.equal(await first.waitForError(), "SubscriptionInUseException");
   });
 
   test("disable and enable", async (t) => {
-    const store = await feed(t, 1);
-    const worker = await new Worker(t, store, "feed").confirms(1);
+    const store = await newStoreWithFeed(t, 1);
+    const worker = await new Worker(t, store, "feed").waitForAcks(1);
     await store.subscriptions.disable("feed");
-    assert.equal(await worker.ends(), "SubscriptionClosedException");
+    assert.equal(await worker.waitForError(), "SubscriptionClosedException");
     assert.ok((await store.subscriptions.getSubscriptionState("feed")).disabled);
-    assert.equal(await new Worker(t, store, "feed").ends(), "SubscriptionClosedException");
+    assert.equal(await new Worker(t, store, "feed").waitForError(), "SubscriptionClosedException");
     await save(store, users(2, 2));
     await store.subscriptions.enable("feed");
-    const next = await new Worker(t, store, "feed").confirms(1);
+    const next = await new Worker(t, store, "feed").waitForAcks(1);
     assert.deepEqual([next.ids, next.retries], [["users/2"], []]);
   });
 
-  test("a worker waits for a disabled database, and ends with a deleted one", async (t) => {
-    const store = await feed(t, 1);
+  test("a worker retries while its database is disabled, and stops when it is deleted", async (t) => {
+    const store = await newStoreWithFeed(t, 1);
     const { server } = store.maintenance;
-    const worker = await new Worker(t, store, "feed").confirms(1);
+    const worker = await new Worker(t, store, "feed").waitForAcks(1);
     await server.send(new client.ToggleDatabasesStateOperation(store.database, true));
     await worker.until("two attempts", () => worker.retries.length > 1);
     await server.send(new client.ToggleDatabasesStateOperation(store.database, false));
     await save(store, users(2, 2));
-    assert.deepEqual((await worker.confirms(2)).ids, ["users/1", "users/2"]);
+    assert.deepEqual((await worker.waitForAcks(2)).ids, ["users/1", "users/2"]);
     await server.send(new client.DeleteDatabasesOperation({ databaseNames: [store.database], hardDelete: true }));
-    assert.equal(await worker.ends(), "DatabaseDoesNotExistException");
+    assert.equal(await worker.waitForError(), "DatabaseDoesNotExistException");
   });
 
-  test("a handler that throws ends its worker, unless errors are ignored", async (t) => {
-    const store = await feed(t, 2);
+  test("a handler that throws stops its worker, unless errors are ignored", async (t) => {
+    const store = await newStoreWithFeed(t, 2);
     const handle = () => { throw new Error("boom"); };
-    assert.equal(await new Worker(t, store, "feed", { handle, throws: true }).ends(), "SubscriberErrorException");
-    const ignoring = await new Worker(t, store, "feed", { handle, ignoreSubscriberErrors: true }).confirms(2);
+    assert.equal(await new Worker(t, store, "feed", { handle, throws: true }).waitForError(), "SubscriberErrorException");
+    const ignoring = await new Worker(t, store, "feed", { handle, ignoreSubscriberErrors: true }).waitForAcks(2);
     ignoring.close();
     await save(store, users(3, 3));
-    assert.deepEqual((await new Worker(t, store, "feed").confirms(1)).ids, ["users/3"]);
+    assert.deepEqual((await new Worker(t, store, "feed").waitForAcks(1)).ids, ["users/3"]);
   });
 
   test("a document whose handler always throws becomes a dead letter, and can be sent again", async (t) => {
-    const store = await feed(t, 5, { retries: 2, retryAfter: "00:00:00.0100000" });
+    const store = await newStoreWithFeed(t, 5, { retries: 2, retryAfter: "00:00:00.0100000" });
     const handled = new Set();
     let broken = true;
     const handle = ({ items }) => {
       if (broken && items.some((item) => item.id === "users/3")) throw new Error("boom");
       for (const item of items) handled.add(item.id);
     };
-    let worker; // a supervisor starts the next one
-    const supervised = (what, holds) => until(what, () => {
+    let worker; // replaced after each failure, as a supervisor would do
+    const superviseUntil = (what, condition) => until(what, () => {
       if (!worker || worker.error) worker = new Worker(t, store, "feed", { handle, throws: true });
-      return holds();
+      return condition();
     });
-    const dead = async () => (await api(store, "dead-letters?name=feed&state=Dead")).Results.map((r) => r.Id);
-    await supervised("the others are done", async () => handled.size === 4 && (await dead()).length > 0);
-    assert.deepEqual(await dead(), ["users/3"]);
+    const deadLetterIds = async () => (await api(store, "dead-letters?name=feed&state=Dead")).Results.map((r) => r.Id);
+    await superviseUntil("the other documents are processed", async () => handled.size === 4 && (await deadLetterIds()).length > 0);
+    assert.deepEqual(await deadLetterIds(), ["users/3"]);
     broken = false;
     assert.equal((await api(store, "dead-letters/retry?name=feed", { method: "POST", body: { All: true } })).Count, 1);
-    await supervised("it is done too", async () => handled.size === 5 && (await api(store, "dead-letters?name=feed")).TotalResults === 0);
+    await superviseUntil("the dead letter is processed", async () => handled.size === 5 && (await api(store, "dead-letters?name=feed")).TotalResults === 0);
   });
 
-  test("a handler that outlasts the visibility timeout loses its batch, not its worker", async (t) => {
-    const store = await feed(t, 1, { visibilityTimeout: "00:00:01" });
-    const busy = gate();
-    const slow = new Worker(t, store, "feed", { strategy: "Concurrent", handle: busy.handle });
+  test("a handler that exceeds the visibility timeout loses its batch, but the worker continues", async (t) => {
+    const store = await newStoreWithFeed(t, 1, { visibilityTimeout: "00:00:01" });
+    const handlerGate = gate();
+    const slow = new Worker(t, store, "feed", { strategy: "Concurrent", handle: handlerGate.handle });
     await slow.until("a batch", () => slow.items.length === 1);
-    const other = await new Worker(t, store, "feed", { strategy: "Concurrent" }).confirms(1);
+    const other = await new Worker(t, store, "feed", { strategy: "Concurrent" }).waitForAcks(1);
     other.close();
-    await until("it has left", async () => (await api(store, "status?name=feed")).Results[0].Workers.length < 2);
-    busy.open();
+    await until("the other worker has disconnected", async () => (await api(store, "status?name=feed")).Results[0].Workers.length < 2);
+    handlerGate.open();
     await save(store, users(2, 2));
-    assert.deepEqual((await slow.confirms(2)).ids, ["users/1", "users/2"]);
+    assert.deepEqual((await slow.waitForAcks(2)).ids, ["users/1", "users/2"]);
   });
 
-  test("four concurrent workers share the documents, and keep the order of each", async (t) => {
-    const store = await feed(t, 0);
-    const inFlight = new Set(), versions = new Map(), busy = gate();
+  test("four concurrent workers share the documents, and receive each document's versions in order", async (t) => {
+    const store = await newStoreWithFeed(t, 0);
+    const inFlight = new Set(), versions = new Map(), handlerGate = gate();
     const handle = async ({ items }) => {
       for (const { id, result } of items) {
-        assert.ok(!inFlight.has(id), `${id} is with two workers`);
-        assert.ok(result.version > (versions.get(id) ?? 0), `${id} comes again in version ${result.version}`);
+        assert.ok(!inFlight.has(id), `${id} is being processed by two workers`);
+        assert.ok(result.version > (versions.get(id) ?? 0), `${id} was delivered again in version ${result.version}`);
         inFlight.add(id);
         versions.set(id, result.version);
       }
-      await busy.handle();
+      await handlerGate.handle();
       await pause(2);
       for (const { id } of items) inFlight.delete(id);
     };
     const workers = Array.from({ length: 4 }, () => new Worker(t, store, "feed", { strategy: "Concurrent", maxDocsPerBatch: 5, handle }));
     await save(store, users(1, 100, () => ({ version: 1 })));
     for (const worker of workers) await worker.until("a batch for each", () => worker.items.length > 0);
-    assert.equal(await new Worker(t, store, "feed").ends(), "SubscriptionInUseException");
+    assert.equal(await new Worker(t, store, "feed").waitForError(), "SubscriptionInUseException");
     for (let version = 2; version <= 5; version++) {
       await save(store, users(1, 100, () => ({ version })));
-      busy.open();
+      handlerGate.open();
     }
     await until("the last versions", () => {
       for (const worker of workers) assert.ifError(worker.error);
@@ -208,22 +208,22 @@ forEachClient((client, fresh) => {
 
     const [{ Id }] = (await api(store, "status?name=feed")).Results[0].Workers;
     await api(store, `drop?name=feed&workerId=${encodeURIComponent(Id)}`, { method: "POST" });
-    await until("one has ended", () => workers.some((w) => w.error));
-    await connected(store, 3);
+    await until("one worker has stopped", () => workers.some((w) => w.error));
+    await waitForWorkerCount(store, 3);
     assert.deepEqual(workers.filter((w) => w.error).map((w) => w.error.name), ["SubscriptionClosedException"]);
   });
 
-  test("a worker goes on after a restart of the server, and after a kill", async (t) => {
+  test("a worker resumes after the server is restarted or killed", async (t) => {
     const args = [`--ServerUrl=http://127.0.0.1:${await freePort()}`, `--DataDir=${tempDir(t)}`];
     let server = await Server.start(t, args);
-    const store = await feed(t, 1, {}, server.url);
-    const worker = await new Worker(t, store, "feed").confirms(1);
+    const store = await newStoreWithFeed(t, 1, {}, server.url);
+    const worker = await new Worker(t, store, "feed").waitForAcks(1);
     for (const [n, stop] of [[2, "terminate"], [3, "kill"]]) {
       const { code } = await server[stop]();
       assert.equal(code, stop === "kill" ? null : 0);
       server = await Server.start(t, args);
       await save(openStore(t, client, server.url, store.database), users(n, n));
-      await worker.confirms(n);
+      await worker.waitForAcks(n);
     }
     assert.deepEqual(worker.ids, ["users/1", "users/2", "users/3"]);
     await server.kill(); // before its directory is removed

@@ -15,7 +15,7 @@ class HeartRate {
   static TIME_SERIES_VALUES = ["measure"];
 }
 
-forEachClient((client, fresh) => {
+forEachClient((client, newStore) => {
   // append writes entries [minute, values, tag] to a series of users/1.
   const append = async (store, name, ...entries) => {
     const session = store.openSession();
@@ -29,7 +29,7 @@ forEachClient((client, fresh) => {
   };
 
   test("appends, overwrites, reads ranges and pages, deletes", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
     await append(store, "HR", [2, 3], [0, [1.5, 9], "watches/1"], [1, 2]);
     await append(store, "hr", [1, 2.5]);
@@ -53,7 +53,7 @@ forEachClient((client, fresh) => {
   });
 
   test("keeps thousands of entries in order over many segments", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}) });
     const list = Array.from({ length: 5000 }, (_, i) => [i, Math.sqrt(i)]);
     await append(store, "HR", ...list.filter(([i]) => i % 2));
@@ -65,8 +65,8 @@ forEachClient((client, fresh) => {
     });
   });
 
-  test("refuses series of missing documents", async (t) => {
-    const store = await fresh(t);
+  test("rejects a time series of a missing document", async (t) => {
+    const store = await newStore(t);
     await assert.rejects(append(store, "HR", [0, 1]), (err) => {
       assert.equal(err.name, "DocumentDoesNotExistException");
       assert.match(err.message, /Cannot operate on time series of a missing document/);
@@ -75,7 +75,7 @@ forEachClient((client, fresh) => {
   });
 
   test("maps values to fields of a class", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     await store.timeSeries.register(User, HeartRate);
     await save(store, { "users/1": new User({}) });
     const session = store.openSession();
@@ -88,8 +88,8 @@ forEachClient((client, fresh) => {
     assert.deepEqual(record.timeSeries.getNames("users", "HeartRates"), ["measure"]);
   });
 
-  test("comes with documents, and keeps what it has", async (t) => {
-    const store = await fresh(t);
+  test("includes time series in a load, and caches their ranges in the session", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}), "watches/1": new User({ name: "watch" }) });
     await append(store, "HR", ...Array.from({ length: 30 }, (_, i) => [i, i, "watches/1"]));
     await append(store, "B P", [3, 120]);
@@ -114,7 +114,7 @@ forEachClient((client, fresh) => {
     const all = await load((i) => i.includeAllTimeSeries("Last", 1));
     assert.deepEqual(await minutes(all, "HR", minute(29), null), [29]);
     assert.deepEqual(await minutes(all, "B P", minute(3), null), [3]);
-    // a second range is joined with the first one
+    // A second range is merged with the cached one.
     const more = await range.timeSeriesFor("users/1", "HR").get(minute(1), minute(6));
     assert.deepEqual(more.map((e) => e.value), [1, 2, 3, 4, 5, 6]);
 
@@ -125,15 +125,15 @@ forEachClient((client, fresh) => {
     assert.equal(tagged.advanced.numberOfRequests, 1);
   });
 
-  test("reads several ranges, and changes a series, by operations", async (t) => {
-    const store = await fresh(t);
+  test("operations modify a time series and read several ranges", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}) });
     const change = new client.TimeSeriesOperation("HR");
     for (let i = 0; i < 10; i++) change.append(new client.AppendOperation(minute(i), [i], "t"));
     await store.operations.send(new client.TimeSeriesBatchOperation("users/1", change));
-    const fewer = new client.TimeSeriesOperation("HR");
-    fewer.delete(new client.DeleteOperation(minute(2), minute(3)));
-    await store.operations.send(new client.TimeSeriesBatchOperation("users/1", fewer));
+    const deletion = new client.TimeSeriesOperation("HR");
+    deletion.delete(new client.DeleteOperation(minute(2), minute(3)));
+    await store.operations.send(new client.TimeSeriesBatchOperation("users/1", deletion));
     const details = await store.operations.send(new client.GetMultipleTimeSeriesOperation("users/1", [
       { name: "HR", from: minute(0), to: minute(4) }, { name: "HR", from: minute(8), to: null },
     ]));
@@ -143,8 +143,8 @@ forEachClient((client, fresh) => {
     assert.equal(page.totalResults, 8);
   });
 
-  test("knows which part of a series a page was", async (t) => {
-    const store = await fresh(t);
+  test("an empty page is not cached as the whole series", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}) });
     await append(store, "HR", ...Array.from({ length: 5 }, (_, i) => [i, i]));
     const session = store.openSession();
@@ -155,8 +155,8 @@ forEachClient((client, fresh) => {
     assert.equal(values.size, 0);
   });
 
-  test("keeps what clients have rolled up", async (t) => {
-    const store = await fresh(t);
+  test("stores rollup entries written by a client", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}) });
     const session = store.openSession();
     const entry = new client.TypedTimeSeriesRollupEntry(HeartRate, minute(0));
@@ -167,8 +167,8 @@ forEachClient((client, fresh) => {
     assert.equal(got.max.measure, 7);
   });
 
-  test("adds increments up", async (t) => {
-    const store = await fresh(t);
+  test("an incremental time series sums its increments", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}) });
     for (const [at, values] of [[0, [1, 2]], [0, [3]], [1, [-4]], [1, [1]]]) {
       const session = store.openSession();
@@ -185,8 +185,8 @@ forEachClient((client, fresh) => {
     assert.equal((await store.openSession().incrementalTimeSeriesFor("users/1", "INC:Likes").get()).length, 1);
   });
 
-  test("tells who watches", async (t) => {
-    const store = await fresh(t);
+  test("notifies subscribers of time series changes", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}) });
     const changes = store.changes();
     t.after(() => changes.dispose());
@@ -194,8 +194,8 @@ forEachClient((client, fresh) => {
     const observable = changes.forTimeSeriesOfDocument("users/1", "HR");
     const list = [];
     let wake = () => {};
-    const on = (c) => { list.push(c); wake(); };
-    observable.on("data", on);
+    const onChange = (c) => { list.push(c); wake(); };
+    observable.on("data", onChange);
     await within(5000, "the confirmation", observable.ensureSubscribedNow());
     await append(store, "HR", [0, 1], [1, 2]);
     await append(store, "other", [0, 1]);
@@ -203,14 +203,14 @@ forEachClient((client, fresh) => {
     session.timeSeriesFor("users/1", "HR").delete();
     await session.saveChanges();
     while (list.length < 2) await within(5000, "two changes", new Promise((resolve) => { wake = resolve; }));
-    observable.off("data", on);
+    observable.off("data", onChange);
     assert.deepEqual(list.map((c) => [c.type, c.name, c.documentId, c.collectionName]), [["Put", "HR", "users/1", "Users"], ["Delete", "HR", "users/1", "Users"]]);
     assert.equal(+new Date(list[0].to), +minute(1));
     assert.equal(list[1].from ?? null, null);
   });
 
-  test("rolls up and removes by policies", async (t) => {
-    const store = await fresh(t);
+  test("policies roll up and delete entries", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({}) });
     const { TimeValue } = client;
     const collection = new client.TimeSeriesCollectionConfiguration();
@@ -221,27 +221,27 @@ forEachClient((client, fresh) => {
     const configuration = new client.TimeSeriesConfiguration();
     configuration.collections = new Map([["Users", collection]]);
     configuration.policyCheckFrequencyInMs = 1000;
-    const answer = await store.maintenance.send(new client.ConfigureTimeSeriesOperation(configuration));
-    assert.ok(answer.raftCommandIndex > 0);
+    const response = await store.maintenance.send(new client.ConfigureTimeSeriesOperation(configuration));
+    assert.ok(response.raftCommandIndex > 0);
     const record = await store.maintenance.server.send(new client.GetDatabaseRecordOperation(store.database));
     assert.deepEqual(record.timeSeries.collections.get("Users").policies.map((p) => p.name), ["ByHour", "ByDay"]);
 
     const hour = 3_600_000, first = Math.floor(Date.now() / hour) * hour - 10 * 24 * hour;
     const session = store.openSession();
-    const raw = session.timeSeriesFor("users/1", "HR");
-    for (let i = 0; i < 10 * 24 * 4; i++) raw.append(new Date(first + i * hour / 4), i);
+    const rawSeries = session.timeSeriesFor("users/1", "HR");
+    for (let i = 0; i < 10 * 24 * 4; i++) rawSeries.append(new Date(first + i * hour / 4), i);
     await session.saveChanges();
-    const names = () => store.operations.send(new client.GetTimeSeriesStatisticsOperation("users/1")).then((s) => s.timeSeries);
-    let statistics = await names();
-    const until = Date.now() + 10_000;
-    while (statistics.length < 3 && Date.now() < until) statistics = await names();
-    const figures = Object.fromEntries(statistics.map((s) => [s.name, s]));
-    assert.equal(figures["HR@ByHour"].numberOfEntries, 240);
+    const getStatistics = () => store.operations.send(new client.GetTimeSeriesStatisticsOperation("users/1")).then((s) => s.timeSeries);
+    let statistics = await getStatistics();
+    const deadline = Date.now() + 10_000;
+    while (statistics.length < 3 && Date.now() < deadline) statistics = await getStatistics();
+    const statisticsByName = Object.fromEntries(statistics.map((s) => [s.name, s]));
+    assert.equal(statisticsByName["HR@ByHour"].numberOfEntries, 240);
     const rolled = await store.openSession().timeSeriesFor("users/1", "HR@ByHour").get();
     assert.deepEqual(rolled[1].values, [4, 7, 4, 7, 22, 4]);
     assert.equal(rolled[1].isRollup, true);
-    while (figures.HR.numberOfEntries > 400 && Date.now() < until) figures.HR = (await names()).find((s) => s.name === "HR");
-    assert.ok(figures.HR.numberOfEntries <= 96 * 4, "raw entries of the last 96 hours are left");
+    while (statisticsByName.HR.numberOfEntries > 400 && Date.now() < deadline) statisticsByName.HR = (await getStatistics()).find((s) => s.name === "HR");
+    assert.ok(statisticsByName.HR.numberOfEntries <= 96 * 4, "only raw entries of the last 96 hours may remain");
 
     await store.timeSeries.removePolicy("Users", "ByDay");
     await store.timeSeries.setPolicy("Users", "By2Days", TimeValue.ofDays(2), TimeValue.ofYears(1));

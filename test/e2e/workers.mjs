@@ -1,18 +1,19 @@
-// Subscription workers of the official clients, and what they have seen.
+// A wrapper for the official clients' subscription workers that records what they receive.
 
 import { EventEmitter, once } from "node:events";
 
 import { User } from "./clients.mjs";
 import { within } from "./server.mjs";
 
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
-// users returns the documents users/from to users/to, for save.
+// users returns the documents users/<from> to users/<to>, in the form that save accepts.
 export function users(from, to, fields = (n) => ({ age: n })) {
   return Object.fromEntries(Array.from({ length: to - from + 1 }, (_, i) => [`users/${from + i}`, new User(fields(from + i))]));
 }
 
-// After an error of the handler, client 7 abandons its read of the next batch, whatever the server does. The test runner would report that rejection.
+// After a handler error, client 7 abandons its pending read of the next batch, regardless of what
+// the server does. The test runner would report that as an unhandled rejection.
 function ignoreAbandonedRead(worker) {
   const read = worker._readSingleSubscriptionBatchFromServer.bind(worker);
   worker._readSingleSubscriptionBatchFromServer = (batch) => {
@@ -24,19 +25,21 @@ function ignoreAbandonedRead(worker) {
 
 export class Worker {
   items = [];
-  sizes = []; // of the batches
-  retries = []; // the errors after which it has connected again
-  confirmed = 0; // items
-  error; // that has ended it
+  sizes = []; // the size of each batch
+  retries = []; // the errors that caused a reconnect
+  confirmed = 0; // the number of acknowledged items
+  error; // the error that stopped the worker
   #changes = new EventEmitter();
 
-  // options are those of the client, and: revisions, handle, which gets each batch before it is acknowledged, and throws, if that is meant to.
+  // Besides the client's worker options, the constructor accepts revisions (subscribe to
+  // revisions), handle (called with each batch before it is acknowledged) and throws (handle is
+  // expected to throw).
   constructor(t, store, name, { revisions, handle, throws, ...options } = {}) {
-    const all = { subscriptionName: name, timeToWaitBeforeConnectionRetry: 20, ...options };
-    this.official = revisions ? store.subscriptions.getSubscriptionWorkerForRevisions(all) : store.subscriptions.getSubscriptionWorker(all);
+    const workerOptions = { subscriptionName: name, timeToWaitBeforeConnectionRetry: 20, ...options };
+    this.clientWorker = revisions ? store.subscriptions.getSubscriptionWorkerForRevisions(workerOptions) : store.subscriptions.getSubscriptionWorker(workerOptions);
     t.after(() => this.close());
-    if (throws) ignoreAbandonedRead(this.official);
-    const on = (event, note) => this.official.on(event, (...args) => { note(...args); this.#changes.emit("change"); });
+    if (throws) ignoreAbandonedRead(this.clientWorker);
+    const on = (event, listener) => this.clientWorker.on(event, (...args) => { listener(...args); this.#changes.emit("change"); });
     on("error", (error) => { this.error ??= error; });
     on("connectionRetry", (error) => this.retries.push(error));
     on("afterAcknowledgment", () => { this.confirmed = this.items.length; });
@@ -49,10 +52,10 @@ export class Worker {
 
   get ids() { return this.items.map((item) => item.id); }
 
-  // until waits for holds, and fails if the worker ends before.
-  async until(what, holds) {
-    await within(PATIENCE_MS, what, (async () => {
-      while (!holds()) {
+  // until waits until condition returns true, and fails if the worker stops first.
+  async until(what, condition) {
+    await within(TIMEOUT_MS, what, (async () => {
+      while (!condition()) {
         if (this.error) throw this.error;
         await once(this.#changes, "change");
       }
@@ -60,11 +63,11 @@ export class Worker {
     return this;
   }
 
-  // confirms waits until the server has confirmed count items in all.
-  confirms(count) { return this.until(`${count} confirmed items`, () => this.confirmed >= count); }
+  // waitForAcks waits until the server has confirmed the acknowledgment of count items in total.
+  waitForAcks(count) { return this.until(`${count} confirmed items`, () => this.confirmed >= count); }
 
-  // ends waits for the end, and returns the name of its error.
-  async ends() { return (await this.until("the end of the worker", () => this.error)).error.name; }
+  // waitForError waits until the worker stops, and returns the name of its error.
+  async waitForError() { return (await this.until("the worker to stop", () => this.error)).error.name; }
 
-  close() { this.official.dispose(); }
+  close() { this.clientWorker.dispose(); }
 }

@@ -1,4 +1,5 @@
-// Replication between clusters: what waits for a new connection, or for the keys of a secured server.
+// Slow tests for replication between clusters: they wait for a reconnect, or for a secured server
+// to generate its keys.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -8,56 +9,56 @@ import { json } from "node:stream/consumers";
 import { test } from "node:test";
 
 import { forEachClient, save, User } from "./clients.mjs";
-import { arrives, connect, load, ONLY_HERE } from "./external.mjs";
+import { waitForDocument, putConnectionString, load, LOOPBACK_ONLY_ARGS } from "./external_replication.mjs";
 import { until } from "./nodes.mjs";
 import { Server, tempDir } from "./server.mjs";
 
 const user = (name) => new User({ name });
 
-forEachClient((client, fresh) => {
-  const start = async (t) => {
-    const { url } = await Server.start(t, ["--RunInMemory=true", ...ONLY_HERE]);
-    return [await fresh(t, url), await fresh(t, url)];
+forEachClient((client, newStore) => {
+  const newStorePair = async (t) => {
+    const { url } = await Server.start(t, ["--RunInMemory=true", ...LOOPBACK_ONLY_ARGS]);
+    return [await newStore(t, url), await newStore(t, url)];
   };
-  const awaitError = (store, part) => until(`the sink reports ${part}`, async () =>
+  const waitForSinkError = (store, part) => until(`the sink reports ${part}`, async () =>
     (await store.maintenance.send(new client.GetOngoingTaskInfoOperation("sink", "PullReplicationAsSink"))).error?.includes(part));
 
-  test("a conflict stays where the destination resolves none", async (t) => {
-    const [source, copy] = await start(t);
+  test("a conflict remains if the destination does not resolve conflicts", async (t) => {
+    const [source, copy] = await newStorePair(t);
     await copy.maintenance.server.send(new client.ModifyConflictSolverOperation(copy.database, {}, false));
     await save(source, { "users/1": user("Ada") });
     await save(copy, { "users/1": user("Eve") });
     await save(source, { marker: user("") });
-    await connect(client, source, "copy", copy);
+    await putConnectionString(client, source, "copy", copy);
     await source.maintenance.send(new client.UpdateExternalReplicationOperation({ connectionStringName: "copy" }));
-    await arrives(copy, "marker");
+    await waitForDocument(copy, "marker");
     await assert.rejects(() => load(copy, "users/1"), { name: "DocumentConflictException" });
   });
 
   test("a hub is disabled, delayed and deleted while its sink is connected", async (t) => {
-    const [hub, sink] = await start(t);
-    const put = (more) => hub.maintenance.send(new client.PutPullReplicationAsHubOperation({ name: "stores", ...more }));
-    const { taskId } = await put();
-    await connect(client, sink, "hub", hub);
+    const [hub, sink] = await newStorePair(t);
+    const putHub = (options) => hub.maintenance.send(new client.PutPullReplicationAsHubOperation({ name: "stores", ...options }));
+    const { taskId } = await putHub();
+    await putConnectionString(client, sink, "hub", hub);
     await sink.maintenance.send(new client.UpdatePullReplicationAsSinkOperation({ name: "sink", connectionStringName: "hub", hubDefinitionName: "stores" }));
     await save(hub, { "users/1": user("Ada") });
-    await arrives(sink, "users/1");
+    await waitForDocument(sink, "users/1");
 
-    await put({ taskId, disabled: true });
+    await putHub({ taskId, disabled: true });
     await save(hub, { "users/2": user("Eve") });
-    await awaitError(sink, "is disabled");
-    await put({ taskId, delayReplicationFor: "1.00:00:00" });
-    await until("the sink is back", async () => (await hub.maintenance.send(new client.GetPullReplicationHubTasksInfoOperation(taskId))).ongoingTasks.length);
+    await waitForSinkError(sink, "is disabled");
+    await putHub({ taskId, delayReplicationFor: "1.00:00:00" });
+    await until("the sink has reconnected", async () => (await hub.maintenance.send(new client.GetPullReplicationHubTasksInfoOperation(taskId))).ongoingTasks.length);
     assert.equal(await load(sink, "users/2"), null);
-    await put({ taskId });
-    await arrives(sink, "users/2");
+    await putHub({ taskId });
+    await waitForDocument(sink, "users/2");
 
     await hub.maintenance.send(new client.DeleteOngoingTaskOperation(taskId, "PullReplicationAsHub"));
-    await awaitError(sink, "has no hub");
+    await waitForSinkError(sink, "has no hub");
   });
 
-  test("a server-wide task is in each record but the excluded one", async (t) => {
-    const [one, other] = await start(t);
+  test("a server-wide task is in every database record except the excluded one", async (t) => {
+    const [one, other] = await newStorePair(t);
     const send = (operation) => one.maintenance.server.send(operation);
     const { name } = await send(new client.PutServerWideExternalReplicationOperation({
       disabled: true, delayReplicationFor: "00:03:00", topologyDiscoveryUrls: one.urls, excludedDatabases: [other.database],
@@ -71,7 +72,7 @@ forEachClient((client, fresh) => {
 
   test("a secured hub filters both directions by the sink's certificate", async (t) => {
     const dir = tempDir(t);
-    const { url } = await Server.start(t, ["--secure", "--ServerUrl=https://127.0.0.1:0", "--RunInMemory=true", `--DataDir=${dir}`, ...ONLY_HERE], { startMs: 60_000 });
+    const { url } = await Server.start(t, ["--secure", "--ServerUrl=https://127.0.0.1:0", "--RunInMemory=true", `--DataDir=${dir}`, ...LOOPBACK_ONLY_ARGS], { startMs: 60_000 });
     const pfx = readFileSync(path.join(dir, "certificates/admin.pfx"));
     const open = async (databaseName) => {
       const store = new client.DocumentStore(url, databaseName, { type: "pfx", certificate: pfx, password: "" });
@@ -80,27 +81,27 @@ forEachClient((client, fresh) => {
       return store;
     };
     const [hub, sink] = [await open("Hub"), await open("Sink")];
-    const made = await json(await new Promise((resolve, reject) => {
+    const certificate = await json(await new Promise((resolve, reject) => {
       https.request(`${url}/databases/Hub/admin/pull-replication/generate-certificate`, { method: "POST", pfx, agent: false }, resolve).on("error", reject).end();
     }));
-    const access = { name: "one", certificateBase64: made.PublicKey, allowedHubToSinkPaths: ["products/*"], allowedSinkToHubPaths: ["orders/*"] };
+    const access = { name: "one", certificateBase64: certificate.PublicKey, allowedHubToSinkPaths: ["products/*"], allowedSinkToHubPaths: ["orders/*"] };
     await assert.rejects(() => hub.maintenance.send(new client.RegisterReplicationHubAccessOperation("stores", access)), /has no hub/);
     await hub.maintenance.send(new client.PutPullReplicationAsHubOperation({ name: "stores", mode: "HubToSink,SinkToHub", withFiltering: true }));
     await hub.maintenance.send(new client.RegisterReplicationHubAccessOperation("stores", access));
     const [listed] = await hub.maintenance.send(new client.GetReplicationHubAccessOperation("stores"));
-    assert.deepEqual([listed.thumbprint, listed.allowedSinkToHubPaths], [made.Thumbprint, ["orders/*"]]);
+    assert.deepEqual([listed.thumbprint, listed.allowedSinkToHubPaths], [certificate.Thumbprint, ["orders/*"]]);
 
     await save(hub, { "salaries/1": user("hub"), "products/1": user("hub") });
     await save(sink, { "products/2": user("sink"), "orders/1": user("sink") });
-    await connect(client, sink, "hub", hub);
+    await putConnectionString(client, sink, "hub", hub);
     await sink.maintenance.send(new client.UpdatePullReplicationAsSinkOperation({
-      name: "sink", connectionStringName: "hub", hubName: "stores", mode: "HubToSink,SinkToHub", certificateWithPrivateKey: made.Certificate,
+      name: "sink", connectionStringName: "hub", hubName: "stores", mode: "HubToSink,SinkToHub", certificateWithPrivateKey: certificate.Certificate,
     }));
-    await arrives(sink, "products/1");
-    await arrives(hub, "orders/1");
+    await waitForDocument(sink, "products/1");
+    await waitForDocument(hub, "orders/1");
     assert.deepEqual([await load(sink, "salaries/1"), await load(hub, "products/2")], [null, null]);
 
-    await hub.maintenance.send(new client.UnregisterReplicationHubAccessOperation("stores", made.Thumbprint));
-    await awaitError(sink, "refuses these credentials");
+    await hub.maintenance.send(new client.UnregisterReplicationHubAccessOperation("stores", certificate.Thumbprint));
+    await waitForSinkError(sink, "refuses these credentials");
   });
 });

@@ -1,13 +1,14 @@
-// Queries with group by, as clients build them: sums and counts that are kept ready.
+// Tests for group by queries built by the clients, whose sums and counts are precomputed by
+// auto-indexes.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { forEachClient, Order, save } from "./clients.mjs";
 
-forEachClient((client, fresh) => {
-  async function filled(t) {
-    const store = await fresh(t);
+forEachClient((client, newStore) => {
+  async function newSeededStore(t) {
+    const store = await newStore(t);
     await save(store, {
       "orders/1": new Order({ company: "companies/1", freight: 1.1, lines: [{ sku: "a", count: 4 }, { sku: "b", count: 1 }] }),
       "orders/2": new Order({ company: "companies/1", freight: 2.2, lines: [{ sku: "a", count: 2 }] }),
@@ -17,7 +18,7 @@ forEachClient((client, fresh) => {
   }
 
   test("groups by a field, with a sum or a count", async (t) => {
-    const store = await filled(t);
+    const store = await newSeededStore(t);
     const session = store.openSession();
     let stats;
     const rows = await session.query({ collection: "Orders" }).waitForNonStaleResults().statistics((s) => { stats = s; })
@@ -35,7 +36,7 @@ forEachClient((client, fresh) => {
   });
 
   test("groups by items of an array, and by the whole array", async (t) => {
-    const session = (await filled(t)).openSession();
+    const session = (await newSeededStore(t)).openSession();
     const items = await session.query({ collection: "Orders" }).waitForNonStaleResults()
       .groupBy("lines[].sku").selectKey("lines[].sku", "sku").selectCount().whereGreaterThan("count", 1).all();
     assert.deepEqual(items.map((r) => [r.sku, r.count]), [["a", 2]]);

@@ -1,4 +1,5 @@
-// A secured server as the test drivers of the official clients start it: one PFX file from OpenSSL, with CN=localhost and no other name, on both sides.
+// Tests a secured server started the way the official clients' test drivers start it: server and
+// client share one PFX file from OpenSSL, with CN=localhost and no other name.
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -18,7 +19,7 @@ forEachClient((client) => {
       openssl(`req -new -newkey rsa:2048 -nodes -subj /CN=localhost -addext extendedKeyUsage=serverAuth,clientAuth -keyout ${name}.key -out ${name}.csr`);
       openssl(`x509 -req -in ${name}.csr -CA ca.crt -CAkey ca.key -copy_extensions copy -days 2 -out ${name}.crt`);
       openssl(`pkcs12 -export -inkey ${name}.key -in ${name}.crt -passout pass: -out ${name}.pfx`);
-      chmodSync(path.join(dir, `${name}.pfx`), 0o644); // as in a checkout
+      chmodSync(path.join(dir, `${name}.pfx`), 0o644); // the mode that the file has in a Git checkout
     };
     openssl("req -x509 -newkey rsa:2048 -nodes -subj /CN=test-ca -days 2 -keyout ca.key -out ca.crt");
     issue("server");

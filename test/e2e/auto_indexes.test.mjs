@@ -1,13 +1,13 @@
-// Queries that indexes answer, which the server makes as they are needed.
+// Tests for queries served by auto-indexes, which the server creates on demand.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { forEachClient, Order, save, User } from "./clients.mjs";
 
-forEachClient((client, fresh) => {
-  async function filled(t) {
-    const store = await fresh(t);
+forEachClient((client, newStore) => {
+  async function newSeededStore(t) {
+    const store = await newStore(t);
     await save(store, {
       "users/1": new User({ name: "John", age: 30, city: "Ulm", tags: ["a", "b"], boss: "users/3", since: new Date("2020-01-02T03:04:05Z") }),
       "users/2": new User({ name: "Jane", age: 25, city: "Bonn", tags: ["b"], boss: "users/3", since: new Date("2021-01-02T03:04:05Z") }),
@@ -20,35 +20,35 @@ forEachClient((client, fresh) => {
   const users = (session) => session.query({ collection: "Users" });
   const names = async (query) => (await query.all()).map((u) => u.name);
 
-  test("conditions", async (t) => {
-    const session = (await filled(t)).openSession();
-    const f = async (want, query) => assert.deepEqual(await names(query.orderBy("age", "Long")), want);
-    await f(["john", "John"], users(session).whereEquals("name", "JOHN"));
-    await f(["John"], users(session).whereEquals("name", "John", true));
-    await f(["Tarzan", "Jane"], users(session).whereNotEquals("name", "john"));
-    await f(["john", "Jane"], users(session).whereBetween("age", 9, 25));
-    await f(["Jane", "John"], users(session).whereGreaterThan("age", 9));
-    await f(["Tarzan", "john"], users(session).whereLessThanOrEqual("age", 9));
-    await f(["Tarzan", "Jane"], users(session).whereIn("name", ["Tarzan", "jane", "nobody"]));
-    await f([], users(session).whereIn("name", []));
-    await f(["Jane", "John"], users(session).containsAny("tags", ["b", "c"]));
-    await f(["John"], users(session).containsAll("tags", ["a", "b"]));
-    await f(["john", "Jane", "John"], users(session).whereStartsWith("name", "J"));
-    await f(["Tarzan"], users(session).whereEndsWith("name", "zan"));
-    await f(["Tarzan", "john"], users(session).whereExists("note"));
-    await f(["Jane", "John"], users(session).not().whereExists("note"));
-    await f(["Tarzan"], users(session).whereEquals("city", null));
-    await f(["john"], users(session).whereEquals("address.city", "ulm"));
-    await f(["Jane"], users(session).whereGreaterThan("since", new Date("2020-06-01T00:00:00Z")));
-    await f(["john", "Jane"], users(session).openSubclause().whereEquals("age", 9).andAlso().whereStartsWith("name", "j").closeSubclause().orElse().whereEquals("city", "Bonn"));
-    await f(["Tarzan", "john"], users(session).search("note", "king forest"));
-    await f(["Tarzan"], users(session).search("note", "king jungle", "AND"));
-    await f(["john", "John"], users(session).whereRegex("name", "^jo"));
-    await f(["Tarzan", "Jane"], users(session).whereLucene("name", "tar* OR jane"));
+  test("filters with each kind of where clause", async (t) => {
+    const session = (await newSeededStore(t)).openSession();
+    const assertNames = async (want, query) => assert.deepEqual(await names(query.orderBy("age", "Long")), want);
+    await assertNames(["john", "John"], users(session).whereEquals("name", "JOHN"));
+    await assertNames(["John"], users(session).whereEquals("name", "John", true));
+    await assertNames(["Tarzan", "Jane"], users(session).whereNotEquals("name", "john"));
+    await assertNames(["john", "Jane"], users(session).whereBetween("age", 9, 25));
+    await assertNames(["Jane", "John"], users(session).whereGreaterThan("age", 9));
+    await assertNames(["Tarzan", "john"], users(session).whereLessThanOrEqual("age", 9));
+    await assertNames(["Tarzan", "Jane"], users(session).whereIn("name", ["Tarzan", "jane", "nobody"]));
+    await assertNames([], users(session).whereIn("name", []));
+    await assertNames(["Jane", "John"], users(session).containsAny("tags", ["b", "c"]));
+    await assertNames(["John"], users(session).containsAll("tags", ["a", "b"]));
+    await assertNames(["john", "Jane", "John"], users(session).whereStartsWith("name", "J"));
+    await assertNames(["Tarzan"], users(session).whereEndsWith("name", "zan"));
+    await assertNames(["Tarzan", "john"], users(session).whereExists("note"));
+    await assertNames(["Jane", "John"], users(session).not().whereExists("note"));
+    await assertNames(["Tarzan"], users(session).whereEquals("city", null));
+    await assertNames(["john"], users(session).whereEquals("address.city", "ulm"));
+    await assertNames(["Jane"], users(session).whereGreaterThan("since", new Date("2020-06-01T00:00:00Z")));
+    await assertNames(["john", "Jane"], users(session).openSubclause().whereEquals("age", 9).andAlso().whereStartsWith("name", "j").closeSubclause().orElse().whereEquals("city", "Bonn"));
+    await assertNames(["Tarzan", "john"], users(session).search("note", "king forest"));
+    await assertNames(["Tarzan"], users(session).search("note", "king jungle", "AND"));
+    await assertNames(["john", "John"], users(session).whereRegex("name", "^jo"));
+    await assertNames(["Tarzan", "Jane"], users(session).whereLucene("name", "tar* OR jane"));
   });
 
-  test("orders, pages, figures", async (t) => {
-    const session = (await filled(t)).openSession();
+  test("ordering, paging and statistics", async (t) => {
+    const session = (await newSeededStore(t)).openSession();
     assert.deepEqual(await names(users(session).orderBy("name").orderByDescending("age", "Long")), ["Jane", "John", "john", "Tarzan"]);
     assert.deepEqual(await names(users(session).orderBy("age")), ["Tarzan", "john", "Jane", "John"]);
     let stats;
@@ -63,8 +63,8 @@ forEachClient((client, fresh) => {
     assert.deepEqual(await names(users(session).randomOrdering("seed")), random);
   });
 
-  test("fresh answers after a write", async (t) => {
-    const store = await filled(t);
+  test("waitForNonStaleResults sees the latest write", async (t) => {
+    const store = await newSeededStore(t);
     const session = store.openSession();
     assert.equal(await users(session).whereEquals("city", "Kiel").count(), 0);
     for (let i = 1; i <= 5; i++) {
@@ -74,7 +74,7 @@ forEachClient((client, fresh) => {
   });
 
   test("includes, projections, lazy queries, streams", async (t) => {
-    const store = await filled(t);
+    const store = await newSeededStore(t);
     const session = store.openSession();
     await users(session).whereEquals("city", "Ulm").include("boss").all();
     const requests = session.advanced.numberOfRequests;
@@ -101,7 +101,7 @@ forEachClient((client, fresh) => {
   });
 
   test("patch and delete by query", async (t) => {
-    const store = await filled(t);
+    const store = await newSeededStore(t);
     const patch = new client.IndexQuery();
     patch.query = "from Users where age < $age update { this.young = true; }";
     patch.queryParameters = { age: 10 };
@@ -113,8 +113,8 @@ forEachClient((client, fresh) => {
     await assert.rejects(async () => (await store.operations.send(new client.PatchByQueryOperation("from Users update { throw 5; }"))).waitForCompletion(), { name: "JavaScriptException" });
   });
 
-  test("what has no answer", async (t) => {
-    const store = await filled(t);
+  test("invalid queries fail, and an unknown collection has no results", async (t) => {
+    const store = await newSeededStore(t);
     const session = store.openSession();
     await assert.rejects(session.query({ indexName: "Nope" }).all(), { name: "IndexDoesNotExistException" });
     await assert.rejects(session.advanced.rawQuery("from Users where name = city").all(), { name: "InvalidQueryException" });
@@ -123,9 +123,9 @@ forEachClient((client, fresh) => {
   });
 });
 
-forEachClient((client, fresh) => {
+forEachClient((client, newStore) => {
   test("facets, ranges, suggestions", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     await save(store, {
       "orders/1": new Order({ product: "Milk", total: 3, quantity: 2, currency: "EUR" }),
       "orders/2": new Order({ product: "Milk", total: 9, quantity: 1, currency: "NIS" }),
@@ -147,8 +147,8 @@ forEachClient((client, fresh) => {
     assert.deepEqual(found.product.suggestions, ["iphone"]);
   });
 
-  test("facets that a document describes", async (t) => {
-    const store = await fresh(t);
+  test("facets defined by a setup document", async (t) => {
+    const store = await newStore(t);
     await save(store, { "orders/1": new Order({ product: "Milk", total: 3 }), "orders/2": new Order({ product: "Tea", total: 30 }) });
     const session = store.openSession();
     const setup = new client.FacetSetup();
@@ -161,8 +161,8 @@ forEachClient((client, fresh) => {
     assert.deepEqual(result.total.values.map((v) => v.count), [1, 1]);
   });
 
-  test("analyzers and sorters of one's own", async (t) => {
-    const store = await fresh(t);
+  test("custom analyzers and sorters", async (t) => {
+    const store = await newStore(t);
     await store.maintenance.send(new client.PutSortersOperation({ name: "Sizes", code: "size => ['s', 'm', 'l'].indexOf(size)" }));
     const code = `using Lucene.Net.Analysis;
       public class Folded : Analyzer {
@@ -185,8 +185,8 @@ forEachClient((client, fresh) => {
     await assert.rejects(session.query({ collection: "Users" }).orderBy("size", { sorterName: "Sizes" }).all(), { name: "SorterDoesNotExistException" });
   });
 
-  test("highlights, explanations, timings, documents like another", async (t) => {
-    const store = await fresh(t);
+  test("highlighting, explanations, timings and moreLikeThis", async (t) => {
+    const store = await newStore(t);
     const posts = {};
     for (let i = 1; i <= 6; i++) posts[`users/${i}`] = new User({ n: i, text: `the ${i % 2 ? "cat" : "dog"} and its ${i % 2 ? "cat" : "dog"} food` });
     await save(store, posts);
@@ -199,9 +199,9 @@ forEachClient((client, fresh) => {
     assert.deepEqual(found.getFragments("users/1"), ["the <i>cat</i> and its <i>cat</i> food"]);
     assert.deepEqual(found.getFragments("users/2"), []);
 
-    let why;
-    await users().includeExplanations((e) => { why = e; }).search("text", "dog").all();
-    assert.match(why.explanations["users/2"][0], /\d/);
+    let explanations;
+    await users().includeExplanations((e) => { explanations = e; }).search("text", "dog").all();
+    assert.match(explanations.explanations["users/2"][0], /\d/);
 
     let timings;
     await users().timings((x) => { timings = x; }).whereGreaterThan("n", 2).all();
@@ -212,8 +212,8 @@ forEachClient((client, fresh) => {
     assert.deepEqual((await like.all()).map((u) => u.n).sort(), [3, 5]);
   });
 
-  test("places: in a circle, in a shape, the nearest first", async (t) => {
-    const store = await fresh(t);
+  test("spatial queries: within a radius, within a shape, and ordered by distance", async (t) => {
+    const store = await newStore(t);
     await save(store, {
       "users/1": new User({ n: 1, lat: 48.4, lng: 9.99, area: "POINT(9.99 48.4)" }), // Ulm
       "users/2": new User({ n: 2, lat: 48.78, lng: 9.18, area: "POINT(9.18 48.78)" }), // Stuttgart

@@ -1,4 +1,5 @@
-// What indexes can be made of besides documents: counters, time series, and values of the cluster; and the documents that they make.
+// Tests for indexes over counters, time series and compare-exchange values, and for the documents
+// that map-reduce indexes output.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -7,25 +8,25 @@ import { isDeepStrictEqual } from "node:util";
 import { forEachClient, Order, save, User } from "./clients.mjs";
 import { within } from "./server.mjs";
 
-forEachClient((client, fresh) => {
-  // rows returns fields of what an index has, in the order of the first.
-  const rows = async (store, index, ...fields) => {
+forEachClient((client, newStore) => {
+  // queryFields returns the given fields of all results of an index, ordered by the first field.
+  const queryFields = async (store, index, ...fields) => {
     const query = store.openSession().query({ indexName: new index().getIndexName() }).waitForNonStaleResults(20_000);
     const found = await query.selectFields(fields, User).orderBy(fields[0]).all();
     return found.map((row) => fields.map((f) => row[f]));
   };
 
-  test("counters", async (t) => {
-    const store = await fresh(t);
+  test("indexes counters", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }), "users/2": new User({ name: "Bo" }) });
-    const count = async (id, name, by) => {
+    const increment = async (id, name, delta) => {
       const session = store.openSession();
-      session.countersFor(id).increment(name, by);
+      session.countersFor(id).increment(name, delta);
       await session.saveChanges();
     };
-    await count("users/1", "likes", 3);
-    await count("users/1", "visits", 100);
-    await count("users/2", "Likes", 5);
+    await increment("users/1", "likes", 3);
+    await increment("users/1", "visits", 100);
+    await increment("users/2", "Likes", 5);
 
     class Likes extends client.AbstractRawJavaScriptCountersIndexCreationTask {
       constructor() {
@@ -42,24 +43,24 @@ forEachClient((client, fresh) => {
     }
     await new Likes().execute(store);
     await new Totals().execute(store);
-    assert.deepEqual(await rows(store, Likes, "user", "name", "value", "who"), [["users/1", "likes", 3, "Ada"], ["users/2", "Likes", 5, "Bo"]]);
-    assert.deepEqual(await rows(store, Totals, "name", "total"), [["likes", 8], ["visits", 100]]);
+    assert.deepEqual(await queryFields(store, Likes, "user", "name", "value", "who"), [["users/1", "likes", 3, "Ada"], ["users/2", "Likes", 5, "Bo"]]);
+    assert.deepEqual(await queryFields(store, Totals, "name", "total"), [["likes", 8], ["visits", 100]]);
 
-    await count("users/1", "likes", 4);
+    await increment("users/1", "likes", 4);
     await save(store, { "users/2": new User({ name: "Cy" }) });
-    assert.deepEqual(await rows(store, Likes, "user", "value", "who"), [["users/1", 7, "Ada"], ["users/2", 5, "Cy"]]);
+    assert.deepEqual(await queryFields(store, Likes, "user", "value", "who"), [["users/1", 7, "Ada"], ["users/2", 5, "Cy"]]);
     const session = store.openSession();
     await session.delete("users/2");
     await session.saveChanges();
-    assert.deepEqual(await rows(store, Totals, "name", "total"), [["likes", 7], ["visits", 100]]);
+    assert.deepEqual(await queryFields(store, Totals, "name", "total"), [["likes", 7], ["visits", 100]]);
 
-    // Without a selection, an index of counters gives what it has of them.
+    // Without a projection, a counters index returns its index entries.
     const likes = await store.openSession().query({ indexName: "Likes" }).whereGreaterThan("value", 6).all();
     assert.deepEqual(likes.map(({ user, name, value, who }) => [user, name, value, who]), [["users/1", "likes", 7, "Ada"]]);
   });
 
-  test("time series", async (t) => {
-    const store = await fresh(t);
+  test("indexes time series", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada" }) });
     const append = async (hour, value, tag) => {
       const session = store.openSession();
@@ -85,8 +86,8 @@ forEachClient((client, fresh) => {
     }
     await new Beats().execute(store);
     await new Days().execute(store);
-    assert.deepEqual(await rows(store, Beats, "beat", "day", "user", "tag"), [[60, 8, "users/1", "watches/a"], [70, 8, "users/1", "watches/b"], [80, 9, "users/1", null]]);
-    const days = async () => (await rows(store, Days, "day", "sum", "count")).map(([day, ...rest]) => [`${day}`.slice(0, 10), ...rest]);
+    assert.deepEqual(await queryFields(store, Beats, "beat", "day", "user", "tag"), [[60, 8, "users/1", "watches/a"], [70, 8, "users/1", "watches/b"], [80, 9, "users/1", null]]);
+    const days = async () => (await queryFields(store, Days, "day", "sum", "count")).map(([day, ...rest]) => [`${day}`.slice(0, 10), ...rest]);
     assert.deepEqual(await days(), [["2024-03-08", 130, 2], ["2024-03-09", 80, 1]]);
 
     await append(3, 90);
@@ -94,11 +95,11 @@ forEachClient((client, fresh) => {
     session.timeSeriesFor("users/1", "HeartRate").deleteAt(new Date(Date.UTC(2024, 2, 9, 6)));
     await session.saveChanges();
     assert.deepEqual(await days(), [["2024-03-08", 220, 3]]);
-    assert.deepEqual((await rows(store, Beats, "beat")).flat(), [60, 70, 90]);
+    assert.deepEqual((await queryFields(store, Beats, "beat")).flat(), [60, 70, 90]);
   });
 
-  test("compare-exchange values", async (t) => {
-    const store = await fresh(t);
+  test("indexes compare-exchange values", async (t) => {
+    const store = await newStore(t);
     await save(store, { "users/1": new User({ name: "Ada", city: "cities/1" }), "users/2": new User({ name: "Bo", city: "cities/2" }) });
     let index = 0;
     const put = async (value) => {
@@ -129,19 +130,19 @@ forEachClient((client, fresh) => {
       const users = await store.openSession().query({ indexName }).waitForNonStaleResults(20_000).whereEquals("city", city).all();
       return users.map((u) => u.name);
     };
-    const both = async (city) => [await names("Cities", city), await names("Texts", city)];
-    assert.deepEqual(await both("Ulm"), [["Ada"], ["Ada"]]);
+    const namesFromBothIndexes = async (city) => [await names("Cities", city), await names("Texts", city)];
+    assert.deepEqual(await namesFromBothIndexes("Ulm"), [["Ada"], ["Ada"]]);
     assert.deepEqual(await names("Cities", "nowhere"), ["Bo"]);
     await put({ name: "Graz" });
-    assert.deepEqual(await both("Ulm"), [[], []]);
-    assert.deepEqual(await both("Graz"), [["Ada"], ["Ada"]]);
+    assert.deepEqual(await namesFromBothIndexes("Ulm"), [[], []]);
+    assert.deepEqual(await namesFromBothIndexes("Graz"), [["Ada"], ["Ada"]]);
     await store.operations.send(new client.DeleteCompareExchangeValueOperation("cities/1", index));
-    assert.deepEqual(await both("Graz"), [[], []]);
+    assert.deepEqual(await namesFromBothIndexes("Graz"), [[], []]);
     assert.deepEqual((await names("Cities", "nowhere")).sort(), ["Ada", "Bo"]);
   });
 
-  test("results that are documents, and documents that list them", async (t) => {
-    const store = await fresh(t);
+  test("outputs reduce results as documents, with reference documents that list them", async (t) => {
+    const store = await newStore(t);
     await save(store, { "orders/1": new Order({ day: "2024-03-08", total: 3 }), "orders/2": new Order({ day: "2024-03-09", total: 4 }), "orders/3": new Order({ day: "2024-04-01", total: 5 }) });
     class Days extends client.AbstractCsharpIndexCreationTask {
       constructor() {
@@ -160,12 +161,13 @@ forEachClient((client, fresh) => {
       const days = Object.values(await session.load(list.ReduceOutputs));
       return days.map((d) => d.total).sort();
     };
-    // The documents come soon after the rows of the index: nobody can wait for them but by asking.
-    const become = (want) => within(20_000, `totals ${want}`, (async () => {
+    // Output documents are written shortly after the reduce results, so the only way to wait for
+    // them is to poll.
+    const waitForTotals = (want) => within(20_000, `totals ${want}`, (async () => {
       while (!isDeepStrictEqual([await totals("months/2024-03"), await totals("months/2024-04")], want));
     })());
-    await become([[3, 4], [5]]);
+    await waitForTotals([[3, 4], [5]]);
     await save(store, { "orders/3": new Order({ day: "2024-03-09", total: 5 }) });
-    await become([[3, 9], null]);
+    await waitForTotals([[3, 9], null]);
   });
 });

@@ -1,31 +1,32 @@
-// Connection strings and ongoing tasks, as the official clients define them. The tasks are disabled, or lead to the server itself, which the default policy refuses.
+// Tests for connection strings and ongoing tasks defined by the official clients. The tasks are
+// disabled or point to the server itself, which the default outgoing policy rejects.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { forEachClient } from "./clients.mjs";
 
-const made = (Class, members) => Object.assign(new Class(), members);
+const construct = (Class, properties) => Object.assign(new Class(), properties);
 
-forEachClient((client, fresh) => {
-  test("connection strings come back with masks, and keep their secrets when they are put back", async (t) => {
-    const store = await fresh(t);
+forEachClient((client, newStore) => {
+  test("connection strings are returned with masked secrets, and keep them when saved again", async (t) => {
+    const store = await newStore(t);
     const send = (operation) => store.maintenance.send(operation);
     const all = [
-      made(client.RavenConnectionString, { name: "to b/1", database: "b", topologyDiscoveryUrls: ["https://b.example.com"] }),
-      made(client.SqlConnectionString, { name: "dw", factoryName: "Npgsql", connectionString: "Host=db.example.com;Port=5432;Database=dw;Username=etl;Password=hunter2" }),
-      made(client.ElasticSearchConnectionString, { name: "es", nodes: ["https://es.example.com"], authentication: { basic: { username: "u", password: "hunter2" } } }),
-      made(client.QueueConnectionString, { name: "mq", brokerType: "RabbitMq", rabbitMqConnectionSettings: { connectionString: "amqps://u:hunter2@mq.example.com/" } }),
-      made(client.OlapConnectionString, { name: "lake", s3Settings: { bucketName: "lake", awsAccessKey: "a", awsSecretKey: "hunter2" } }),
+      construct(client.RavenConnectionString, { name: "to b/1", database: "b", topologyDiscoveryUrls: ["https://b.example.com"] }),
+      construct(client.SqlConnectionString, { name: "dw", factoryName: "Npgsql", connectionString: "Host=db.example.com;Port=5432;Database=dw;Username=etl;Password=hunter2" }),
+      construct(client.ElasticSearchConnectionString, { name: "es", nodes: ["https://es.example.com"], authentication: { basic: { username: "u", password: "hunter2" } } }),
+      construct(client.QueueConnectionString, { name: "mq", brokerType: "RabbitMq", rabbitMqConnectionSettings: { connectionString: "amqps://u:hunter2@mq.example.com/" } }),
+      construct(client.OlapConnectionString, { name: "lake", s3Settings: { bucketName: "lake", awsAccessKey: "a", awsSecretKey: "hunter2" } }),
     ];
-    for (const one of all) assert.ok((await send(new client.PutConnectionStringOperation(one))).raftCommandIndex > 0);
+    for (const connectionString of all) assert.ok((await send(new client.PutConnectionStringOperation(connectionString))).raftCommandIndex > 0);
 
     const read = await send(new client.GetConnectionStringsOperation());
     assert.doesNotMatch(JSON.stringify(read), /hunter/);
     assert.equal(Object.values(read.ravenConnectionStrings)[0].name, "to b/1"); // older clients change the case of keys
     assert.equal(read.queueConnectionStrings.mq.rabbitMqConnectionSettings.connectionString, "amqps://u:***@mq.example.com/");
     const { dw } = read.sqlConnectionStrings;
-    for (const one of [dw, read.elasticSearchConnectionStrings.es, read.olapConnectionStrings.lake]) await send(new client.PutConnectionStringOperation(one));
+    for (const connectionString of [dw, read.elasticSearchConnectionStrings.es, read.olapConnectionStrings.lake]) await send(new client.PutConnectionStringOperation(connectionString));
     dw.connectionString = dw.connectionString.replace("db.example", "other.example");
     await assert.rejects(send(new client.PutConnectionStringOperation(dw)), /send the secret itself/);
 
@@ -34,13 +35,13 @@ forEachClient((client, fresh) => {
   });
 
   test("tasks are added, read, updated, toggled and deleted", async (t) => {
-    const store = await fresh(t);
+    const store = await newStore(t);
     const send = (operation) => store.maintenance.send(operation);
-    const to = made(client.RavenConnectionString, { name: "b", database: "b", topologyDiscoveryUrls: store.urls });
-    const transforms = [made(client.Transformation, { name: "users", collections: ["Users"], script: "loadToUsers(this)" })];
-    const etl = made(client.RavenEtlConfiguration, { name: "etl", connectionStringName: "b", transforms });
+    const destination = construct(client.RavenConnectionString, { name: "b", database: "b", topologyDiscoveryUrls: store.urls });
+    const transforms = [construct(client.Transformation, { name: "users", collections: ["Users"], script: "loadToUsers(this)" })];
+    const etl = construct(client.RavenEtlConfiguration, { name: "etl", connectionStringName: "b", transforms });
     await assert.rejects(send(new client.AddEtlOperation(etl)), /no connection string "b"/);
-    await send(new client.PutConnectionStringOperation(to));
+    await send(new client.PutConnectionStringOperation(destination));
 
     const added = await send(new client.AddEtlOperation(etl));
     const updated = await send(new client.UpdateEtlOperation(added.taskId, etl));
@@ -52,7 +53,7 @@ forEachClient((client, fresh) => {
     const record = await store.maintenance.server.send(new client.GetDatabaseRecordOperation(store.database));
     assert.deepEqual([record.ravenEtls[0].name, record.externalReplications[0].name, record.hubPullReplications[0].name], ["etl", "copy", "hub"]);
     await store.maintenance.server.send(new client.UpdateDatabaseOperation(record, record.etag));
-    await assert.rejects(send(new client.RemoveConnectionStringOperation(to)), /is used by "etl", "copy"/);
+    await assert.rejects(send(new client.RemoveConnectionStringOperation(destination)), /is used by "etl", "copy"/);
 
     for (const [{ taskId }, type, name] of [[updated, "RavenEtl", "etl"], [replication, "Replication", "copy"]]) {
       const info = await send(new client.GetOngoingTaskInfoOperation(name, type));
@@ -64,6 +65,6 @@ forEachClient((client, fresh) => {
       await assert.rejects(send(new client.DeleteOngoingTaskOperation(taskId, type)), /does not exist/);
     }
     await send(new client.DeleteOngoingTaskOperation(hub.taskId, "PullReplicationAsHub"));
-    await send(new client.RemoveConnectionStringOperation(to));
+    await send(new client.RemoveConnectionStringOperation(destination));
   });
 });

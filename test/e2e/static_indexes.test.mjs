@@ -1,11 +1,11 @@
-// Indexes that clients define: classes with functions in JavaScript, and texts in C#.
+// Tests for static indexes, defined by JavaScript classes or by C# source.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { forEachClient, Order, save, User } from "./clients.mjs";
 
-forEachClient((client, fresh) => {
+forEachClient((client, newStore) => {
   const orders = {
     "companies/1": new User({ name: "Alfreds", city: "Berlin" }),
     "orders/1": new Order({ company: "companies/1", at: new Date("2024-03-08T10:00:00Z"), lines: [{ product: "tea", count: 2, price: 1.5 }, { product: "salt", count: 1, price: 0.25 }] }),
@@ -13,23 +13,23 @@ forEachClient((client, fresh) => {
     "orders/3": new Order({ lines: [] }),
   };
 
-  async function filled(t) {
-    const store = await fresh(t);
+  async function newSeededStore(t) {
+    const store = await newStore(t);
     await save(store, orders);
     return store;
   }
 
-  async function put(store, name, definition) {
-    const d = new client.IndexDefinition();
-    Object.assign(d, { name, ...definition, maps: new Set(definition.maps) });
-    await store.maintenance.send(new client.PutIndexesOperation(d));
+  async function putIndex(store, name, definition) {
+    const indexDefinition = new client.IndexDefinition();
+    Object.assign(indexDefinition, { name, ...definition, maps: new Set(definition.maps) });
+    await store.maintenance.send(new client.PutIndexesOperation(indexDefinition));
   }
 
-  const find = (session, indexName) => session.query({ indexName }).waitForNonStaleResults(20_000);
+  const queryIndex = (session, indexName) => session.query({ indexName }).waitForNonStaleResults(20_000);
   const ids = async (session, query) => (await query.all()).map((o) => session.advanced.getDocumentId(o)).sort();
 
-  test("a class with a map", async (t) => {
-    const store = await filled(t);
+  test("an index class with a map", async (t) => {
+    const store = await newSeededStore(t);
     class Orders_ByCompany extends client.AbstractJavaScriptIndexCreationTask {
       constructor() {
         super();
@@ -42,19 +42,19 @@ forEachClient((client, fresh) => {
     }
     await new Orders_ByCompany().execute(store);
     const session = store.openSession();
-    const f = async (want, query) => assert.deepEqual(await ids(session, query), want);
-    await f(["orders/1"], find(session, "Orders/ByCompany").whereEquals("city", "berlin"));
-    await f(["orders/1", "orders/2"], find(session, "Orders/ByCompany").whereEquals("products", "tea"));
-    await f(["orders/2"], find(session, "Orders/ByCompany").whereLessThan("year", 2024));
-    await f(["orders/3"], find(session, "Orders/ByCompany").whereEquals("lines", 0));
+    const assertIds = async (want, query) => assert.deepEqual(await ids(session, query), want);
+    await assertIds(["orders/1"], queryIndex(session, "Orders/ByCompany").whereEquals("city", "berlin"));
+    await assertIds(["orders/1", "orders/2"], queryIndex(session, "Orders/ByCompany").whereEquals("products", "tea"));
+    await assertIds(["orders/2"], queryIndex(session, "Orders/ByCompany").whereLessThan("year", 2024));
+    await assertIds(["orders/3"], queryIndex(session, "Orders/ByCompany").whereEquals("lines", 0));
 
-    // The document that was missing comes, and the one that was there changes.
+    // Creating a referenced document that was missing re-indexes the order that references it.
     await save(store, { "companies/9": new User({ city: "Ulm" }) });
-    await f(["orders/2"], find(session, "Orders/ByCompany").whereEquals("city", "Ulm"));
+    await assertIds(["orders/2"], queryIndex(session, "Orders/ByCompany").whereEquals("city", "Ulm"));
   });
 
-  test("a class with a reduce", async (t) => {
-    const store = await filled(t);
+  test("an index class with a reduce", async (t) => {
+    const store = await newSeededStore(t);
     class Products extends client.AbstractJavaScriptIndexCreationTask {
       constructor() {
         super();
@@ -67,43 +67,43 @@ forEachClient((client, fresh) => {
       }
     }
     await new Products().execute(store);
-    const rows = await find(store.openSession(), "Products").orderBy("total", "Double").all();
+    const rows = await queryIndex(store.openSession(), "Products").orderBy("total", "Double").all();
     assert.deepEqual(rows.map(({ product, count, total }) => ({ product, count, total })), [{ product: "salt", count: 1, total: 0.25 }, { product: "tea", count: 3, total: 4.5 }]);
   });
 
-  test("C# text", async (t) => {
-    const store = await filled(t);
-    await put(store, "Lines", { maps: ["from o in docs.Orders from l in o.lines select new { l.product, total = l.count * l.price, city = LoadDocument(o.company, \"Users\").city }"] });
-    await put(store, "Dynamic", { maps: ["docs.Orders.Select(o => new { o.company, _ = o.attributes.Select(a => this.CreateField(a.name, a.value)) })"] });
-    await put(store, "Companies", {
+  test("indexes defined in C#", async (t) => {
+    const store = await newSeededStore(t);
+    await putIndex(store, "Lines", { maps: ["from o in docs.Orders from l in o.lines select new { l.product, total = l.count * l.price, city = LoadDocument(o.company, \"Users\").city }"] });
+    await putIndex(store, "Dynamic", { maps: ["docs.Orders.Select(o => new { o.company, _ = o.attributes.Select(a => this.CreateField(a.name, a.value)) })"] });
+    await putIndex(store, "Companies", {
       maps: ["from o in docs.Orders select new { o.company, total = o.lines.Sum(l => l.count * l.price) }"],
       reduce: "from r in results group r by r.company into g select new { company = g.Key, total = g.Sum(x => x.total) }",
     });
     const session = store.openSession();
-    assert.deepEqual(await ids(session, find(session, "Lines").whereGreaterThan("total", 1.5)), ["orders/1"]);
-    assert.deepEqual(await ids(session, find(session, "Lines").whereEquals("city", "Berlin").andAlso().whereEquals("product", "salt")), ["orders/1"]);
-    assert.deepEqual(await ids(session, find(session, "Dynamic").whereEquals("color", "red")), ["orders/2"]);
-    const rows = await find(session, "Companies").whereGreaterThan("total", 1).orderBy("company").all();
+    assert.deepEqual(await ids(session, queryIndex(session, "Lines").whereGreaterThan("total", 1.5)), ["orders/1"]);
+    assert.deepEqual(await ids(session, queryIndex(session, "Lines").whereEquals("city", "Berlin").andAlso().whereEquals("product", "salt")), ["orders/1"]);
+    assert.deepEqual(await ids(session, queryIndex(session, "Dynamic").whereEquals("color", "red")), ["orders/2"]);
+    const rows = await queryIndex(session, "Companies").whereGreaterThan("total", 1).orderBy("company").all();
     assert.deepEqual(rows.map((r) => [r.company, r.total]), [["companies/1", 3.25], ["companies/9", 1.5]]);
   });
 
-  test("a definition that cannot run is refused with its place", async (t) => {
-    const store = await fresh(t);
-    await assert.rejects(put(store, "X", { maps: ["from o in docs.Orders select new { o.A, B = p.B }"] }), (err) => {
+  test("an invalid definition is rejected with the line and column", async (t) => {
+    const store = await newStore(t);
+    await assert.rejects(putIndex(store, "X", { maps: ["from o in docs.Orders select new { o.A, B = p.B }"] }), (err) => {
       assert.equal(err.name, "IndexCompilationException");
       assert.match(err.message, /line 1, column 45: the name 'p' is not known here/);
       return true;
     });
-    await assert.rejects(put(store, "X", { maps: ["map('Orders', o => ({ a: o.a )"] }), /line 1, column 30/);
+    await assert.rejects(putIndex(store, "X", { maps: ["map('Orders', o => ({ a: o.a )"] }), /line 1, column 30/);
   });
 
-  test("is paused, disabled, locked, given a priority and reset", async (t) => {
-    const store = await filled(t);
+  test("an index is paused, disabled, locked, prioritized and reset", async (t) => {
+    const store = await newSeededStore(t);
     const send = (operation) => store.maintenance.send(operation);
     const stats = () => send(new client.GetIndexStatisticsOperation("Lines"));
     const maps = ["from o in docs.Orders select new { o.company, Lines = o.lines.Count() }"];
-    await put(store, "Lines", { maps, deploymentMode: "Rolling" }); // a node alone builds at once
-    assert.equal((await find(store.openSession(), "Lines").all()).length, 3);
+    await putIndex(store, "Lines", { maps, deploymentMode: "Rolling" }); // a single node builds the index immediately
+    assert.equal((await queryIndex(store.openSession(), "Lines").all()).length, 3);
 
     await send(new client.StopIndexOperation("Lines"));
     assert.equal((await send(new client.GetIndexingStatusOperation())).indexes[0].status, "Paused");
@@ -113,13 +113,13 @@ forEachClient((client, fresh) => {
     const { state, isStale } = await stats();
     assert.deepEqual({ state, isStale }, { state: "Disabled", isStale: true });
     await send(new client.EnableIndexOperation("Lines", true));
-    assert.equal((await find(store.openSession(), "Lines").all()).length, 4);
+    assert.equal((await queryIndex(store.openSession(), "Lines").all()).length, 4);
 
     await send(new client.SetIndexesPriorityOperation("Lines", "High"));
     await send(new client.SetIndexesLockOperation("Lines", "LockedError"));
     assert.equal((await stats()).priority, "High");
-    await assert.rejects(put(store, "Lines", { maps: ["from o in docs.Orders select new { o.at }"] }), /is locked against changes/);
+    await assert.rejects(putIndex(store, "Lines", { maps: ["from o in docs.Orders select new { o.at }"] }), /is locked against changes/);
     await send(new client.ResetIndexOperation("Lines"));
-    assert.equal((await find(store.openSession(), "Lines").all()).length, 4);
+    assert.equal((await queryIndex(store.openSession(), "Lines").all()).length, 4);
   });
 });
