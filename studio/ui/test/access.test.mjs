@@ -10,23 +10,23 @@ import { assertAccessible, assertAccessibleInBothThemes, saveScreenshot, isForbi
 
 const DAY_MS = 86_400_000;
 
-const asAdmin = (studio, place, options) => studio.page(place, { certificate: { pfx: studio.file("admin.pfx") }, ...options });
+const openAsAdmin = (studio, hash, options) => studio.page(hash, { certificate: { pfx: studio.file("admin.pfx") }, ...options });
 const press = (within, name) => within.getByRole("button", { name, exact: true }).click();
 
-// downloaded confirms the open dialog, and returns a file from the downloaded archive. The file's
-// name first occurs in its own header, just before its content.
-async function downloaded(page, name) {
+// downloadFromArchive confirms the open dialog, and returns a file from the downloaded archive. The
+// file's name first occurs in its own header, just before its content.
+async function downloadFromArchive(page, name) {
   const [download] = await Promise.all([page.waitForEvent("download"), press(page, "Create and download")]);
   const zip = readFileSync(await download.path());
-  const at = zip.indexOf(name);
+  const offset = zip.indexOf(name);
   await page.getByRole("dialog").waitFor({ state: "detached" });
-  return inflateRawSync(zip.subarray(at + name.length + zip.readUInt16LE(at - 2)));
+  return inflateRawSync(zip.subarray(offset + name.length + zip.readUInt16LE(offset - 2)));
 }
 
 suite("access", () => {
   test("a certificate is created, used, edited, replaced, revoked and uploaded", async (t) => {
     const studio = await Studio.open(t, { secured: true, sample: true });
-    const page = await asAdmin(studio, "#/access", { expected: (text) => text.includes("status of 400") });
+    const page = await openAsAdmin(studio, "#/access", { expected: (text) => text.includes("status of 400") });
     const dialog = page.getByRole("dialog");
     const rows = page.getByRole("region", { name: "Certificates" }).getByRole("row", { name: /web-shop/ });
     await page.getByRole("heading", { name: "No one's access expires in the next 30 days" }).waitFor();
@@ -41,7 +41,7 @@ suite("access", () => {
     await dialog.getByLabel("Access to Northwind").selectOption("Read");
     await dialog.getByLabel("PFX password").fill("sesame");
     await assertAccessible(page);
-    const pfx = await downloaded(page, "client.pfx");
+    const pfx = await downloadFromArchive(page, "client.pfx");
     await rows.getByText("Northwind read", { exact: true }).waitFor();
     const user = await studio.page("#/db/Northwind/documents", {
       certificate: { pfx, passphrase: "sesame" },
@@ -56,7 +56,7 @@ suite("access", () => {
 
     await press(page, "Replace web-shop");
     await dialog.getByLabel("Revoke the old certificate now").check();
-    const pem = await downloaded(page, "client.pem");
+    const pem = await downloadFromArchive(page, "client.pem");
     await user.getByText(/certificate "web-shop".*(not registered|revoked)/).waitFor(); // on the sign-in page
     await user.context().close();
     await page.reload();
@@ -87,7 +87,7 @@ suite("access", () => {
     const inDays = (n) => new Date(Date.now() + n * DAY_MS).toISOString();
     await studio.key("grafana", { Northwind: "Read" }, { Name: "dashboards" });
     await studio.key("warehouse", { Northwind: "ReadWrite" }, { NotAfter: inDays(9) });
-    const page = await asAdmin(studio, "#/access", { width: 1440, height: 900 });
+    const page = await openAsAdmin(studio, "#/access", { width: 1440, height: 900 });
     const dialog = page.getByRole("dialog");
     const keys = page.getByRole("region", { name: "API keys" });
     await page.getByRole("heading", { name: "1 credential expires in 9 days" }).waitFor();
@@ -117,7 +117,7 @@ suite("access", () => {
     await press(page, "New certificate");
     await dialog.getByLabel("Name").fill("reporting");
     await dialog.getByLabel("Access to Northwind").selectOption("Read");
-    await downloaded(page, "client.pem");
+    await downloadFromArchive(page, "client.pem");
     await studio.call("POST", "/admin/join-tokens", { Name: "rack 2", Role: "Member", MaxUses: 2 });
     await page.reload();
     await page.getByText("0 of 2").waitFor();
@@ -139,7 +139,7 @@ suite("access", () => {
     assert.equal(await keys.getByRole("row").count(), 2);
   });
 
-  test("a node joins by the command that Add node gives, and the authority is rotated", async (t) => {
+  test("a node joins with the command from Add node, and the certificate authority is rotated", async (t) => {
     const studio = await Studio.open(t, { secured: true });
     const page = await studio.page("#/cluster", { key: (await studio.key("root", "ClusterAdmin")).Key });
     const dialog = page.getByRole("dialog");
@@ -188,8 +188,8 @@ suite("access", () => {
       await studio.call("POST", "/admin/api-keys/edit", { Id, Name: `name ${i}`, SecurityClearance: "Operator" });
     const page = await studio.page("#/audit", { key: Key });
     const numbers = (await studio.call("GET", "/admin/audit?pageSize=101")).Results.map((e) => String(e.Number));
-    const begins = (i) => page.getByRole("row").nth(1).getByRole("cell").first().getByText(numbers[i], { exact: true }).waitFor();
-    await begins(0);
+    const waitForFirstRow = (i) => page.getByRole("row").nth(1).getByRole("cell").first().getByText(numbers[i], { exact: true }).waitFor();
+    await waitForFirstRow(0);
     assert.equal(await page.getByRole("row").count(), 51);
     for (const [button, first] of [
       ["Older", 50],
@@ -198,7 +198,7 @@ suite("access", () => {
       ["Newer", 0],
     ]) {
       await press(page, button);
-      await begins(first);
+      await waitForFirstRow(first);
     }
     assert.ok(await page.getByRole("button", { name: "Newest" }).isDisabled());
     await press(page, "Verify log");

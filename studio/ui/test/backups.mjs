@@ -10,15 +10,15 @@ export const isRejectedRequest = (text) => /status of (4\d\d|50[03])/.test(text)
 
 export const button = (within, name) => within.getByRole("button", { name, exact: true });
 export const heading = (within, name) => within.getByRole("heading", { name });
-export const status = (studio, db = "Northwind") => studio.call("GET", `/databases/${db}/admin/backups`);
+export const backupStatus = (studio, db = "Northwind") => studio.call("GET", `/databases/${db}/admin/backups`);
 export const putNote = (studio, id, Text) =>
   studio.call("PUT", `/databases/Northwind/docs?id=${id}`, { Text, "@metadata": { "@collection": "Notes" } });
-export const textOf = async (studio, db, id) => (await studio.call("GET", `/databases/${db}/docs?id=${id}`)).Results[0].Text;
+export const loadNoteText = async (studio, db, id) => (await studio.call("GET", `/databases/${db}/docs?id=${id}`)).Results[0].Text;
 
 // waitForProvenBackup waits until the first schedule has passed a restore drill and is idle.
 export const waitForProvenBackup = (studio, db) =>
   until("a proven backup", async () => {
-    const { LastProven, Tasks } = await status(studio, db);
+    const { LastProven, Tasks } = await backupStatus(studio, db);
     return LastProven && !Tasks[0].Running;
   });
 
@@ -26,8 +26,10 @@ export const waitForProvenBackup = (studio, db) =>
 export async function assertFitsPhone(page) {
   const size = page.viewportSize();
   await page.setViewportSize({ width: 390, height: 800 });
-  const wider = await page.locator("html, .body, dialog").evaluateAll((all) => all.filter((e) => e.scrollWidth > e.clientWidth).length);
-  assert.equal(wider, 0, "wider than the window");
+  const overflowCount = await page
+    .locator("html, .body, dialog")
+    .evaluateAll((all) => all.filter((e) => e.scrollWidth > e.clientWidth).length);
+  assert.equal(overflowCount, 0, "wider than the window");
   await page.setViewportSize(size);
 }
 

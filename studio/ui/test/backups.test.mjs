@@ -6,15 +6,15 @@ import { test } from "node:test";
 
 import { until } from "../../../test/e2e/nodes.mjs";
 import { Server } from "../../../test/e2e/server.mjs";
-import { button, toggleCorruption, assertFitsPhone, heading, waitForProvenBackup, status, isRejectedRequest } from "./backups.mjs";
-import { assertAccessible, assertAccessibleInBothThemes, notMain, Studio, tempDir } from "./browser.mjs";
+import { button, toggleCorruption, assertFitsPhone, heading, waitForProvenBackup, backupStatus, isRejectedRequest } from "./backups.mjs";
+import { assertAccessible, assertAccessibleInBothThemes, skipInMainRun, Studio, tempDir } from "./browser.mjs";
 
-const MARK = '<b class="hostile">50% 🐦</b>';
+const MARKUP = '<b class="hostile">50% 🐦</b>';
 
-test("a backup shows its progress and is canceled; a schedule is edited, verified, disabled and deleted", notMain, async (t) => {
+test("a backup shows its progress and is canceled; a schedule is edited, verified, disabled and deleted", skipInMainRun, async (t) => {
   const folder = tempDir(t);
   const studio = await Studio.open(t, { sample: true });
-  const slow = { Name: MARK, BackupType: "Snapshot", FullBackupFrequency: "0 0 29 2 *", MaxBytesPerSec: 1024, MentorNode: "A" };
+  const slow = { Name: MARKUP, BackupType: "Snapshot", FullBackupFrequency: "0 0 29 2 *", MaxBytesPerSec: 1024, MentorNode: "A" };
   await studio.call("POST", "/databases/Northwind/admin/periodic-backup", { ...slow, LocalSettings: { FolderPath: folder } });
   const page = await studio.page("#/db/Northwind/backups", { expected: isRejectedRequest });
   const backUp = async () => {
@@ -23,7 +23,7 @@ test("a backup shows its progress and is canceled; a schedule is edited, verifie
   };
   await page.getByText("No restore points yet.").waitFor();
   await backUp();
-  const running = page.getByRole("region", { name: `Full backup of “${MARK}”` });
+  const running = page.getByRole("region", { name: `Full backup of “${MARKUP}”` });
   await running.getByRole("progressbar").waitFor();
   await assertAccessible(page);
   await button(running, "Cancel").click();
@@ -42,7 +42,7 @@ test("a backup shows its progress and is canceled; a schedule is edited, verifie
   await page.getByLabel("Rate limit").fill("");
   await button(page, "Save").click();
   await page.getByText("30 3 29 2 * (Asia/Tokyo)").waitFor();
-  assert.equal((await status(studio)).Tasks[0].Definition.MentorNode, "A", "the editor lost what it doesn't show");
+  assert.equal((await backupStatus(studio)).Tasks[0].Definition.MentorNode, "A", "the editor dropped a property that it does not show");
 
   await backUp();
   await page.getByText("Full backup of Northwind completed.").first().waitFor();
@@ -67,18 +67,18 @@ test("a backup shows its progress and is canceled; a schedule is edited, verifie
   await heading(page, "Northwind has no backup schedule").waitFor();
 });
 
-test("a server-wide schedule with a new key is restored on an empty server", notMain, async (t) => {
+test("a server-wide schedule with a new key is restored on an empty server", skipInMainRun, async (t) => {
   const folder = tempDir(t);
   const allowed = "--Security.UnsecuredEncryption.Allowed=true";
-  const lost = await Studio.open(t, { sample: true, args: ["--RunInMemory=true", allowed] });
-  await lost.call("PUT", "/admin/databases?name=Scratch", { DatabaseName: "Scratch" });
-  const editor = await lost.page("#/backups");
+  const sourceStudio = await Studio.open(t, { sample: true, args: ["--RunInMemory=true", allowed] });
+  await sourceStudio.call("PUT", "/admin/databases?name=Scratch", { DatabaseName: "Scratch" });
+  const editor = await sourceStudio.page("#/backups");
   await editor.getByRole("link", { name: "New server-wide schedule" }).click();
   await editor.getByLabel("Path on the server").fill(folder);
   await editor.getByLabel("Scratch").check();
   await editor.getByLabel("Encrypt backups").selectOption("With a new key");
   const key = await editor.locator(".copyable code").innerText();
-  assert.ok(await button(editor, "Save").isDisabled(), "saved before the key was");
+  assert.ok(await button(editor, "Save").isDisabled(), "Save must be disabled until the key is saved");
   await editor.getByLabel("I have saved the key").check();
   await button(editor, "Save").click();
   await editor.getByRole("row", { name: /^Northwind Proven/ }).waitFor();
@@ -89,29 +89,29 @@ test("a server-wide schedule with a new key is restored on an empty server", not
   await editor.getByRole("link", { name: "Main" }).click();
   await editor.getByLabel("Scratch").uncheck();
   await button(editor, "Save").click();
-  await waitForProvenBackup(lost, "Scratch");
+  await waitForProvenBackup(sourceStudio, "Scratch");
   await button(editor, "Delete Main").click();
   await editor.getByText("The server forgets their encryption key.").waitFor();
   await button(editor, "Delete schedule").click();
   await editor.getByText("No server-wide schedules yet.").waitFor();
   await editor.context().close();
-  await lost.server.kill();
+  await sourceStudio.server.kill();
 
   const studio = await Studio.open(t, { args: [`--DataDir=${tempDir(t)}`, allowed] });
   const page = await studio.page("", { expected: isRejectedRequest });
   await page.getByRole("link", { name: "Restore from a backup" }).click();
-  const find = async (where, key) => {
-    await page.getByLabel("Path on the server").fill(where);
+  const findBackups = async (location, key) => {
+    await page.getByLabel("Path on the server").fill(location);
     await page.getByLabel("Encryption key").fill(key);
     await button(page, "Find backups").click();
   };
-  await find(tempDir(t), "");
+  await findBackups(tempDir(t), "");
   await page.getByText("No backups here.").waitFor();
-  await find(path.join(folder, "Scratch"), "");
+  await findBackups(path.join(folder, "Scratch"), "");
   await page.locator("p.bad").getByText("key").first().waitFor();
-  await find(path.join(folder, "Scratch"), key);
+  await findBackups(path.join(folder, "Scratch"), key);
   await page.getByRole("slider", { name: "Scratch" }).waitFor();
-  await find(path.join(folder, "Northwind"), key);
+  await findBackups(path.join(folder, "Northwind"), key);
   await page.getByRole("slider", { name: "Northwind" }).waitFor();
   await assertAccessibleInBothThemes(page);
   await assertFitsPhone(page);
@@ -120,7 +120,7 @@ test("a server-wide schedule with a new key is restored on an empty server", not
   const dialog = page.getByRole("dialog");
   await button(page, "Restore to this point…").click();
   await dialog.getByLabel("Encryption at rest").selectOption("Encrypted with a new key");
-  assert.ok(await button(dialog, "Restore database").isDisabled(), "restored before the key was saved");
+  assert.ok(await button(dialog, "Restore database").isDisabled(), "Restore must be disabled until the key is saved");
   await dialog.getByLabel("I have saved the key").check();
   await button(dialog, "Restore database").click();
   await dialog.getByRole("alert").getByText(name).waitFor();
@@ -134,10 +134,10 @@ test("a server-wide schedule with a new key is restored on an empty server", not
   assert.equal((await studio.call("GET", "/databases")).Databases[0].IsEncrypted, true);
 });
 
-test("a failing target shows its error, and its secret stays on the server", notMain, async (t) => {
-  const signed = [];
+test("a failing target shows its error, and its secret stays on the server", skipInMainRun, async (t) => {
+  const authHeaders = [];
   const bucket = http.createServer((request, response) => {
-    signed.push(request.headers.authorization);
+    authHeaders.push(request.headers.authorization);
     request.resume();
     response.writeHead(403, { "Content-Type": "application/xml" });
     response.end("<Error><Code>InvalidAccessKeyId</Code><Message>No such access key</Message></Error>");
@@ -156,7 +156,7 @@ test("a failing target shows its error, and its secret stays on the server", not
     .getByRole("status")
     .getByText(/InvalidAccessKeyId|No such access key/)
     .waitFor();
-  assert.match(signed[0], /Credential=ada\//);
+  assert.match(authHeaders[0], /Credential=ada\//);
   await button(page, "Save").click();
   await page.getByRole("row", { name: /s3:\/\/vault.* Failing/ }).waitFor();
   await assertAccessibleInBothThemes(page);
@@ -172,10 +172,10 @@ test("a failing target shows its error, and its secret stays on the server", not
   for (const kind of ["Azure", "SFTP"]) await page.getByRole("checkbox", { name: kind }).check();
   await assertAccessibleInBothThemes(page);
   await assertFitsPhone(page);
-  assert.doesNotMatch(JSON.stringify(await status(studio)), /lovelace/);
+  assert.doesNotMatch(JSON.stringify(await backupStatus(studio)), /lovelace/);
 });
 
-test("starts a backup on another node, and lists the copies left by removing a replica", notMain, async (t) => {
+test("starts a backup on another node, and lists the copies left by removing a replica", skipInMainRun, async (t) => {
   const folder = tempDir(t);
   const studio = await Studio.open(t, { sample: true });
   const second = await Server.start(t, ["--RunInMemory=true", "--join", studio.url]);
@@ -184,9 +184,11 @@ test("starts a backup on another node, and lists the copies left by removing a r
   await studio.call("PUT", "/admin/databases/node?name=Northwind&node=B");
   await page.goto(`${studio.url}/studio/#/db/Northwind/replicas`);
   await heading(page, "Both replicas are members").waitFor();
-  const OnB = { Name: "On B", FullBackupFrequency: "0 0 29 2 *", MentorNode: "B", PinToMentorNode: true };
-  await studio.call("POST", "/databases/Northwind/admin/periodic-backup", { ...OnB, LocalSettings: { FolderPath: folder } });
-  await until("B runs the task", async () => (await status(studio)).Tasks.some((s) => s.Owner === "B" && s.State === "Active" && s.Live));
+  const taskOnB = { Name: "On B", FullBackupFrequency: "0 0 29 2 *", MentorNode: "B", PinToMentorNode: true };
+  await studio.call("POST", "/databases/Northwind/admin/periodic-backup", { ...taskOnB, LocalSettings: { FolderPath: folder } });
+  await until("B runs the task", async () =>
+    (await backupStatus(studio)).Tasks.some((s) => s.Owner === "B" && s.State === "Active" && s.Live),
+  );
   await page.getByRole("link", { name: "Backups", exact: true }).click();
   await button(page, "Back up now").click();
   await button(page, "Start backup").click();

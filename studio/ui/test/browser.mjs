@@ -15,14 +15,14 @@ import { Server, tempDir } from "../../../test/e2e/server.mjs";
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 const SCREENSHOT_DIR = fileURLToPath(new URL("../../../docs/studio", import.meta.url));
-const NAMES = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"];
+const BROWSER_NAMES = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable", "chrome"];
 // The last flag gives this machine a host name that pages don't recognize as loopback.
 const FLAGS = ["--disable-background-networking", "--disable-sync", "--host-resolver-rules=MAP db.rookery.test 127.0.0.1"];
 
 // browserPath returns the browser named by ROOKERY_BROWSER, or else the first one on PATH.
 export function browserPath() {
   if (process.env.ROOKERY_BROWSER) return process.env.ROOKERY_BROWSER;
-  for (const name of NAMES) {
+  for (const name of BROWSER_NAMES) {
     for (const dir of (process.env.PATH ?? "").split(path.delimiter)) {
       try {
         accessSync(path.join(dir, name), constants.X_OK);
@@ -32,7 +32,7 @@ export function browserPath() {
       }
     }
   }
-  throw new Error(`no browser: none of ${NAMES.join(", ")} is on PATH, and ROOKERY_BROWSER names none`);
+  throw new Error(`no browser: none of ${BROWSER_NAMES.join(", ")} is on PATH, and ROOKERY_BROWSER names none`);
 }
 
 export { tempDir };
@@ -63,8 +63,8 @@ export class Studio {
     return studio;
   }
 
-  // beside starts only a browser. The test starts its own servers afterward, and sets url.
-  static async beside(t) {
+  // openBrowserOnly starts only a browser. The test starts its own servers afterward, and sets url.
+  static async openBrowserOnly(t) {
     const studio = new Studio();
     studio.browser = await chromium.launch({ executablePath: browserPath(), args: FLAGS });
     t.after(() => studio.browser.close());
@@ -74,10 +74,10 @@ export class Studio {
   errors = []; // the console errors of all pages
 
   // call sends a request directly to the server, bypassing the browser.
-  async call(method, to, body) {
+  async call(method, route, body) {
     const content = body === undefined ? undefined : JSON.stringify(body);
-    const response = await (this.dir ? this.#asAdmin(method, to, content) : fetch(this.url + to, { method, body: content }));
-    assert.ok(response.ok, `${method} ${to}: ${response.status} ${response.ok ? "" : await response.text()}`);
+    const response = await (this.dir ? this.#asAdmin(method, route, content) : fetch(this.url + route, { method, body: content }));
+    assert.ok(response.ok, `${method} ${route}: ${response.status} ${response.ok ? "" : await response.text()}`);
     const text = await response.text();
     return text === "" ? undefined : JSON.parse(text);
   }
@@ -88,12 +88,12 @@ export class Studio {
   }
 
   // This uses https.request, because fetch does not support client certificates.
-  async #asAdmin(method, to, body = "") {
+  async #asAdmin(method, route, body = "") {
     const pem = this.file("admin.pem");
     const options = { method, ca: this.file("ca.pem"), cert: pem, key: pem, headers: { "Content-Length": Buffer.byteLength(body) } };
     const response = await new Promise((resolve, reject) =>
       https
-        .request(this.url + to, options, resolve)
+        .request(this.url + route, options, resolve)
         .on("error", reject)
         .end(body),
     );
@@ -102,16 +102,17 @@ export class Studio {
   }
 
   // key creates an API key: key("ada", { Northwind: "Read" }), key("ops", "Operator").
-  key(Account, rights, more = {}) {
-    const grant = typeof rights === "string" ? { SecurityClearance: rights } : { SecurityClearance: "ValidUser", Permissions: rights };
-    return this.call("POST", "/admin/api-keys", { Account, Name: "first", ...grant, ...more });
+  key(Account, permissions, properties = {}) {
+    const grant =
+      typeof permissions === "string" ? { SecurityClearance: permissions } : { SecurityClearance: "ValidUser", Permissions: permissions };
+    return this.call("POST", "/admin/api-keys", { Account, Name: "first", ...grant, ...properties });
   }
 
   // page opens the Studio at a URL hash such as "#/databases", after calling prepare(page). A
   // console error fails the test unless expected(text) returns true. The browser has a client
   // certificate ({ pfx }, or { cert, key } as PEM), a session from an API key, or neither.
   async page(
-    place = "",
+    hash = "",
     { theme = "light", expected = () => false, width = 1280, height = 800, prepare = () => {}, certificate, key } = {},
   ) {
     const context = await this.browser.newContext({
@@ -130,7 +131,7 @@ export class Studio {
     page.on("pageerror", (error) => this.errors.push(String(error)));
     page.setDefaultTimeout(30_000);
     await prepare(page);
-    await page.goto(`${this.url}/studio/${place}`);
+    await page.goto(`${this.url}/studio/${hash}`);
     return page;
   }
 }
@@ -181,4 +182,4 @@ export async function saveScreenshot(page, name) {
 }
 
 /** Options for a test that runs in "npm test" but is skipped in "npm run test:main". */
-export const notMain = { skip: process.env.npm_lifecycle_event === "test:main" && "not one of the main paths" };
+export const skipInMainRun = { skip: process.env.npm_lifecycle_event === "test:main" && "not one of the main paths" };

@@ -96,15 +96,15 @@ test("pages that configure a database", async (t) => {
   await t.test("an analyzer is tested, saved, used, changed and deleted", async () => {
     const page = await studio.page("#/db/Northwind/analyzers", { expected: (text) => text.includes("status of 500") });
     const terms = (text) => page.getByRole("list", { name: "Terms" }).filter({ hasText: new RegExp(`^${text}$`) });
-    const recipe = (...Filters) => JSON.stringify({ Tokenizer: "Whitespace", Filters });
+    const analyzerDefinition = (...Filters) => JSON.stringify({ Tokenizer: "Whitespace", Filters });
     await page.getByText("No custom analyzers yet").waitFor();
     await page.getByRole("link", { name: "New analyzer" }).click();
     await page.getByRole("listitem").getByText("creme", { exact: true }).waitFor();
     await page.getByLabel("Name").fill("Folded");
-    await setEditorText(page, "Code", recipe("Lowercase"));
+    await setEditorText(page, "Code", analyzerDefinition("Lowercase"));
     await page.getByRole("alert").getByText('There is no filter "Lowercase"').waitFor();
     await assertAccessibleInBothThemes(page);
-    await setEditorText(page, "Code", recipe("LowerCase", "AsciiFolding"));
+    await setEditorText(page, "Code", analyzerDefinition("LowerCase", "AsciiFolding"));
     await page.getByLabel("Text to analyze").fill("<b>Ü</b> Ö");
     await terms("<b>u</b>o").waitFor();
     await save(page);
@@ -114,7 +114,7 @@ test("pages that configure a database", async (t) => {
     await studio.call("PUT", `${DB}/indexes`, { Indexes: [{ Name: "Names", Maps: ["map('Products', p => ({ Name: p.Name }))"], Fields }] });
     await page.reload();
     await page.getByText("Saving rebuilds the indexes that use it: Names.").waitFor();
-    await setEditorText(page, "Code", recipe("Reverse"));
+    await setEditorText(page, "Code", analyzerDefinition("Reverse"));
     await save(page);
     await page.getByText("Analyzer Folded saved. Rebuilding 1 index.").first().waitFor();
 

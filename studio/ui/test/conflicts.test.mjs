@@ -9,26 +9,26 @@ test("conflicts are resolved by hand and by script", async (t) => {
   const studio = await Studio.open(t);
   const db = "/databases/Shop";
   await studio.call("PUT", "/admin/databases?name=Shop", { DatabaseName: "Shop" });
-  const arrives = async (Id, node, Doc) => {
+  const importConflict = async (Id, node, Doc) => {
     const Conflicts = [
       { Id, Collection: "Carts", LastModified: "2026-01-02T03:04:05.0000000Z", ChangeVector: `${node}:7-${node.repeat(21)}A`, Doc },
     ];
     const body = new FormData();
     body.append("importOptions", "{}");
     body.append("file", new Blob([JSON.stringify({ BuildVersion: 54117, Conflicts })]), "conflicts.ravendbdump");
-    const answer = await fetch(`${studio.url}${db}/smuggler/import`, { method: "POST", body });
-    assert.ok(answer.ok, await answer.text());
+    const response = await fetch(`${studio.url}${db}/smuggler/import`, { method: "POST", body });
+    assert.ok(response.ok, await response.text());
   };
   const item = async (id) => (await studio.call("GET", `${db}/docs?id=${id}`)).Results[0].Item;
   for (const id of ["carts/1", "carts/2"]) {
     await studio.call("PUT", `${db}/docs?id=${id}`, cart("tea"));
-    await arrives(id, "B", cart("milk"));
+    await importConflict(id, "B", cart("milk"));
   }
   const page = await studio.page("#/db/Shop/conflicts", { expected: (text) => /status of (409|500)/.test(text) });
   const click = (name) => page.getByRole("button", { name, exact: true }).click();
 
   await page.getByText("The versions differ in Item").waitFor();
-  await arrives("carts/1", "C", null);
+  await importConflict("carts/1", "C", null);
   await click("Resolve and save");
   await page.getByText(/The conflict has changed/).waitFor();
   await page.getByRole("region", { name: "Version 2" }).getByRole("button", { name: "Use this version" }).click();

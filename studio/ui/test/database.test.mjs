@@ -11,12 +11,12 @@ test("a database shows its operations, statistics and settings", async (t) => {
     await page.getByText("No operations match.").or(page.getByText("No operations in the last hour")).waitFor();
     const slow = { Query: { Query: "from Orders update { this.Slow = 1 }" } };
     await studio.call("PATCH", "/databases/Northwind/queries?maxOpsPerSec=1", slow);
-    const work = page.getByRole("article", { name: /Patch by query/ });
-    await work.getByRole("progressbar").waitFor();
+    const operation = page.getByRole("article", { name: /Patch by query/ });
+    await operation.getByRole("progressbar").waitFor();
     await assertAccessibleInBothThemes(page);
-    await work.getByRole("button", { name: "Cancel" }).click();
+    await operation.getByRole("button", { name: "Cancel" }).click();
     await page.getByRole("button", { name: /^Canceled 1/ }).click();
-    await work.getByText(/^Canceled after/).waitFor();
+    await operation.getByText(/^Canceled after/).waitFor();
     await page.getByText("Details").click();
     await page.getByText('"Total": 830').waitFor();
   });
@@ -96,8 +96,8 @@ test("a database shows its operations, statistics and settings", async (t) => {
     await assertAccessibleInBothThemes(page);
     const script = { Patch: { Script: "for (let i = 0; i < 20; i++);" } };
     await fetch(`${studio.url}/databases/Northwind/docs?id=orders/1-A`, { method: "PATCH", body: JSON.stringify(script) }).then(
-      async (answer) => {
-        if (!(await answer.text()).includes("10 steps")) throw new Error("the setting does not act");
+      async (response) => {
+        if (!(await response.text()).includes("10 steps")) throw new Error("the setting has no effect");
       },
     );
   });

@@ -9,20 +9,20 @@ suite("running queries", () => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/db/Northwind/running-queries");
     await page.getByText("No running queries").waitFor();
-    // so that a query has to wait
+    // Stop indexing, so that the query has to wait.
     await studio.call("POST", "/databases/Northwind/admin/indexes/stop");
-    const answer = fetch(`${studio.url}/databases/Northwind/queries`, {
+    const pendingResponse = fetch(`${studio.url}/databases/Northwind/queries`, {
       method: "POST",
       body: `{"Query":"from Orders where Freight > $least","QueryParameters":{"least":1.50},"WaitForNonStaleResults":true,"WaitForNonStaleResultsTimeout":"00:10:00"}`,
     });
     const row = page.getByRole("row", { name: /from Orders where Freight > \$least/ });
     await row.getByText('{"least":1.50}').waitFor();
     await assertAccessible(page);
-    const all = await studio.page("#/running-queries", { theme: "dark" });
-    await all.getByRole("link", { name: "Northwind" }).waitFor();
-    await assertAccessible(all);
+    const serverPage = await studio.page("#/running-queries", { theme: "dark" });
+    await serverPage.getByRole("link", { name: "Northwind" }).waitFor();
+    await assertAccessible(serverPage);
     await row.getByRole("button", { name: "Kill" }).click();
-    assert.match(await (await answer).text(), /killed by an operator/);
+    assert.match(await (await pendingResponse).text(), /killed by an operator/);
     await row.getByText("Killed").waitFor();
   });
 });
@@ -51,21 +51,21 @@ suite("the storage report", () => {
     await page.getByLabel("Measure page usage").check();
     await page.getByRole("row", { name: /documents\.etag Tree [\d,]+ \d+ \d+%/ }).waitFor();
     await page.waitForURL(/measured/);
-    const again = await studio.page(page.url().split("/studio/")[1], { theme: "dark" });
-    await again.getByRole("row", { name: /documents\.etag Tree [\d,]+ \d+ \d+%/ }).waitFor();
-    await assertAccessible(again);
-    await again.getByRole("link", { name: "Northwind" }).first().click();
-    await again.getByRole("row", { name: /Products\/Search/ }).waitFor();
-    await again.goto(`${studio.url}/studio/#/storage`);
-    await again.getByRole("row", { name: /^Northwind/ }).waitFor();
+    const secondPage = await studio.page(page.url().split("/studio/")[1], { theme: "dark" });
+    await secondPage.getByRole("row", { name: /documents\.etag Tree [\d,]+ \d+ \d+%/ }).waitFor();
+    await assertAccessible(secondPage);
+    await secondPage.getByRole("link", { name: "Northwind" }).first().click();
+    await secondPage.getByRole("row", { name: /Products\/Search/ }).waitFor();
+    await secondPage.goto(`${studio.url}/studio/#/storage`);
+    await secondPage.getByRole("row", { name: /^Northwind/ }).waitFor();
 
     // The view lists the clients that keep journals on the disk.
     await studio.call("POST", "/databases/Northwind/snapshots?seconds=30");
     await studio.call("PUT", "/databases/Northwind/docs?id=newer", { Text: "x" });
-    await again.goto(`${studio.url}/studio/#/db/Northwind/storage`);
-    await again.getByRole("heading", { name: "Clients that hold back disk space" }).waitFor();
-    await again.getByRole("row", { name: /^snapshot of a client .* [\d.]+ .?i?B$/ }).waitFor();
-    await assertAccessible(again);
+    await secondPage.goto(`${studio.url}/studio/#/db/Northwind/storage`);
+    await secondPage.getByRole("heading", { name: "Clients that hold back disk space" }).waitFor();
+    await secondPage.getByRole("row", { name: /^snapshot of a client .* [\d.]+ .?i?B$/ }).waitFor();
+    await assertAccessible(secondPage);
   });
 });
 
@@ -75,7 +75,7 @@ suite("memory", () => {
     const page = await studio.page("#/memory?minutes=15");
     await page.getByRole("row", { name: /Heap in use/ }).waitFor();
     const { Results } = await studio.call("GET", "/admin/stats/history");
-    assert.ok(Results.length > 0 && Results[0].Resident > 0, "the server remembers nothing");
+    assert.ok(Results.length > 0 && Results[0].Resident > 0, "the server has no memory history");
     const memory = page.locator("dl div", { hasText: "Server memory" });
     await memory.getByText(/^of [\d.]+ .iB$/).waitFor();
     await page.getByRole("img", { name: "Goroutines over time" }).locator("canvas").waitFor();
@@ -102,7 +102,7 @@ suite("the debug package", () => {
     // file names are not compressed
     const archive = readFileSync(await download.path()).toString("latin1");
     for (const name of await page.locator("td.mono").allInnerTexts()) assert.ok(archive.includes(name), `${name} is missing`);
-    assert.ok(!archive.includes("databases/Northwind/"), "what was left out is there");
+    assert.ok(!archive.includes("databases/Northwind/"), "the archive contains a database that was not selected");
     await page.goto(`${studio.url}/studio/#/db/Shop/debug-package`);
     await file("io.ndjson").waitFor();
     await page.getByRole("button", { name: "Light theme" }).click();
@@ -114,10 +114,10 @@ suite("the overview", () => {
   test("counts live activity", async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/db/Northwind/overview");
-    const figure = (name) => page.locator("dl div", { hasText: name }).locator("dd");
-    await figure("Documents").getByText("1,059").waitFor();
+    const metric = (name) => page.locator("dl div", { hasText: name }).locator("dd");
+    await metric("Documents").getByText("1,059").waitFor();
     await studio.call("PUT", "/databases/Northwind/docs?id=notes/1", { Text: "x" });
-    await figure("Documents").getByText("1,060").waitFor();
+    await metric("Documents").getByText("1,060").waitFor();
     await page.getByRole("img", { name: "Writes per second" }).locator("canvas").waitFor();
     await assertAccessible(page);
     await page.getByRole("button", { name: "Dark theme" }).click();

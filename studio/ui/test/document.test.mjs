@@ -4,17 +4,17 @@ import { test } from "node:test";
 
 import { assertAccessible, Studio } from "./browser.mjs";
 
-const refusals = (text) => /status of (400|404|409)/.test(text);
+const isRejectedRequest = (text) => /status of (400|404|409)/.test(text);
 
 test("document", async (t) => {
   const studio = await Studio.open(t, { sample: true });
   const docs = `${studio.url}/databases/Northwind/docs`;
   const put = (id, text) => fetch(`${docs}?id=${id}`, { method: "PUT", body: text });
-  const raw = async (id) => (await fetch(`${docs}?id=${id}`)).text();
-  const open = (id, more = "") => studio.page(`#/db/Northwind/document?id=${id}${more}`, { expected: refusals });
+  const fetchText = async (id) => (await fetch(`${docs}?id=${id}`)).text();
+  const open = (id, extraQuery = "") => studio.page(`#/db/Northwind/document?id=${id}${extraQuery}`, { expected: isRejectedRequest });
 
-  // write replaces the whole text of the editor.
-  async function write(page, text) {
+  // replaceText replaces the whole text of the editor.
+  async function replaceText(page, text) {
     await page.locator(".cm-content").last().click();
     await page.keyboard.press("Control+a");
     await page.keyboard.insertText(text);
@@ -26,7 +26,10 @@ test("document", async (t) => {
     await put("notes/1", '{"Price":3.50,"Number":12345678901234567890,"Of":"companies/1-A","@metadata":{"@collection":"Notes"}}');
     const page = await open("notes/1");
     await page.getByText("12345678901234567890").waitFor();
-    await write(page, '{"Price":3.50,"Number":12345678901234567890,"Of":"companies/1-A","New":x,"@metadata":{"@collection":"Notes"}}');
+    await replaceText(
+      page,
+      '{"Price":3.50,"Number":12345678901234567890,"Of":"companies/1-A","New":x,"@metadata":{"@collection":"Notes"}}',
+    );
     await page.getByText("Unsaved").waitFor();
     await page.keyboard.press("Control+s");
     await page
@@ -34,14 +37,17 @@ test("document", async (t) => {
       .getByText(/line 1, column \d+: expected a value/)
       .waitFor();
     await page.locator(".cm-lintRange-error").waitFor();
-    await write(page, '{"Price":3.50,"Number":12345678901234567890,"Of":"companies/1-A","New":[1,2],"@metadata":{"@collection":"Notes"}}');
+    await replaceText(
+      page,
+      '{"Price":3.50,"Number":12345678901234567890,"Of":"companies/1-A","New":[1,2],"@metadata":{"@collection":"Notes"}}',
+    );
     // the error referred to the previous text
     await page.getByRole("alert").waitFor({ state: "detached" });
     await page.getByRole("button", { name: "Format" }).click();
     await page.getByText("[1, 2]").waitFor();
     await page.keyboard.press("Control+s");
     await page.getByText("Unsaved").waitFor({ state: "detached" });
-    assert.match(await raw("notes/1"), /"Price": ?3\.50,\s*"Number": ?12345678901234567890/);
+    assert.match(await fetchText("notes/1"), /"Price": ?3\.50,\s*"Number": ?12345678901234567890/);
     await page.getByRole("tab", { name: "Related" }).click();
     await page.getByRole("link", { name: "companies/1-A" }).waitFor();
     await assertAccessible(page);
@@ -53,18 +59,18 @@ test("document", async (t) => {
     await put("notes/1", '{"Who":"others","@metadata":{"@collection":"Notes"}}');
     await page.getByText("This document was changed elsewhere.").waitFor();
     await page.getByRole("button", { name: "Reload" }).click();
-    await write(page, '{"Who":"me","@metadata":{"@collection":"Notes"}}');
+    await replaceText(page, '{"Who":"me","@metadata":{"@collection":"Notes"}}');
     await put("notes/1", '{"Who":"others again","@metadata":{"@collection":"Notes"}}');
     await page.keyboard.press("Control+s");
     await page.getByText("others again").waitFor();
     await assertAccessible(page);
-    assert.match(await raw("notes/1"), /others again/);
+    assert.match(await fetchText("notes/1"), /others again/);
     await page.getByRole("button", { name: "Overwrite with mine" }).click();
     await page.getByText("Unsaved").waitFor({ state: "detached" });
-    assert.match(await raw("notes/1"), /"me"/);
+    assert.match(await fetchText("notes/1"), /"me"/);
 
     // A click does not discard unsaved changes.
-    await write(page, "{}");
+    await replaceText(page, "{}");
     await page.getByRole("link", { name: "Notes" }).click();
     await page.getByRole("dialog", { name: "Leave without saving?" }).getByRole("button", { name: "Cancel" }).click();
     await page.getByText("Unsaved").waitFor();
@@ -108,7 +114,7 @@ test("document", async (t) => {
     await assertAccessible(page);
     await page.setViewportSize({ width: 1440, height: 900 });
     const rows = await page.getByRole("tab").evaluateAll((tabs) => new Set(tabs.map((tab) => tab.offsetTop)).size);
-    assert.equal(rows, 1, "rows of tabs");
+    assert.equal(rows, 1, "the tabs must fit in one row");
     await panel.getByRole("checkbox", { name: "Select row 1", exact: true }).click();
     await panel.getByRole("button", { name: "Delete" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
@@ -117,7 +123,7 @@ test("document", async (t) => {
     // One entry is edited. When several are deleted, the entries between them stay.
     const select = (row) => panel.getByRole("checkbox", { name: `Select row ${row}`, exact: true }).click();
     const entries = async () => (await studio.call("GET", "/databases/Northwind/timeseries?docId=employees/1-A&name=HeartRate")).Entries;
-    const were = await entries();
+    const originalEntries = await entries();
     await select(2);
     await panel.getByRole("button", { name: "Edit" }).click();
     await page.getByLabel("Values").fill("7.5 bpm");
@@ -132,9 +138,9 @@ test("document", async (t) => {
     await panel.getByRole("button", { name: "Delete" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Delete" }).click();
     await panel.getByRole("option", { name: "HeartRate (298)" }).waitFor({ state: "attached" });
-    assert.deepEqual(await entries(), [...were.slice(0, -3), { ...were.at(-2), Values: [7.5] }]);
+    assert.deepEqual(await entries(), [...originalEntries.slice(0, -3), { ...originalEntries.at(-2), Values: [7.5] }]);
 
-    await write(page, '{"FirstName":"Nobody","@metadata":{"@collection":"Employees"}}');
+    await replaceText(page, '{"FirstName":"Nobody","@metadata":{"@collection":"Employees"}}');
     await page.keyboard.press("Control+s");
     await page.getByText("Unsaved").waitFor({ state: "detached" });
     await page.getByRole("tab", { name: "Revisions" }).click();
@@ -147,14 +153,14 @@ test("document", async (t) => {
     await page.getByRole("button", { name: "Revert to this revision" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Revert" }).click();
     await page.getByRole("textbox", { name: "Document employees/1-A" }).getByText("Sales Representative").waitFor();
-    assert.match(await raw("employees/1-A"), /Sales Representative/);
+    assert.match(await fetchText("employees/1-A"), /Sales Representative/);
   });
 
   await t.test("starts from the fields of its collection or as a clone, and is deleted", async (t) => {
-    const page = await studio.page("#/db/Northwind/document?new=Shippers", { expected: refusals });
+    const page = await studio.page("#/db/Northwind/document?new=Shippers", { expected: isRejectedRequest });
     await page.getByText('"Phone"').waitFor();
     assert.equal(await page.getByLabel("ID").inputValue(), "shippers/");
-    await write(page, '{"Name":"Quick","@metadata":{"@collection":"Shippers"}}');
+    await replaceText(page, '{"Name":"Quick","@metadata":{"@collection":"Shippers"}}');
     await page.keyboard.press("Control+s");
     await page.waitForURL(/id=shippers%2F\d+-A/);
     await page.getByRole("link", { name: "Clone" }).click();

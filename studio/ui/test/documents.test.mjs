@@ -2,15 +2,15 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { assertAccessible, notMain, Studio } from "./browser.mjs";
+import { assertAccessible, skipInMainRun, Studio } from "./browser.mjs";
 
-const documents = (collection) => `#/db/Northwind/documents${collection ? `?collection=${collection}` : ""}`;
+const documentsUrl = (collection) => `#/db/Northwind/documents${collection ? `?collection=${collection}` : ""}`;
 
 test("documents", async (t) => {
   const studio = await Studio.open(t, { sample: true });
 
   await t.test("collections are listed with live counts, their documents in a table", async (t) => {
-    const page = await studio.page(documents());
+    const page = await studio.page(documentsUrl());
     const collections = page.getByRole("navigation", { name: "Collections" });
     await collections.getByRole("link", { name: "Orders 830" }).waitFor();
     await page.getByRole("grid", { name: "All documents" }).getByText("Company: companies/").first().waitFor();
@@ -38,8 +38,8 @@ test("documents", async (t) => {
     await grid.getByRole("link", { name: "orders/1-A", exact: true }).waitFor();
   });
 
-  await t.test("columns are chosen, and remembered", notMain, async (t) => {
-    const page = await studio.page(documents("Orders"), { theme: "dark" });
+  await t.test("columns are chosen, and remembered", skipInMainRun, async (t) => {
+    const page = await studio.page(documentsUrl("Orders"), { theme: "dark" });
     await page.getByRole("button", { name: "Columns" }).click();
     await page.getByRole("checkbox", { name: "Company" }).uncheck();
     // the field is suggested
@@ -56,8 +56,8 @@ test("documents", async (t) => {
     }
   });
 
-  await t.test("selected documents are exported and deleted, and a whole collection", async (t) => {
-    const page = await studio.page(documents("Shippers"));
+  await t.test("selected documents are exported and deleted, and a whole collection is deleted", async (t) => {
+    const page = await studio.page(documentsUrl("Shippers"));
     await page.getByRole("checkbox", { name: "Select row 1" }).click();
     await page.getByRole("checkbox", { name: "Select row 2" }).click({ modifiers: ["Shift"] });
     await page.getByText("2 documents selected").waitFor();

@@ -8,30 +8,35 @@ import { startCluster, until } from "../../../test/e2e/nodes.mjs";
 import { Server } from "../../../test/e2e/server.mjs";
 import { assertAccessibleInBothThemes, saveScreenshot, Studio } from "./browser.mjs";
 
-const SHORT_TIMES = [
+const SHORT_TIMEOUT_ARGS = [
   "--Cluster.TimeBeforeRotatingPreferredNodeInSec=1",
   "--Cluster.TimeBeforeMovingToRehabInSec=2",
   "--Cluster.TimeBeforeAddingReplicaInSec=2",
   "--Cluster.StatsStabilizationTimeInSec=1",
 ];
-const unreachable = (text) => /ERR_(CONNECTION|EMPTY|SOCKET)|status of (400|503)/.test(text);
+const isUnreachableError = (text) => /ERR_(CONNECTION|EMPTY|SOCKET)|status of (400|503)/.test(text);
 
-// agree waits until the page shows what the API reports, and both match the state that the test
-// expects.
-async function agree(what, shown, told, holds = () => true) {
+// waitForAgreement waits until the page shows what the API reports, and that state satisfies
+// condition. It returns the state.
+async function waitForAgreement(what, readPage, readApi, condition = () => true) {
   let both;
-  await until(what, async () => isDeepStrictEqual(...(both = await Promise.all([shown(), told()]))) && holds(both[1])).catch((e) =>
-    assert.fail(`${e.message}: page and API are ${JSON.stringify(both)}`),
+  await until(what, async () => isDeepStrictEqual(...(both = await Promise.all([readPage(), readApi()]))) && condition(both[1])).catch(
+    (e) => assert.fail(`${e.message}: page and API are ${JSON.stringify(both)}`),
   );
   return both[1];
 }
 
-const drawn = (page) =>
+const readDiagram = (page) =>
   page.evaluate(() => {
     const all = (key, value) =>
       Object.fromEntries([...document.querySelectorAll(`[data-${key}]`)].map((e) => [e.dataset[key], e.dataset[value]]));
-    const crown = document.querySelector("[data-leader]");
-    return { leader: crown?.dataset.leader, term: crown?.textContent.trim(), nodes: all("node", "state"), owners: all("task", "owner") };
+    const leaderBadge = document.querySelector("[data-leader]");
+    return {
+      leader: leaderBadge?.dataset.leader,
+      term: leaderBadge?.textContent.trim(),
+      nodes: all("node", "state"),
+      owners: all("task", "owner"),
+    };
   });
 
 // cells returns the texts of some columns of the page's first table.
@@ -41,19 +46,19 @@ const cells = (page, ...columns) =>
     .evaluateAll((rows, columns) => rows.map((row) => columns.map((i) => row.cells[i].innerText.trim().replace(/\s+/g, " "))), columns);
 
 test("the pages follow a cluster whose nodes are killed and restarted", async (t) => {
-  const studio = await Studio.beside(t);
-  const [a, b, c] = await startCluster(t, SHORT_TIMES);
+  const studio = await Studio.openBrowserOnly(t);
+  const [a, b, c] = await startCluster(t, SHORT_TIMEOUT_ARGS);
   t.after(() => assert.deepEqual(studio.errors, [], "errors on the console"));
   studio.url = a.url;
   const status = () => studio.call("GET", "/admin/cluster/status");
   const tasks = async () => (await studio.call("GET", "/admin/cluster/tasks")).Tasks;
-  const told = async () => {
+  const readApi = async () => {
     const { Leader, Term, Nodes } = await status();
-    const stateOf = (n) => (n.AwaySince ? "away" : !n.Responds ? "suspect" : n.Problems.length ? "sick" : n.Draining ? "draining" : "up");
+    const nodeState = (n) => (n.AwaySince ? "away" : !n.Responds ? "suspect" : n.Problems.length ? "sick" : n.Draining ? "draining" : "up");
     return {
       leader: Leader ?? "",
       term: Leader ? `Term ${Term}` : "No leader",
-      nodes: Object.fromEntries(Nodes.map((n) => [n.Tag, stateOf(n)])),
+      nodes: Object.fromEntries(Nodes.map((n) => [n.Tag, nodeState(n)])),
       owners: Object.fromEntries((await tasks()).filter((t) => t.Owner).map((t) => [`${t.Database}/${t.Name}`, t.Owner])),
     };
   };
@@ -64,13 +69,13 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
   }
   await studio.call("POST", "/databases/Shop/studio/sample-data");
 
-  const page = await studio.page("#/cluster", { expected: unreachable, height: 860 });
-  const visit = (place) => page.evaluate((to) => (location.hash = `#/${to}`), place);
+  const page = await studio.page("#/cluster", { expected: isUnreachableError, height: 860 });
+  const visit = (hash) => page.evaluate((to) => (location.hash = `#/${to}`), hash);
   const click = (name) => page.getByRole("button", { name, exact: true }).click();
   const confirm = (name) => page.getByRole("dialog").getByRole("button", { name, exact: true }).click();
-  const diagram = (what, holds) => agree(what, () => drawn(page), told, holds);
-  const allUp = (now) => now.leader && Object.values(now.nodes).join() === "up,up,up";
-  const look = async (name) => {
+  const waitForDiagram = (what, condition) => waitForAgreement(what, () => readDiagram(page), readApi, condition);
+  const allUp = (state) => state.leader && Object.values(state.nodes).join() === "up,up,up";
+  const checkView = async (name) => {
     await page.evaluate(() =>
       Promise.allSettled(
         document
@@ -82,7 +87,7 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
     if (name) await saveScreenshot(page, name);
     await assertAccessibleInBothThemes(page);
   };
-  await diagram("all are up", (now) => allUp(now) && Object.keys(now.owners).length === 4);
+  await waitForDiagram("all nodes are up", (state) => allUp(state) && Object.keys(state.owners).length === 4);
 
   await t.test("a task is paused, restarted and assigned to a node", async () => {
     await visit("db/Ledger/tasks");
@@ -94,7 +99,7 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
     await click("Choose owner…");
     await page.getByLabel("Preferred node").selectOption("B");
     await confirm("Save");
-    const rows = await agree(
+    const rows = await waitForAgreement(
       "B owns the task",
       async () => (await cells(page, 1, 3, 0)).map(([task, ...rest]) => [task.split(/\s/)[0], ...rest]),
       async () =>
@@ -102,11 +107,11 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
       (rows) => rows[0].join() === "Expiration,Active,B preferred node",
     );
     assert.equal(rows[1][1], "Paused");
-    await look();
+    await checkView();
     await click("Resume Refresh");
   });
 
-  await t.test("the leader is killed: another one leads, and tasks move", async () => {
+  await t.test("when the leader is killed, another node is elected and tasks move", async () => {
     await visit("observer");
     await click("Suspend observer");
     await page.getByRole("heading", { name: "The observer is suspended" }).waitFor();
@@ -116,14 +121,17 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
     await click("Demote node C"); // so that only B can become the leader
     await page.getByRole("row").filter({ hasText: "Watcher" }).waitFor();
     if ((await status()).Leader !== "B") await click("Hand over leadership");
-    await diagram("B leads", (now) => now.leader === "B");
+    await waitForDiagram("B leads", (state) => state.leader === "B");
     await click("Promote node C");
-    await until("C votes", async () => (await status()).Nodes[2].Role === "Member");
-    await until("C knows that it votes", async () => "C" in (await (await fetch(`${c.url}/cluster/topology`)).json()).Topology.Members);
+    await until("C is a voter", async () => (await status()).Nodes[2].Role === "Member");
+    await until("C sees itself as a voter", async () => "C" in (await (await fetch(`${c.url}/cluster/topology`)).json()).Topology.Members);
     await b.kill();
-    const now = await diagram("B is away", (now) => now.leader && now.nodes.B === "away" && !Object.values(now.owners).includes("B"));
+    const state = await waitForDiagram(
+      "B is away",
+      (state) => state.leader && state.nodes.B === "away" && !Object.values(state.owners).includes("B"),
+    );
     for (const text of [
-      `is the leader in term ${now.term.slice(5)}: node B stopped responding`,
+      `is the leader in term ${state.term.slice(5)}: node B stopped responding`,
       /Ledger: task Expiration moved from node B to node [AC] \(B is away/,
       "Shop: node B moved to rehab",
     ])
@@ -131,13 +139,13 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
     await page.getByRole("heading", { name: "Node B does not respond" }).waitFor();
     await page.reload();
     await page.locator('[data-link="A-B"][data-state="down"]').waitFor({ state: "attached" });
-    await look("cluster");
+    await checkView("cluster");
   });
 
-  await t.test("its replica is in rehab, and is replaced", async () => {
+  await t.test("the killed node's replica moves to rehab, and is replaced", async () => {
     await visit("db/Shop/replicas");
-    const group = (what, holds) =>
-      agree(
+    const waitForReplicas = (what, want) =>
+      waitForAgreement(
         what,
         async () =>
           (await cells(page, 0, 1, 3)).map((row) =>
@@ -154,52 +162,52 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
             ...d.Leaving.map((tag) => `${tag} Leaving`),
           ];
         },
-        (rows) => rows.join() === holds,
+        (rows) => rows.join() === want,
       );
-    await group("B is in rehab", "A Member,B Rehab A");
-    await look("replicas");
+    await waitForReplicas("B is in rehab", "A Member,B Rehab A");
+    await checkView("replicas");
     await page.getByLabel("Dynamic distribution").check();
     await until("C is a member", async () => (await status()).Databases.find((d) => d.Name === "Shop").Members.includes("C"));
     await visit("observer");
-    await agree(
+    await waitForAgreement(
       "the decisions are listed",
       () => page.locator("td .tag").evaluateAll((all) => all.map((e) => e.title)),
       async () => (await studio.call("GET", "/admin/cluster/observer/decisions")).ObserverLog.map((d) => d.Message),
     );
-    await look();
+    await checkView();
     await visit("db/Shop/replicas");
     await b.start();
-    await group("B has left the group", "A Member,C Member");
+    await waitForReplicas("B has left the group", "A Member,C Member");
     await click("Add replica");
     await page.getByLabel("Mentor").selectOption("C");
     await confirm("Add replica");
-    await group("B is a member again", "A Member,C Member,B Member");
+    await waitForReplicas("B is a member again", "A Member,C Member,B Member");
     await click("Move node B up");
-    await group("B is second", "A Member,B Member,C Member");
+    await waitForReplicas("B is second", "A Member,B Member,C Member");
   });
 
   await t.test("a node is drained and resumed", async () => {
     await visit("cluster");
-    await diagram("all are up", allUp);
+    await waitForDiagram("all nodes are up", allUp);
     await click("Drain node C");
     await confirm("Drain node");
     await page.getByRole("heading", { name: "Node C is safe to stop" }).waitFor();
-    await diagram("C is draining", (now) => now.nodes.C === "draining" && !Object.values(now.owners).includes("C"));
-    await look();
+    await waitForDiagram("C is draining", (state) => state.nodes.C === "draining" && !Object.values(state.owners).includes("C"));
+    await checkView();
     await click("Resume node C");
-    await diagram("all are up", allUp);
+    await waitForDiagram("all nodes are up", allUp);
   });
 
   await t.test("there is no leader without a majority, and reduced motion stops all animations", async () => {
     await Promise.all([b.kill(), c.kill()]);
-    await diagram("nobody leads", (now) => !now.leader && now.nodes.B !== "up" && now.nodes.C !== "up");
-    const moving = () => page.evaluate(() => document.getAnimations().length);
-    assert.ok((await moving()) > 0);
+    await waitForDiagram("there is no leader", (state) => !state.leader && state.nodes.B !== "up" && state.nodes.C !== "up");
+    const countAnimations = () => page.evaluate(() => document.getAnimations().length);
+    assert.ok((await countAnimations()) > 0);
     await page.emulateMedia({ reducedMotion: "reduce" });
-    await until("nothing moves", async () => (await moving()) === 0);
-    await look();
+    await until("all animations have stopped", async () => (await countAnimations()) === 0);
+    await checkView();
     await Promise.all([b.start(), c.start()]);
-    await diagram("all are up", allUp);
+    await waitForDiagram("all nodes are up", allUp);
   });
 
   await t.test("events survive the kill of their node, and are rendered as text", async () => {
@@ -209,7 +217,7 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
       await assert.rejects(studio.call("PUT", `/admin/cluster/node?url=${encodeURIComponent(url)}`));
     const log = (query = "") => studio.call("GET", `/admin/cluster/events?pageSize=2048${query}`);
     let before;
-    await until("all is saved", async () => (before = await log()).Saved === before.Last);
+    await until("all events are saved", async () => (before = await log()).Saved === before.Last);
     await visit("events");
     await page.getByText(markup).waitFor();
     await a.kill();
@@ -217,9 +225,9 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
     await a.start();
     await page.getByText("after an unclean shutdown").waitFor();
     assert.deepEqual((await log(`&before=${before.Last + 1}`)).Results, before.Results);
-    await look();
+    await checkView();
     await page.getByLabel("Kind").selectOption("Refusal");
-    await agree(
+    await waitForAgreement(
       "the refusals are listed",
       async () => (await cells(page, 2)).flat(),
       async () => (await log("&kind=refusal")).Results.map((e) => e.Text),
@@ -232,7 +240,7 @@ test("the pages follow a cluster whose nodes are killed and restarted", async (t
 test("the page shows a one-way partition, an unhealthy node, differing settings and a pending upgrade", async (t) => {
   const studio = await Studio.open(t, { sample: true });
   const status = await studio.call("GET", "/admin/cluster/status");
-  const node = (Tag, more) => ({ ...status.Nodes[0], Tag, Role: "Member", Responds: true, Problems: [], ...more });
+  const node = (Tag, overrides) => ({ ...status.Nodes[0], Tag, Role: "Member", Responds: true, Problems: [], ...overrides });
   status.Nodes = [
     node("A", { Role: "Leader" }),
     node("B", { Unreached: ["C"], Problems: [{ Kind: "SettingDiffers", Text: "Some.Setting is 5 on node B and 15 on node A." }] }),
@@ -256,7 +264,7 @@ test("the page shows a one-way partition, an unhealthy node, differing settings 
     "All nodes support cluster version 3.",
   ])
     await page.getByText(text).first().waitFor();
-  assert.deepEqual((await drawn(page)).nodes, { A: "up", B: "differs", C: "sick", D: "up" });
+  assert.deepEqual((await readDiagram(page)).nodes, { A: "up", B: "differs", C: "sick", D: "up" });
   await assertAccessibleInBothThemes(page);
   await page.getByRole("button", { name: "Finish upgrade" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Finish upgrade" }).click();

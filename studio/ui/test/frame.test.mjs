@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { suite, test } from "node:test";
 
-import { assertAccessible, notMain, Studio, tempDir } from "./browser.mjs";
+import { assertAccessible, skipInMainRun, Studio, tempDir } from "./browser.mjs";
 
 suite("first use", () => {
   test("an empty server offers a new database or the sample data", async (t) => {
@@ -18,21 +18,24 @@ suite("first use", () => {
 });
 
 suite("databases", () => {
-  test("one is created, encrypted, disabled, enabled, compacted and deleted", async (t) => {
+  test("a database is created, encrypted, disabled, enabled, compacted and deleted", async (t) => {
     const studio = await Studio.open(t, { args: ["--Security.UnsecuredEncryption.Allowed=true", `--DataDir=${tempDir(t)}`] });
     // statistics may be requested while the database closes
     const page = await studio.page("", { expected: (text) => text.includes("503") });
-    const begin = page.getByRole("button", { name: "Create database" });
-    await begin.press("Enter");
+    const createButton = page.getByRole("button", { name: "Create database" });
+    await createButton.press("Enter");
     await page.keyboard.type("Shelf"); // the first field has the focus
     assert.equal(await page.getByLabel("Name").inputValue(), "Shelf");
     await page.keyboard.press("Escape");
-    assert.ok(await begin.evaluate((button) => button === document.activeElement), "the focus is not where it was");
-    await begin.click();
+    assert.ok(await createButton.evaluate((button) => button === document.activeElement), "the focus did not return to the button");
+    await createButton.click();
     await page.getByLabel("Name").fill(" Shop ");
     await page.getByLabel("Encrypt at rest").check();
     assert.match(await page.locator("code.key").innerText(), /^[A-Za-z0-9+/]{43}=$/);
-    assert.ok(await page.getByRole("button", { name: "Create", exact: true }).isDisabled(), "created before the key was kept");
+    assert.ok(
+      await page.getByRole("button", { name: "Create", exact: true }).isDisabled(),
+      "Create must be disabled until the key is saved",
+    );
     await page.getByLabel("I have saved the key in a safe place").check();
     await page.getByRole("button", { name: "Create", exact: true }).click();
     await page.getByRole("button", { name: /Database Shop/ }).waitFor();
@@ -60,17 +63,17 @@ suite("databases", () => {
     await row.getByRole("button", { name: "Enable" }).click();
     await row.getByText("Online").waitFor();
     await row.getByRole("button", { name: "Delete" }).click();
-    const sure = page.getByRole("button", { name: "Delete database" });
-    assert.ok(await sure.isDisabled(), "deleted without its name");
+    const deleteButton = page.getByRole("button", { name: "Delete database" });
+    assert.ok(await deleteButton.isDisabled(), "Delete must be disabled until the name is typed");
     await page.getByLabel(/Type Shop/).fill("Shop");
-    await sure.click();
+    await deleteButton.click();
     await page.getByRole("heading", { name: "No databases yet" }).waitFor();
 
     await page.getByRole("button", { name: /^Notifications/ }).click();
-    const center = page.getByRole("complementary", { name: "Notifications" });
+    const notifications = page.getByRole("complementary", { name: "Notifications" });
     await assertAccessible(page);
-    await center.getByRole("button", { name: "Dismiss all" }).click();
-    await center.getByText("Shop compacted").waitFor({ state: "detached" });
+    await notifications.getByRole("button", { name: "Dismiss all" }).click();
+    await notifications.getByText("Shop compacted").waitFor({ state: "detached" });
   });
 });
 
@@ -83,7 +86,7 @@ suite("the app shell", () => {
     await page.getByRole("alert").getByText("this server has no TLS").waitFor();
   });
 
-  test("the search finds views, databases and documents by keyboard; the theme is remembered", notMain, async (t) => {
+  test("the search finds views, databases and documents by keyboard; the theme is remembered", skipInMainRun, async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/databases?filter=south", { theme: "dark" });
     await page.getByText("No databases match “south”.").waitFor();
@@ -110,9 +113,9 @@ suite("the app shell", () => {
 
     // Clicking the database name offers the other databases. The previous view must send no
     // requests for the new URL.
-    const asked = [];
+    const requestedUrls = [];
     const other = await studio.page("#/db/Northwind/documents", {
-      prepare: (page) => page.on("request", (request) => asked.push(request.url())),
+      prepare: (page) => page.on("request", (request) => requestedUrls.push(request.url())),
     });
     await other
       .getByRole("row", { name: /employees/ })
@@ -124,22 +127,22 @@ suite("the app shell", () => {
     await other.getByRole("link", { name: "Databases" }).click();
     await other.getByRole("row", { name: /Northwind/ }).waitFor();
     assert.deepEqual(
-      asked.filter((url) => url.includes("/databases//")),
+      requestedUrls.filter((url) => url.includes("/databases//")),
       [],
     );
 
-    const center = other.getByRole("complementary", { name: "Notifications" });
+    const notifications = other.getByRole("complementary", { name: "Notifications" });
     await other.getByRole("button", { name: /^Notifications/ }).click();
-    await center.getByText("No notifications yet.").waitFor();
+    await notifications.getByText("No notifications yet.").waitFor();
     await assertAccessible(other);
     await other.getByRole("heading", { name: "Databases" }).click();
-    await center.waitFor({ state: "hidden" });
+    await notifications.waitFor({ state: "hidden" });
 
     // In a short window, the menu scrolls to the current view.
-    const low = await studio.page("#/db/Northwind/debug-package", { height: 500 });
-    const here = low.getByRole("navigation", { name: "Views" }).getByRole("link", { name: "Debug package" });
-    await here.evaluate(() => new Promise(requestAnimationFrame));
-    const { y, height } = await here.boundingBox();
-    assert.ok(y > 0 && y + height < 500, `the current view stands at ${y} of 500 pixels in the menu`);
+    const shortPage = await studio.page("#/db/Northwind/debug-package", { height: 500 });
+    const currentLink = shortPage.getByRole("navigation", { name: "Views" }).getByRole("link", { name: "Debug package" });
+    await currentLink.evaluate(() => new Promise(requestAnimationFrame));
+    const { y, height } = await currentLink.boundingBox();
+    assert.ok(y > 0 && y + height < 500, `the current view's link is at ${y} of 500 pixels in the menu`);
   });
 });

@@ -6,8 +6,9 @@ import { Studio } from "./browser.mjs";
 
 const DB = "/databases/Northwind";
 
-// valuesOf moves the pointer along a chart, and returns the legend's values for the first line.
-async function valuesOf(page, title) {
+// readChartValues moves the pointer along a chart, and returns the legend's values for the first
+// line.
+async function readChartValues(page, title) {
   const chart = page.getByRole("img", { name: `${title} over time` });
   await chart.scrollIntoViewIfNeeded();
   const { x, y, width } = await chart.locator(".u-over").boundingBox();
@@ -23,20 +24,20 @@ test("charts show what happened before they were opened", async (t) => {
   const studio = await Studio.open(t, { sample: true });
   await studio.call("PUT", `${DB}/subscriptions`, { Name: "Notes", Query: "from Notes" });
   await studio.call("PUT", `${DB}/indexes`, { Indexes: [{ Name: "Notes", Maps: ["map('Notes', n => ({ N: n.N }))"] }] });
-  const samples = async () => (await studio.call("GET", `${DB}/subscriptions/history?name=Notes`)).Results.length;
-  async function nextSample() {
+  const countSamples = async () => (await studio.call("GET", `${DB}/subscriptions/history?name=Notes`)).Results.length;
+  async function waitForSample() {
     // the server takes a sample every five seconds
-    for (const before = await samples(); (await samples()) === before;) await setTimeout(500);
+    for (const before = await countSamples(); (await countSamples()) === before;) await setTimeout(500);
   }
-  await nextSample();
+  await waitForSample();
   for (let N = 0; N < 200; N++) await studio.call("PUT", `${DB}/docs?id=notes/${N}`, { N, "@metadata": { "@collection": "Notes" } });
   await studio.call("POST", `${DB}/queries`, { Query: "from index Notes", WaitForNonStaleResults: true });
-  await nextSample();
-  await nextSample();
+  await waitForSample();
+  await waitForSample();
 
-  const opened = async (place, history) => {
+  const openWithHistory = async (hash, history) => {
     let loaded;
-    const page = await studio.page(place, { prepare: (page) => void (loaded = page.waitForResponse(history)) });
+    const page = await studio.page(hash, { prepare: (page) => void (loaded = page.waitForResponse(history)) });
     await (await loaded).finished();
     return page;
   };
@@ -54,20 +55,20 @@ test("charts show what happened before they were opened", async (t) => {
   });
 
   await t.test("overview", async () => {
-    const page = await opened("#/db/Northwind/overview", /traffic-history/);
+    const page = await openWithHistory("#/db/Northwind/overview", /traffic-history/);
     await page.getByText("Pending writes").waitFor();
     const plot = await page.locator(".u-over").first().elementHandle();
-    assert.ok((await valuesOf(page, "Requests per second (server-wide)"))[0] > 0, "no requests at the start of the chart");
+    assert.ok((await readChartValues(page, "Requests per second (server-wide)"))[0] > 0, "no requests at the start of the chart");
     for (const title of ["Writes per second", "Documents indexed per second"]) {
-      const values = await valuesOf(page, title);
+      const values = await readChartValues(page, title);
       assert.ok(Math.max(...values) > 0, `${title}: ${values}`);
     }
-    assert.ok(await plot.evaluate((p) => p.isConnected), "new data made a new chart, which forgets the zoom");
+    assert.ok(await plot.evaluate((p) => p.isConnected), "new data recreated the chart, which resets the zoom");
   });
 
   await t.test("subscription", async () => {
-    const page = await opened("#/db/Northwind/subscription?name=Notes", /subscriptions\/history/);
-    const values = await valuesOf(page, "Lag in documents");
+    const page = await openWithHistory("#/db/Northwind/subscription?name=Notes", /subscriptions\/history/);
+    const values = await readChartValues(page, "Lag in documents");
     assert.deepEqual([values[0], values.at(-1)], [0, 200]);
   });
 });

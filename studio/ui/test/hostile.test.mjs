@@ -5,47 +5,56 @@ import { Studio } from "./browser.mjs";
 
 // Stored data may contain markup with scripts. Every view must show it as text; a view that
 // rendered it as HTML would contain elements with this class.
-const MARK = '<b class="hostile">x</b><img class="hostile" src="x" onerror="document.title=1">';
-const IN_ADDRESS = encodeURIComponent(MARK);
-const ID = `notes/${MARK}`;
+const MARKUP = '<b class="hostile">x</b><img class="hostile" src="x" onerror="document.title=1">';
+const ENCODED_MARKUP = encodeURIComponent(MARKUP);
+const ID = `notes/${MARKUP}`;
 
 test("markup in documents is shown, and never run", async (t) => {
   const studio = await Studio.open(t);
   const put = (id, body) => studio.call("PUT", `/databases/Notes/docs?id=${encodeURIComponent(id)}`, body);
   await studio.call("PUT", "/admin/databases?name=Notes", { DatabaseName: "Notes" });
   await studio.call("POST", "/databases/Notes/admin/revisions/config", { Default: {} });
-  for (const Text of ["first", MARK]) {
-    await put(ID, { Text, [MARK]: { [MARK]: [MARK] }, Other: ID, At: { Latitude: 1, Longitude: 2 }, "@metadata": { "@collection": MARK } });
+  for (const Text of ["first", MARKUP]) {
+    await put(ID, {
+      Text,
+      [MARKUP]: { [MARKUP]: [MARKUP] },
+      Other: ID,
+      At: { Latitude: 1, Longitude: 2 },
+      "@metadata": { "@collection": MARKUP },
+    });
   }
-  await put("gone", { Text: MARK, "@metadata": { "@collection": MARK } });
+  await put("gone", { Text: MARKUP, "@metadata": { "@collection": MARKUP } });
   await studio.call("DELETE", "/databases/Notes/docs?id=gone");
   const id = encodeURIComponent(ID);
-  await fetch(`${studio.url}/databases/Notes/attachments?id=${id}&name=${IN_ADDRESS}&contentType=text/html`, { method: "PUT", body: MARK });
-  const Operations = [{ Type: "Increment", CounterName: MARK, Delta: 1 }];
+  await fetch(`${studio.url}/databases/Notes/attachments?id=${id}&name=${ENCODED_MARKUP}&contentType=text/html`, {
+    method: "PUT",
+    body: MARKUP,
+  });
+  const Operations = [{ Type: "Increment", CounterName: MARKUP, Delta: 1 }];
   await studio.call("POST", "/databases/Notes/counters", { Documents: [{ DocumentId: ID, Operations }] });
-  const Appends = [1, 2, 3].map((n) => ({ Timestamp: `2026-01-0${n}T00:00:00Z`, Values: [n], Tag: MARK }));
-  await studio.call("POST", `/databases/Notes/timeseries?docId=${id}`, { Name: MARK, Appends });
+  const Appends = [1, 2, 3].map((n) => ({ Timestamp: `2026-01-0${n}T00:00:00Z`, Values: [n], Tag: MARKUP }));
+  await studio.call("POST", `/databases/Notes/timeseries?docId=${id}`, { Name: MARKUP, Appends });
 
   // Opening an HTML attachment runs no script either.
-  const attachment = `/databases/Notes/attachments?id=${id}&name=${IN_ADDRESS}`;
+  const attachment = `/databases/Notes/attachments?id=${id}&name=${ENCODED_MARKUP}`;
   const opened = await studio.page(`..${attachment}`, { expected: (text) => /Content Security Policy|status of 400/.test(text) });
   await opened.locator(".hostile").first().waitFor({ state: "attached" });
   await opened.waitForLoadState("networkidle");
   assert.notEqual(await opened.title(), "1");
 
   const query = (text) => `#/db/Notes/query?q=${encodeURIComponent(text)}`;
-  const quoted = `'${MARK}'`;
+  const quoted = `'${MARKUP}'`;
   const views = [
     "#/db/Notes/documents",
-    `#/db/Notes/documents?collection=${IN_ADDRESS}`,
+    `#/db/Notes/documents?collection=${ENCODED_MARKUP}`,
     `#/db/Notes/document?id=${id}`,
     ...["attachments", "counters", "timeseries", "revisions", "related"].map((tab) => `#/db/Notes/document?id=${id}&tab=${tab}`),
     query(`from ${quoted} where search(Text, 'hostile') include highlight(Text, 200, 1), explanations(), timings()`),
     query(`from ${quoted} select facet(Text)`),
     query(`from ${quoted} as d select timeseries(from ${quoted}) as Heart`),
-    query(`from ${quoted} where ${MARK}`), // an error message that quotes the markup
+    query(`from ${quoted} where ${MARKUP}`), // an error message that quotes the markup
     ...["indexes", "io", "export"].map((view) => `#/db/Notes/${view}`),
-    `#/db/Notes/terms?name=${encodeURIComponent(`Auto/${MARK}/BySearch(Text)`)}&field=Text`,
+    `#/db/Notes/terms?name=${encodeURIComponent(`Auto/${MARKUP}/BySearch(Text)`)}&field=Text`,
     "#/db/Notes/revisions-bin",
     "#/db/Notes/traffic",
   ];
@@ -97,7 +106,7 @@ const watch = (page) =>
   });
 
 async function assertHarmless(page, where) {
-  const live = await page
+  const activeElements = await page
     .locator("body *")
     .evaluateAll((all) =>
       all
@@ -109,36 +118,36 @@ async function assertHarmless(page, where) {
         )
         .map((e) => e.outerHTML),
     );
-  assert.deepEqual([...live, ...(await page.evaluate(() => incidents))], [], where);
+  assert.deepEqual([...activeElements, ...(await page.evaluate(() => incidents))], [], where);
 }
 
 test("200 documents with scripts in their IDs, names and values run nothing", async (t) => {
   assert.equal(new Set(CORPUS).size, 200);
   const studio = await Studio.open(t);
   await studio.call("PUT", "/admin/databases?name=Notes", { DatabaseName: "Notes" });
-  const idOf = (i) => `${CORPUS[i]}#${i}`;
+  const documentId = (i) => `${CORPUS[i]}#${i}`;
   const Commands = CORPUS.map((text, i) => ({
     Type: "PUT",
-    Id: idOf(i),
+    Id: documentId(i),
     Document: { Text: text, [text]: [{ [text]: text }], "@metadata": { "@collection": `${text}#` } },
   }));
   await studio.call("POST", "/databases/Notes/bulk_docs", { Commands });
 
   // Tables render only the visible rows. In this window, all rows are visible.
-  const tall = await studio.page("#/db/Notes/documents", { height: 8000, prepare: watch });
-  for (const place of ["documents", `query?q=${encodeURIComponent("from @all_docs")}`, "statistics"]) {
-    await tall.goto(`${studio.url}/studio/#/db/Notes/${place}`);
-    await tall.getByRole("heading", { level: 1, name: new RegExp(place.slice(0, 5), "i") }).waitFor();
-    await tall.getByRole("row").filter({ hasText: "ran()" }).nth(199).waitFor();
-    await assertHarmless(tall, place);
+  const tallPage = await studio.page("#/db/Notes/documents", { height: 8000, prepare: watch });
+  for (const hash of ["documents", `query?q=${encodeURIComponent("from @all_docs")}`, "statistics"]) {
+    await tallPage.goto(`${studio.url}/studio/#/db/Notes/${hash}`);
+    await tallPage.getByRole("heading", { level: 1, name: new RegExp(hash.slice(0, 5), "i") }).waitFor();
+    await tallPage.getByRole("row").filter({ hasText: "ran()" }).nth(199).waitFor();
+    await assertHarmless(tallPage, hash);
   }
-  await tall.context().close();
+  await tallPage.context().close();
 
   const page = await studio.page("#/db/Notes/documents", { prepare: watch });
   for (const i of CORPUS.keys()) {
-    await page.evaluate((id) => (location.hash = `#/db/Notes/document?${new URLSearchParams({ id })}`), idOf(i));
-    await page.getByRole("textbox", { name: `Document ${idOf(i)}`, exact: true }).waitFor();
-    await assertHarmless(page, idOf(i));
+    await page.evaluate((id) => (location.hash = `#/db/Notes/document?${new URLSearchParams({ id })}`), documentId(i));
+    await page.getByRole("textbox", { name: `Document ${documentId(i)}`, exact: true }).waitFor();
+    await assertHarmless(page, documentId(i));
   }
 
   // If markup did get into the page, the policy would block it, and this test would notice.

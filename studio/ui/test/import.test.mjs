@@ -10,18 +10,19 @@ test("an import is previewed, and can be resumed", async (t) => {
   const choose = (page, name, text) =>
     page.getByLabel("File", { exact: true }).setInputFiles({ name, mimeType: "", buffer: Buffer.from(text) });
   const start = (page) => page.getByRole("button", { name: "Import into Shop" }).click();
-  const shown = (page, name) => page.getByRole("table", { name: "First documents" }).getByRole("cell", { name, exact: true }).waitFor();
+  const waitForPreviewCell = (page, name) =>
+    page.getByRole("table", { name: "First documents" }).getByRole("cell", { name, exact: true }).waitFor();
 
-  await t.test("the preview follows each option, and writes nothing", async () => {
+  await t.test("the preview reflects each option, and writes nothing", async () => {
     const page = await studio.page("#/db/Shop/import", { height: 1200 });
     const rows = ["Id;Name;Zip;Credit;Since", "7;<b>Ada</b>;01234;1.250,50;03/04/2024", "8;Grace;50667;80,00;05/06/2024"];
     await choose(page, "customers.csv", rows.join("\n"));
-    await shown(page, '"50667"');
-    await shown(page, '"<b>Ada</b>"');
+    await waitForPreviewCell(page, '"50667"');
+    await waitForPreviewCell(page, '"<b>Ada</b>"');
     await page.getByRole("button", { name: "Use Id as the ID" }).click();
-    await shown(page, "customers/7");
+    await waitForPreviewCell(page, "customers/7");
     await page.getByLabel("Decimal separator").selectOption(",");
-    await shown(page, "1250.50");
+    await waitForPreviewCell(page, "1250.50");
     await page.getByLabel("Date order").selectOption("dmy");
     await page.getByLabel("Type of Name").selectOption("skip");
     await page.getByLabel("Name of Zip").fill("PostalCode");

@@ -1,6 +1,6 @@
 import { suite, test } from "node:test";
 
-import { assertAccessible, notMain, Studio, setEditorText } from "./browser.mjs";
+import { assertAccessible, skipInMainRun, Studio, setEditorText } from "./browser.mjs";
 
 suite("indexes", () => {
   test("are created, corrected, monitored, inspected, paused and deleted", async (t) => {
@@ -22,18 +22,18 @@ suite("indexes", () => {
     // Testing an index stores nothing. It shows the entries, the results and the position of
     // errors.
     await page.getByRole("button", { name: "Test" }).click();
-    const made = page.getByRole("region", { name: "Test" });
-    await made.getByRole("tab", { name: /^Results/ }).waitFor();
-    await made.getByRole("textbox", { name: "Query" }).fill("where Count > 100");
-    await made.getByRole("button", { name: "Run" }).click();
-    await made.getByRole("tab", { name: "Query (0)" }).click();
-    await made.getByRole("tab", { name: "Entries (100)" }).click();
-    await made.getByRole("link", { name: "orders/1-A" }).waitFor();
+    const testPanel = page.getByRole("region", { name: "Test" });
+    await testPanel.getByRole("tab", { name: /^Results/ }).waitFor();
+    await testPanel.getByRole("textbox", { name: "Query" }).fill("where Count > 100");
+    await testPanel.getByRole("button", { name: "Run" }).click();
+    await testPanel.getByRole("tab", { name: "Query (0)" }).click();
+    await testPanel.getByRole("tab", { name: "Entries (100)" }).click();
+    await testPanel.getByRole("link", { name: "orders/1-A" }).waitFor();
     await assertAccessible(page);
     await setEditorText(page, "Map 1", "from o in docs.Orders select new { o.ShipTo.City, Count = 1 / (o.ShipTo.City.Length - 6) }");
-    await made.getByRole("button", { name: "Run" }).click();
-    await made.getByRole("tab", { name: /^Errors/ }).click();
-    await made.getByText("line 1, column").first().waitFor();
+    await testPanel.getByRole("button", { name: "Run" }).click();
+    await testPanel.getByRole("tab", { name: /^Errors/ }).click();
+    await testPanel.getByText("line 1, column").first().waitFor();
     await page.locator(".cm-lintRange-error").first().waitFor();
     await setEditorText(page, "Map 1", "from o in docs.Orders select new { o.ShipTo.City, Count = 1 }");
     await page.getByRole("button", { name: "Test" }).click();
@@ -56,7 +56,7 @@ suite("indexes", () => {
     await row.waitFor({ state: "detached" });
   });
 
-  test("have options, and terms that link to the matching documents", notMain, async (t) => {
+  test("have options, and terms that link to the matching documents", skipInMainRun, async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/db/Northwind/index");
     await page.getByLabel("Name").fill("Orders/Totals");

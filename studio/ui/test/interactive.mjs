@@ -13,27 +13,28 @@ const VIEWS = {
   query: ["#/db/Northwind/query?q=from+Orders", (page) => page.getByRole("textbox", { name: "Query" })],
 };
 
-// open returns the milliseconds until a view is painted and the page can handle the next click.
-async function open(studio, [place, readyLocator], slowdown) {
-  const page = await studio.page(place, {
+// measureLoad returns the milliseconds until a view is painted and the page can handle the next
+// click.
+async function measureLoad(studio, [hash, readyLocator], slowdown) {
+  const page = await studio.page(hash, {
     prepare: async (page) => {
       const devtools = await page.context().newCDPSession(page);
       await devtools.send("Emulation.setCPUThrottlingRate", { rate: slowdown });
     },
   });
   await readyLocator(page).first().waitFor();
-  const ms = await page.evaluate(() => new Promise((then) => requestAnimationFrame(() => setTimeout(() => then(performance.now())))));
+  const ms = await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => setTimeout(() => resolve(performance.now())))));
   await page.context().close();
   return ms;
 }
 
 const cleanups = [];
-const studio = await Studio.open({ after: (end) => cleanups.push(end) }, { sample: true });
+const studio = await Studio.open({ after: (cleanup) => cleanups.push(cleanup) }, { sample: true });
 const times = new Map();
 for (let round = 0; round <= ROUNDS; round++) {
   for (const slowdown of CPU_SLOWDOWNS) {
     for (const view in VIEWS) {
-      const ms = await open(studio, VIEWS[view], slowdown);
+      const ms = await measureLoad(studio, VIEWS[view], slowdown);
       const name = view + (slowdown > 1 ? `, processor ${slowdown} times slower` : "");
       if (round > 0) times.set(name, [...(times.get(name) ?? []), ms]); // the first round warms up the server and the browser
     }
@@ -41,7 +42,7 @@ for (let round = 0; round <= ROUNDS; round++) {
 }
 for (const [name, list] of times) {
   list.sort((a, b) => a - b);
-  const [median, least, most] = [list[list.length >> 1], list[0], list.at(-1)].map(Math.round);
-  console.log(`${name.padEnd(44)} ${median} ms   ${least} to ${most}`);
+  const [median, min, max] = [list[list.length >> 1], list[0], list.at(-1)].map(Math.round);
+  console.log(`${name.padEnd(44)} ${median} ms   ${min} to ${max}`);
 }
-for (const end of cleanups) await end();
+for (const cleanup of cleanups) await cleanup();

@@ -13,19 +13,20 @@ const TRACKS = [
   ["Sync", "HeaderWrite"],
 ]; // from top to bottom
 
-// told returns the events that the server has kept for the documents environment.
-async function told(studio) {
+// fetchEvents returns the events that the server has kept for the documents environment.
+async function fetchEvents(studio) {
   const { Environments } = await studio.call("GET", "/databases/Northwind/debug/io-metrics");
   return Environments[0].Files.flatMap((f) => f.Recent);
 }
 
-// painted returns the non-empty pixel columns of each track, and the total number of columns.
-const painted = (page) =>
+// paintedColumns returns the non-empty pixel columns of each track, and the total number of
+// columns.
+const paintedColumns = (page) =>
   page.locator('canvas[data-name="documents"]').evaluate((canvas) => {
-    const lane = 20;
+    const laneHeight = 20;
     const { width } = canvas;
     const lanes = [0, 1, 2].map((i) => {
-      const { data } = canvas.getContext("2d").getImageData(0, (i + 1) * lane - 1, width, 1);
+      const { data } = canvas.getContext("2d").getImageData(0, (i + 1) * laneHeight - 1, width, 1);
       return Array.from({ length: width }, (_, x) => x).filter((x) => data[x * 4 + 3] > 0);
     });
     return { width, lanes };
@@ -69,8 +70,8 @@ suite("the I/O timeline", () => {
     const query = new URLSearchParams(page.url().split("?")[1]);
     const to = Number(query.get("at"));
     const from = to - Number(query.get("span")) * 1000;
-    const events = (await told(studio)).map((e) => ({ ...e, at: Date.parse(e.Start) })).filter((e) => e.at + e.Duration < to - 1);
-    const { width, lanes } = await painted(page);
+    const events = (await fetchEvents(studio)).map((e) => ({ ...e, at: Date.parse(e.Start) })).filter((e) => e.at + e.Duration < to - 1);
+    const { width, lanes } = await paintedColumns(page);
     const column = (ms) => Math.floor(((ms - from) / (to - from)) * width);
     TRACKS.forEach((types, i) => {
       const wanted = new Set();
@@ -79,7 +80,7 @@ suite("the I/O timeline", () => {
       }
       // the page's times have microseconds, but the test's don't
       const near = (x, set) => [x - 1, x, x + 1].some((x) => set.has(x));
-      assert.ok(wanted.size > 0, `nothing was to be drawn for ${types}`);
+      assert.ok(wanted.size > 0, `no events to draw for ${types}`);
       assert.deepEqual(
         [...wanted].filter((x) => !near(x, new Set(lanes[i]))),
         [],
@@ -102,7 +103,7 @@ suite("the I/O timeline", () => {
     await page.getByLabel("Import").setInputFiles(file);
     await page.getByText("Recording of Northwind").waitFor();
     assert.deepEqual(
-      (await painted(page)).lanes.map((l) => l.length > 0),
+      (await paintedColumns(page)).lanes.map((l) => l.length > 0),
       [true, true, true],
     );
     writeFileSync(file, readFileSync(file, "utf8").slice(0, -20));
@@ -120,31 +121,31 @@ suite("the I/O timeline", () => {
     await page.keyboard.press("Home");
     await page.waitForURL(/at=/);
     await page.reload();
-    const figures = page.getByRole("row", { name: /^Documents [1-9]/ });
-    const whole = (await figures.innerText()).replace(/\s+/g, " ");
-    const there = page.url();
+    const metricsRow = page.getByRole("row", { name: /^Documents [1-9]/ });
+    const metricsText = (await metricsRow.innerText()).replace(/\s+/g, " ");
+    const savedUrl = page.url();
     await assertAccessible(page);
     // A long name wraps, so the page is no wider than the window.
-    const room = () => page.locator(".body").evaluate((body) => body.clientWidth - body.scrollWidth);
-    assert.equal(await room(), 0);
+    const spareWidth = () => page.locator(".body").evaluate((body) => body.clientWidth - body.scrollWidth);
+    assert.equal(await spareWidth(), 0);
 
-    const moved = async (act) => {
+    const waitForRangeChange = async (act) => {
       const before = page.url();
       await act();
       await page.waitForURL((url) => url.href !== before);
     };
     await page.getByRole("group", { name: /Timeline/ }).focus();
-    for (const key of ["+", "ArrowLeft", "ArrowRight", "-"]) await moved(() => page.keyboard.press(key));
+    for (const key of ["+", "ArrowLeft", "ArrowRight", "-"]) await waitForRangeChange(() => page.keyboard.press(key));
     await page.locator("canvas").first().hover();
-    await moved(() => page.mouse.wheel(0, 200));
-    await moved(async () => {
+    await waitForRangeChange(() => page.mouse.wheel(0, 200));
+    await waitForRangeChange(async () => {
       await page.mouse.down();
       await page.mouse.move(900, 200, { steps: 3 });
       await page.mouse.up();
     });
-    await moved(() => page.keyboard.press("End"));
+    await waitForRangeChange(() => page.keyboard.press("End"));
     await page.getByRole("button", { name: "Pause" }).waitFor();
-    const again = await studio.page(there.split("/studio/")[1]);
-    await again.getByRole("row", { name: whole }).waitFor();
+    const secondPage = await studio.page(savedUrl.split("/studio/")[1]);
+    await secondPage.getByRole("row", { name: metricsText }).waitFor();
   });
 });

@@ -6,13 +6,13 @@ import { test } from "node:test";
 import { until } from "../../../test/e2e/nodes.mjs";
 import { setEditorText } from "./browser.mjs";
 import { assertLayout } from "./layout.mjs";
-import { viewUrl, button, DB, link, NAMES, ODD, openWithOddData, TEXT } from "./odd.mjs";
+import { viewUrl, button, DB, link, ODD_FIELD_NAMES, ODD_COLLECTION, openWithOddData, ODD_TEXT } from "./odd-data.mjs";
 
-// shows waits until the table has the rows with these IDs.
-async function shows(page, ids) {
+// waitForRows waits until the table has the rows with these IDs.
+async function waitForRows(page, ids) {
   let got;
   const read = () => page.locator(".row").evaluateAll((rows) => rows.map((row) => row.querySelector("a")?.textContent));
-  await until("the rows are there", async () => (got = await read()).join() === ids.join()).catch(() => assert.deepEqual(got, ids));
+  await until("the rows are shown", async () => (got = await read()).join() === ids.join()).catch(() => assert.deepEqual(got, ids));
 }
 
 async function filter(page, field, operator, value) {
@@ -24,7 +24,7 @@ async function filter(page, field, operator, value) {
 }
 
 test("documents and their schema", async (t) => {
-  const { studio, ask, open } = await openWithOddData(t);
+  const { studio, runQuery, open } = await openWithOddData(t);
 
   await t.test("an existing ID prompts the user, and keeps the draft", async (t) => {
     for (const query of [{ new: "Shippers" }, { new: "Shippers", like: "shippers/2-A" }]) {
@@ -44,10 +44,10 @@ test("documents and their schema", async (t) => {
       await page.getByText(/^SHIPPERS\/draft\d saved/).waitFor();
       if (query.like) await assertLayout(page);
     }
-    assert.equal((await ask("from Drafts where Name = 'Draft'")).TotalResults, 2);
+    assert.equal((await runQuery("from Drafts where Name = 'Draft'")).TotalResults, 2);
   });
 
-  await t.test("filter and sort cover the whole collection, and stay in the address", async (t) => {
+  await t.test("filter and sort cover the whole collection, and are kept in the URL", async (t) => {
     const page = await open(t, viewUrl("documents", { collection: "Orders" }));
     await page.getByRole("checkbox", { name: "Select row 1", exact: true }).click();
     await filter(page, "freight", ">", "100");
@@ -56,15 +56,15 @@ test("documents and their schema", async (t) => {
     await filter(page, "ShipTo.Country", "starts with", "fra");
     await button(page, "Freight").press("Space");
     await button(page, "Freight").press("Enter");
-    const { Results } = await ask("from Orders where Freight > 100 and ShipTo.Country = 'France' order by Freight desc limit 5");
+    const { Results } = await runQuery("from Orders where Freight > 100 and ShipTo.Country = 'France' order by Freight desc limit 5");
     await filter(page, "Freight", "≥", String(Results.at(-1).Freight));
     const ids = Results.map((doc) => doc["@metadata"]["@id"]);
-    await shows(page, ids);
+    await waitForRows(page, ids);
     await page.getByRole("gridcell", { name: "France" }).first().waitFor();
     await assertLayout(page);
     await page.waitForURL(/%3E%3D/);
     await page.reload();
-    await shows(page, ids);
+    await waitForRows(page, ids);
     assert.equal(await page.getByRole("columnheader", { name: "Freight" }).getAttribute("aria-sort"), "descending");
     await link(page, "Open as query").click();
     await page.getByText("5 results").waitFor();
@@ -74,7 +74,7 @@ test("documents and their schema", async (t) => {
     await page.getByText("830 documents, from").waitFor();
     await page.getByRole("checkbox", { name: "Select row 1", exact: true }).click();
     await page.getByRole("grid").press("End");
-    await link(page, (await ask("from Orders order by Freight desc limit 1")).Results[0]["@metadata"]["@id"]).waitFor();
+    await link(page, (await runQuery("from Orders order by Freight desc limit 1")).Results[0]["@metadata"]["@id"]).waitFor();
     await page.keyboard.press("Shift+Space");
     await page.getByText("830 documents selected").waitFor();
     await button(page, "Remove: Sorted by Freight").click();
@@ -82,41 +82,41 @@ test("documents and their schema", async (t) => {
   });
 
   await t.test("names and values of a filter are never parsed as RQL", async (t) => {
-    const page = await open(t, viewUrl("documents", { collection: ODD }));
-    const finds = async (field, operator, value, ids) => {
+    const page = await open(t, viewUrl("documents", { collection: ODD_COLLECTION }));
+    const assertFilterFinds = async (field, operator, value, ids) => {
       await filter(page, field, operator, value);
       await page.getByText(/^\d+ documents?/).waitFor();
-      await until("it is up to date", async () => (await page.getByText("Stale").count()) === 0);
-      await shows(page, ids);
+      await until("the result is up to date", async () => (await page.getByText("Stale").count()) === 0);
+      await waitForRows(page, ids);
       await page.getByRole("button", { name: /^Remove/ }).click();
     };
-    await shows(page, ["odd/2", "odd/1"]);
-    for (const name of NAMES) await finds(name, "=", TEXT, ["odd/1"]);
-    await finds("select", "contains", ".*", ["odd/1"]);
+    await waitForRows(page, ["odd/2", "odd/1"]);
+    for (const name of ODD_FIELD_NAMES) await assertFilterFinds(name, "=", ODD_TEXT, ["odd/1"]);
+    await assertFilterFinds("select", "contains", ".*", ["odd/1"]);
     await link(page, "Places 3").click();
-    await finds("Zip", "=", "01234", ["ALFKI"]);
-    await finds("Zip", ">", "9", ["places/2"]);
-    await finds("Seen", "≤", "2024-03-08", ["ALFKI"]);
-    await finds("Seen", "=", "2024-03-08 10:30:00Z", ["ALFKI"]);
-    await finds("Seen", "is missing", undefined, ["places/3"]);
+    await assertFilterFinds("Zip", "=", "01234", ["ALFKI"]);
+    await assertFilterFinds("Zip", ">", "9", ["places/2"]);
+    await assertFilterFinds("Seen", "≤", "2024-03-08", ["ALFKI"]);
+    await assertFilterFinds("Seen", "=", "2024-03-08 10:30:00Z", ["ALFKI"]);
+    await assertFilterFinds("Seen", "is missing", undefined, ["places/3"]);
     await page.getByRole("link", { name: /^All documents/ }).click();
-    await finds("id", "starts with", "odd/", ["odd/1", "odd/2"]);
-    await page.goto(`${studio.url}/studio/${viewUrl("documents", { collection: ODD, filter: '[["a","constructor",1]]' })}`);
+    await assertFilterFinds("id", "starts with", "odd/", ["odd/1", "odd/2"]);
+    await page.goto(`${studio.url}/studio/${viewUrl("documents", { collection: ODD_COLLECTION, filter: '[["a","constructor",1]]' })}`);
     await page.getByText("The filter in this link is not valid").waitFor();
   });
 
-  await t.test("a large collection is indexed only if the user agrees, and a stale result says so", async (t) => {
+  await t.test("a large collection is indexed only if the user agrees, and a stale result is marked", async (t) => {
     let isStale = true;
-    const change = (edit) => async (route) => route.fulfill({ json: edit(await (await route.fetch()).json()) });
+    const editResponse = (edit) => async (route) => route.fulfill({ json: edit(await (await route.fetch()).json()) });
     const page = await open(t, viewUrl("documents", { collection: "Suppliers", sort: "Name" }), {
       async prepare(page) {
         await page.route(
           /collections\/stats/,
-          change((s) => ({ ...s, Collections: { ...s.Collections, Suppliers: 2_000_000 } })),
+          editResponse((s) => ({ ...s, Collections: { ...s.Collections, Suppliers: 2_000_000 } })),
         );
         await page.route(
           /\/queries\?metadataOnly=false/,
-          change((answer) => ({ ...answer, IsStale: isStale })),
+          editResponse((response) => ({ ...response, IsStale: isStale })),
         );
       },
     });
@@ -130,9 +130,9 @@ test("documents and their schema", async (t) => {
   });
 
   await t.test("IDs of other documents are links, found with one request", async (t) => {
-    for (const place of [viewUrl("documents", { collection: "Places" }), viewUrl("query", { q: "from Places" })]) {
-      const page = await open(t, place);
-      if (place.includes("documents")) await link(page, "alfki").waitFor();
+    for (const hash of [viewUrl("documents", { collection: "Places" }), viewUrl("query", { q: "from Places" })]) {
+      const page = await open(t, hash);
+      if (hash.includes("documents")) await link(page, "alfki").waitFor();
       else
         await page
           .getByRole("row", { name: /places\/2/ })
@@ -161,15 +161,15 @@ test("documents and their schema", async (t) => {
     await button(page, "Show all").click();
     await assertLayout(page);
     await button(page, "Apply").click();
-    const heads = async () => (await page.getByRole("columnheader").allInnerTexts()).map((text) => text.trim()).filter(Boolean);
-    assert.deepEqual(await heads(), ["ID", "ShipTo.City", "ShipTo.Country"]);
+    const columnHeaders = async () => (await page.getByRole("columnheader").allInnerTexts()).map((text) => text.trim()).filter(Boolean);
+    assert.deepEqual(await columnHeaders(), ["ID", "ShipTo.City", "ShipTo.Country"]);
     await page.goto(`${studio.url}/studio/${viewUrl("query", { q: "from Orders" })}`);
     await page.getByLabel("Filter columns").fill("frei, via");
-    assert.deepEqual((await heads()).sort(), ["Freight", "ID", "ShipVia"]);
+    assert.deepEqual((await columnHeaders()).sort(), ["Freight", "ID", "ShipVia"]);
     await assertLayout(page);
   });
 
-  await t.test("the schema shows types and shares, and leads to the documents", async (t) => {
+  await t.test("the schema shows types and percentages, and links to the documents", async (t) => {
     const page = await open(t, viewUrl("documents", { collection: "Orders" }), { theme: "dark" });
     await link(page, "View schema").click();
     await page.getByText("Based on all 830 documents").waitFor();
@@ -189,7 +189,7 @@ test("documents and their schema", async (t) => {
       ["Tags[]", "Tags[]", ["ALFKI"]],
     ]) {
       await link(row(field), name).click();
-      await shows(page, ids);
+      await waitForRows(page, ids);
       await page.goBack();
     }
     await page.getByLabel("Only mixed types (3)").check();

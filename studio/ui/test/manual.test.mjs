@@ -8,30 +8,32 @@ const isInView = (heading) => heading.evaluate((h) => h === document.activeEleme
 test("the manual", async (t) => {
   const studio = await Studio.open(t, { sample: true });
 
-  await t.test("opens at the section of the view, and is loaded only then", async () => {
-    const asked = [];
-    const page = await studio.page("#/db/Northwind/time-series", { prepare: (page) => page.on("request", (r) => asked.push(r.url())) });
+  await t.test("opens at the current view's section, and is loaded on demand", async () => {
+    const requestedUrls = [];
+    const page = await studio.page("#/db/Northwind/time-series", {
+      prepare: (page) => page.on("request", (r) => requestedUrls.push(r.url())),
+    });
     const article = page.getByRole("article");
-    const reached = async (name) => {
+    const assertAtHeading = async (name) => {
       const heading = article.getByRole("heading", { name, exact: true }).and(page.locator(":focus"));
       assert.ok(await isInView(heading), `${name} is not in view`);
     };
     await page.getByText("No policies yet").waitFor();
-    assert.ok(!asked.some((url) => /\/manual\/|\/Manual-/.test(url)), "the manual was loaded before it was opened");
+    assert.ok(!requestedUrls.some((url) => /\/manual\/|\/Manual-/.test(url)), "the manual was loaded before it was opened");
     await page.getByRole("link", { name: "Help" }).click();
-    await reached("Time series");
+    await assertAtHeading("Time series");
     await assertAccessibleInBothThemes(page);
 
     await article.getByRole("link", { name: "guides", exact: true }).click();
-    await reached("First steps");
+    await assertAtHeading("First steps");
     await page.getByLabel("Search titles and headings").fill("retention");
     await page.getByRole("navigation", { name: "Pages of the manual" }).getByRole("link", { name: "Retention", exact: true }).click();
-    await reached("Retention");
+    await assertAtHeading("Retention");
     assert.match(page.url(), /#\/db\/Northwind\/manual\?page=backup.md&at=retention$/);
     for (const _ of ["First steps", "Time series", "the view"]) await page.goBack();
     await page.getByText("No policies yet").waitFor();
     assert.deepEqual(
-      asked.filter((url) => !url.startsWith(studio.url)),
+      requestedUrls.filter((url) => !url.startsWith(studio.url)),
       [],
     );
 
@@ -45,7 +47,7 @@ test("the manual", async (t) => {
   await t.test("has every page, and every link in it leads to a heading", async () => {
     const pages = await studio.call("GET", "/studio/manual/contents.json");
     const page = await studio.page("#/manual");
-    const [places, links] = [new Set(), new Map()];
+    const [targets, links] = [new Set(), new Map()];
     for (const { Path, Headings } of pages) {
       await page.evaluate((to) => (location.hash = to), `#/manual?${new URLSearchParams({ page: Path })}`);
       await page.locator(`article[data-page="${Path}"]`).waitFor();
@@ -54,13 +56,13 @@ test("the manual", async (t) => {
         hashes: [...article.querySelectorAll("a[href^='#']")].map((a) => a.hash),
       }));
       assert.equal(anchors.length, Headings.length, `headings of ${Path}`);
-      for (const anchor of ["", ...anchors]) places.add(`${Path}#${anchor}`);
+      for (const anchor of ["", ...anchors]) targets.add(`${Path}#${anchor}`);
       for (const to of hashes.map((hash) => new URLSearchParams(hash.split("?")[1])))
         links.set(`${to.get("page")}#${to.get("at") ?? ""}`, Path);
     }
     assert.ok(links.size > 100, `only ${links.size} links`);
     assert.deepEqual(
-      [...links].filter(([to]) => !places.has(to)),
+      [...links].filter(([to]) => !targets.has(to)),
       [],
     );
   });

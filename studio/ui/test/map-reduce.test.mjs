@@ -11,15 +11,15 @@ const SHIPPERS = {
 };
 
 suite("map-reduce", () => {
-  test("goes from results down to documents, and from a document to its results", async (t) => {
+  test("drills down from results to documents, and finds the results of a document", async (t) => {
     const studio = await Studio.open(t, { sample: true });
     await studio.call("PUT", "/databases/Northwind/indexes", { Indexes: [SHIPPERS] });
-    const asked = await studio.call("POST", "/databases/Northwind/queries", {
+    const queryResult = await studio.call("POST", "/databases/Northwind/queries", {
       Query: "from index 'Shippers' order by Count desc",
       WaitForNonStaleResults: true,
     });
     const page = await studio.page("#/db/Northwind/map-reduce?name=Shippers", { theme: "dark" });
-    await page.getByRole("button", { name: asked.Results[0].ShipVia }).click();
+    await page.getByRole("button", { name: queryResult.Results[0].ShipVia }).click();
 
     // An expanded item has as many map results as its label says, and they add up to the result.
     const numbers = async (table) => (await table.getByRole("row").locator("button").allInnerTexts()).map((text) => parseInt(text));
@@ -30,7 +30,7 @@ suite("map-reduce", () => {
     const parts = await numbers(top);
     assert.equal(
       parts.reduce((sum, n) => sum + n, 0),
-      asked.Results[0].Count,
+      queryResult.Results[0].Count,
     );
     assert.equal(await rows.getByRole("link").count(), parts[1]);
     await assertAccessible(page);

@@ -11,8 +11,8 @@ test("a page of another origin can't use the visitor's session or certificate", 
   const studio = await Studio.open(t, { secured: true, args: [] });
   await studio.call("PUT", "/admin/databases?name=Shop", { DatabaseName: "Shop" });
   const pem = studio.file("node.pem");
-  const other = https.createServer({ cert: pem, key: pem }, (_, answer) =>
-    answer.setHeader("Content-Type", "text/html").end("<title>Other</title><body>"),
+  const other = https.createServer({ cert: pem, key: pem }, (_, response) =>
+    response.setHeader("Content-Type", "text/html").end("<title>Other</title><body>"),
   );
   await once(other.listen(0, "127.0.0.1"), "listening");
   t.after(() => (other.close(), other.closeAllConnections()));
@@ -26,14 +26,14 @@ test("a page of another origin can't use the visitor's session or certificate", 
     // the browser logs each rejected request
     const page = await studio.page("", { ...credential, expected: () => true });
     const posted = async (to, body) => {
-      const [answer] = await Promise.all([
+      const [response] = await Promise.all([
         page.waitForResponse((r) => r.url() === to && r.request().method() === "POST"),
         page.evaluate(
           ([to, body]) => void fetch(to, { method: "POST", mode: "no-cors", credentials: "include", body }).catch(() => {}),
           [to, body],
         ),
       ]);
-      return answer.status();
+      return response.status();
     };
     assert.equal(await posted(target, batch("own")), 201, "the same request works from the Studio");
 
@@ -42,7 +42,7 @@ test("a page of another origin can't use the visitor's session or certificate", 
 
       // A form whose single field the browser serializes into valid JSON.
       const [name, value] = batch("form").split("=");
-      const [answer] = await Promise.all([
+      const [response] = await Promise.all([
         page.waitForResponse(target),
         page.evaluate(
           ([action, name, value]) => {
@@ -54,7 +54,7 @@ test("a page of another origin can't use the visitor's session or certificate", 
           [target, name, value],
         ),
       ]);
-      assert.equal(answer.status(), 403);
+      assert.equal(response.status(), 403);
       await page.waitForURL(target);
       await page.goto(`https://${host}:${other.address().port}/`);
 

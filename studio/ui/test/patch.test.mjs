@@ -27,7 +27,7 @@ test("patches are tested on one document, run on all matches, and canceled", asy
   await page.locator("pre", { hasText: /^for \w/ }).waitFor(); // the script's output
   await page.getByRole("listitem").getByText("Stores").waitFor();
   await assertAccessibleInBothThemes(page);
-  assert.equal((await order("orders/100-A")).Country, undefined, "the test was saved");
+  assert.equal((await order("orders/100-A")).Country, undefined, "a test run must not save the patch");
 
   // A failing script is marked at the error, and the patch never starts.
   await setEditorText(page, "Patch", `from Orders\nupdate {\n  this.Nothing.More = 1;\n}`);

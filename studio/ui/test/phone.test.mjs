@@ -26,9 +26,9 @@ const SHIPPERS = {
   Fields: { ShipVia: { Indexing: "Exact" } },
 };
 
-// tooWide lists the elements whose content overflows horizontally. A container with only a table
-// may overflow, because the table scrolls in it.
-const tooWide = (page) =>
+// findOverflow lists the elements whose content overflows horizontally. A container with only a
+// table may overflow, because the table scrolls in it.
+const findOverflow = (page) =>
   page.evaluate(() =>
     [...document.querySelectorAll("html, .frame > header, .frame > footer, main, .shown, .view, .bar, .body")]
       .filter((box) => box.scrollWidth > box.clientWidth)
@@ -51,8 +51,8 @@ test("on a phone", async (t) => {
     Collections: { Employees: { Policies: [{ Name: "ByHour", AggregationTime: hour, RetentionTime: hour }] } },
     NamedValues: { Employees: { Location: ["Latitude", "Longitude"] } },
   });
-  const Rare = { Name: "Rare", FullBackupFrequency: "0 0 29 2 *", LocalSettings: { FolderPath: tempDir(t) } };
-  await studio.call("POST", "/databases/Northwind/admin/periodic-backup", Rare);
+  const rareBackup = { Name: "Rare", FullBackupFrequency: "0 0 29 2 *", LocalSettings: { FolderPath: tempDir(t) } };
+  await studio.call("POST", "/databases/Northwind/admin/periodic-backup", rareBackup);
   const page = await studio.page("#/db/Northwind/statistics", { ...PHONE, key: Key });
 
   await t.test("the menu is collapsed, opens over the view, and collapses again", async () => {
@@ -66,18 +66,18 @@ test("on a phone", async (t) => {
     await menu.waitFor({ state: "detached" });
     await assertAccessible(page);
 
-    const ways = [
+    const closeActions = [
       () => page.keyboard.press("Escape"),
       () => page.mouse.click(PHONE.width - 10, 300),
       () => page.getByRole("button", { name: "Close" }).click(),
       () => menu.getByRole("link", { name: "Identities" }).click(), // the current view
     ];
-    for (const fold of ways) {
+    for (const closeMenu of closeActions) {
       await button.click();
       await menu.waitFor();
-      await fold();
+      await closeMenu();
       await menu.waitFor({ state: "detached" });
-      assert.ok(await button.evaluate((b) => b === document.activeElement), `the focus is not on the button after ${fold}`);
+      assert.ok(await button.evaluate((b) => b === document.activeElement), `the focus is not on the button after ${closeMenu}`);
     }
   });
 
@@ -86,7 +86,7 @@ test("on a phone", async (t) => {
     for (const view of VIEWS) {
       for (const query of view.path === "terms" ? QUERIES.terms : ["", ...(QUERIES[view.path] ?? [])]) {
         await visit(page, view, query);
-        for (const what of await tooWide(page)) found.push(`${view.title} ${query}: ${what}`);
+        for (const what of await findOverflow(page)) found.push(`${view.title} ${query}: ${what}`);
       }
     }
     assert.deepEqual(found, []);

@@ -7,10 +7,10 @@ import { fileURLToPath } from "node:url";
 
 import { setEditorText } from "./browser.mjs";
 import { assertLayout } from "./layout.mjs";
-import { viewUrl, button, openWithOddData, TEXT } from "./odd.mjs";
+import { viewUrl, button, openWithOddData, ODD_TEXT } from "./odd-data.mjs";
 
 test("help with queries", async (t) => {
-  const { studio, put, ask, open } = await openWithOddData(t);
+  const { studio, put, runQuery, open } = await openWithOddData(t);
 
   await t.test("sample queries run, and find something, in every collection", async (t) => {
     await put("quirks/1", "select", {
@@ -31,7 +31,7 @@ test("help with queries", async (t) => {
         .first()
         .waitFor();
       for (const text of await samples.locator("code").allTextContents()) {
-        const { Results, Hints } = await ask(text);
+        const { Results, Hints } = await runQuery(text);
         assert.ok(Results.length > 0 && !Hints, text);
         assert.ok(!/^select/m.test(text) || Results.some((r) => Object.values(r)[0] !== null), text);
       }
@@ -41,11 +41,11 @@ test("help with queries", async (t) => {
     await page.getByRole("columnheader", { name: /count/i }).first().waitFor();
 
     await studio.call("PUT", "/admin/databases?name=New", { DatabaseName: "New" });
-    const fresh = await open(t, "#/db/New/query");
-    await fresh.getByText("This database is empty.").waitFor();
-    await assertLayout(fresh);
-    await button(fresh, "add the sample data").click();
-    await fresh.getByText("Filter by a value").waitFor();
+    const emptyPage = await open(t, "#/db/New/query");
+    await emptyPage.getByText("This database is empty.").waitFor();
+    await assertLayout(emptyPage);
+    await button(emptyPage, "add the sample data").click();
+    await emptyPage.getByText("Filter by a value").waitFor();
   });
 
   await t.test("a misspelled name is corrected with one click", async (t) => {
@@ -73,19 +73,19 @@ test("help with queries", async (t) => {
 
   await t.test("completion offers fields before functions", async (t) => {
     const page = await open(t, viewUrl("query"));
-    const first = async (text, typed) => {
+    const firstCompletion = async (text, typed) => {
       await setEditorText(page, "Query", text);
       await page.keyboard.type(typed);
       return (await page.locator(".cm-completionLabel").first().textContent()).trim();
     };
-    assert.match(await first("from Orders where ", "s"), /^Ship/);
-    assert.equal(await first("from Orders where Freight > 1 ", "or"), "or");
-    assert.equal(await first("from 'select' where ", "my"), "'my list'");
+    assert.match(await firstCompletion("from Orders where ", "s"), /^Ship/);
+    assert.equal(await firstCompletion("from Orders where Freight > 1 ", "or"), "or");
+    assert.equal(await firstCompletion("from 'select' where ", "my"), "'my list'");
   });
 
   await t.test("the query as code runs, whatever its text and parameters", async (t) => {
     const q = `from "Odd 'things' \\\\ or true" // \`\${x}\` $(x)\nwhere 'Unit Price' in ($list) and 'select' = $text`;
-    const p = JSON.stringify({ text: TEXT, list: [TEXT, 1.5, true, null], unused: { a: [] } });
+    const p = JSON.stringify({ text: ODD_TEXT, list: [ODD_TEXT, 1.5, true, null], unused: { a: [] } });
     const page = await open(t, viewUrl("query", { q, p }), { theme: "dark" });
     await page.getByText("1 result in").waitFor();
     const code = async (name) => {
@@ -93,14 +93,14 @@ test("help with queries", async (t) => {
       return page.getByRole("tabpanel", { name }).textContent();
     };
     const cwd = fileURLToPath(new URL("../../../test/e2e", import.meta.url));
-    const node = async () => {
+    const runNodeSnippet = async () => {
       const input = (await code("Node.js")).replace('"ravendb"', '"ravendb-7"');
       return execFileSync(process.execPath, ["--input-type=module"], { cwd, input, encoding: "utf8" });
     };
     await button(page, "View as code").click();
-    assert.equal(JSON.parse(await node())[0]["Unit Price"], TEXT);
+    assert.equal(JSON.parse(await runNodeSnippet())[0]["Unit Price"], ODD_TEXT);
     await assertLayout(page);
-    assert.equal(JSON.parse(execFileSync("sh", { input: await code("curl"), encoding: "utf8" })).Results[0]["Unit Price"], TEXT);
+    assert.equal(JSON.parse(execFileSync("sh", { input: await code("curl"), encoding: "utf8" })).Results[0]["Unit Price"], ODD_TEXT);
     assert.match(await code("Go"), /client\.Param\("list", \[\]any\{".*\\u2028.*", 1\.5, true, nil\}\),/);
     assert.match(await code("C#"), /\.AddParameter\("list", new object\[\] \{ ".*\\u2028.*", 1\.5, true, null \}\)/);
     assert.match(await code("Python"), /add_parameter\("list", \[".*", 1\.5, True, None\]\)/);
@@ -113,7 +113,7 @@ test("help with queries", async (t) => {
       await page.keyboard.press("Escape");
       await setEditorText(page, "Query", text);
       await button(page, "View as code").click();
-      assert.match(await node(), pattern);
+      assert.match(await runNodeSnippet(), pattern);
     }
     await page.keyboard.press("Escape");
     await setEditorText(page, "Parameters as JSON", "[1]");

@@ -5,7 +5,7 @@ import { suite, test } from "node:test";
 
 import { createServer } from "vite";
 
-import { assertAccessible, assertAccessibleInBothThemes, notMain, saveScreenshot, Studio, setEditorText } from "./browser.mjs";
+import { assertAccessible, assertAccessibleInBothThemes, skipInMainRun, saveScreenshot, Studio, setEditorText } from "./browser.mjs";
 
 const CORPUS = fileURLToPath(new URL("../../../internal/query/rql/testdata/", import.meta.url));
 
@@ -21,14 +21,14 @@ suite("the grammar of RQL", () => {
     let queries = 0;
     for (const name of readdirSync(CORPUS)) {
       for (const entry of readFileSync(CORPUS + name, "utf8").split("\n====\n")) {
-        const [noted, result = ""] = entry.split("\n----\n");
-        const text = noted.replace(/^#.*\n/gm, "");
+        const [annotated, result = ""] = entry.split("\n----\n");
+        const text = annotated.replace(/^#.*\n/gm, "");
         // With nested template literals, or braces in regular expressions, finding the end of a
         // script would require JavaScript's own grammar.
         if (result.startsWith("error") || text.includes("`nested")) continue;
         queries++;
         rqlLanguage.parser.parse(text).iterate({
-          enter: (node) => assert.ok(!node.type.isError, `${name}: wrong at character ${node.from} of:\n${text}`),
+          enter: (node) => assert.ok(!node.type.isError, `${name}: syntax error at character ${node.from} of:\n${text}`),
         });
       }
     }
@@ -45,7 +45,7 @@ suite("queries", () => {
         expected: (text) => text.includes("400"), // caused by the invalid query
       },
     );
-    const ask = async (text) => {
+    const runQuery = async (text) => {
       await setEditorText(page, "Query", text);
       await page.keyboard.press("Control+Enter");
     };
@@ -62,15 +62,15 @@ suite("queries", () => {
     await page.waitForURL(/tab=map/i);
     const link = page.url();
 
-    await ask("from Orders where Freight > ");
+    await runQuery("from Orders where Freight > ");
     await page.getByRole("alert").getByText("expected a value after '>'").waitFor();
     await page.locator(".cm-lintRange-error").first().waitFor();
 
-    await ask("from Orders select facet(ShipTo.Country, sum(Freight)), facet(Freight < 50, Freight >= 50)");
+    await runQuery("from Orders select facet(ShipTo.Country, sum(Freight)), facet(Freight < 50, Freight >= 50)");
     await page.getByRole("cell", { name: "argentina" }).waitFor();
     await assertAccessible(page);
 
-    await ask("from Employees where search(Notes, 'crate') include highlight(Notes, 60, 1)");
+    await runQuery("from Employees where search(Notes, 'crate') include highlight(Notes, 60, 1)");
     await page.getByRole("tab", { name: "Highlights" }).click();
     await page.locator("mark", { hasText: "crate" }).waitFor();
 
@@ -83,33 +83,33 @@ suite("queries", () => {
     await page.waitForURL(/explain/);
     await page.reload();
     await page.getByText(/^Auto\/\S+ answers this query\.$/).waitFor();
-    let go;
-    await page.route(/\/queries(\?|$)/, (route) => (go = () => route.continue()));
+    let releaseRequest;
+    await page.route(/\/queries(\?|$)/, (route) => (releaseRequest = () => route.continue()));
     await page.keyboard.press("Control+Enter"); // works wherever the focus is
     await page.getByText("Running the query…").waitFor();
-    await go();
+    await releaseRequest();
     await page.unroute(/\/queries(\?|$)/);
     await page.getByRole("tab", { name: "Highlights" }).waitFor();
 
     // The word at the cursor is completed, without an extra space.
-    const completed = async (typed, name) => {
+    const typeAndComplete = async (typed, name) => {
       await page.keyboard.type(typed);
       await page.getByRole("option", { name }).first().click();
     };
     // typing replaces the selection
     await page.getByRole("textbox", { name: "Query" }).press("Control+a");
-    await completed("fr", "from");
-    await completed(" Ord", "Orders");
-    await completed(" wh", "where");
-    await completed("ShipTo.Cit", "ShipTo.City");
-    await completed(" = 'Lyon' order ", "by");
+    await typeAndComplete("fr", "from");
+    await typeAndComplete(" Ord", "Orders");
+    await typeAndComplete(" wh", "where");
+    await typeAndComplete("ShipTo.Cit", "ShipTo.City");
+    await typeAndComplete(" = 'Lyon' order ", "by");
     assert.equal(await page.getByRole("textbox", { name: "Query" }).innerText(), "from Orders where ShipTo.City = 'Lyon' order by ");
     await setEditorText(page, "Query", "from index ");
-    await completed("'Orders/By", "Orders/ByCompanyName");
+    await typeAndComplete("'Orders/By", "Orders/ByCompanyName");
     assert.equal(await page.getByRole("textbox", { name: "Query" }).innerText(), "from index 'Orders/ByCompanyName'");
 
     // Rows load as they scroll into view.
-    await ask("from Orders select Company, Freight");
+    await runQuery("from Orders select Company, Freight");
     await page.getByText("830 results").waitFor();
     await page.getByRole("grid", { name: "Results" }).press("End");
     await page.locator('[aria-rowindex="831"]').getByText("companies/").waitFor();
@@ -141,7 +141,7 @@ suite("queries", () => {
     });
     await setEditorText(page, "Parameters as JSON", ""); // a link with parameters shows them
     await page.getByRole("button", { name: "Parameters" }).click();
-    await ask("from Parcels where Number = $number");
+    await runQuery("from Parcels where Number = $number");
     await page.getByRole("alert").getByText("parameter $number has no value").waitFor();
     await setEditorText(page, "Parameters as JSON", "{number: 1}");
     await page.keyboard.press("Control+Enter");
@@ -151,12 +151,12 @@ suite("queries", () => {
     await page.getByRole("link", { name: "parcels/2" }).waitFor();
   });
 
-  test("draw time series", notMain, async (t) => {
+  test("draw time series", skipInMainRun, async (t) => {
     const studio = await Studio.open(t, { sample: true });
-    const begin = Date.UTC(2026, 0, 5, 8);
+    const startTime = Date.UTC(2026, 0, 5, 8);
     for (const [i, id] of ["employees/1-A", "employees/2-A"].entries()) {
       const Appends = Array.from({ length: 240 }, (_, k) => ({
-        Timestamp: new Date(begin + k * 60_000).toISOString(),
+        Timestamp: new Date(startTime + k * 60_000).toISOString(),
         Values: [70 + i * 8 + Math.round(12 * Math.sin(k / 17) + 4 * Math.sin(k / 3))],
       }));
       await studio.call("POST", `/databases/Northwind/timeseries?docId=${id}`, { Name: "HeartRate", Appends });

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { until } from "../../../test/e2e/nodes.mjs";
-import { button, assertFitsPhone, heading, putNote, textOf, isRejectedRequest } from "./backups.mjs";
-import { assertAccessible, assertAccessibleInBothThemes, notMain, saveScreenshot, Studio, tempDir } from "./browser.mjs";
+import { button, assertFitsPhone, heading, putNote, loadNoteText, isRejectedRequest } from "./backups.mjs";
+import { assertAccessible, assertAccessibleInBothThemes, skipInMainRun, saveScreenshot, Studio, tempDir } from "./browser.mjs";
 
-test("a first schedule is proven, and restores a point in time, a document and a collection", notMain, async (t) => {
+test("a first schedule is proven, and restores a point in time, a document and a collection", skipInMainRun, async (t) => {
   const folder = tempDir(t);
   const studio = await Studio.open(t, { sample: true, args: [`--DataDir=${tempDir(t)}`] });
   await studio.call("POST", "/databases/Northwind/admin/expiration/config", { Disabled: false });
@@ -36,11 +36,11 @@ test("a first schedule is proven, and restores a point in time, a document and a
 
   await putNote(studio, "notes/1", "right");
   await putNote(studio, "notes/2", "deleted by mistake");
-  const then = new Date(Date.now() + 1);
-  await until("a later time", () => Date.now() > then);
+  const restoreTime = new Date(Date.now() + 1);
+  await until("a later time", () => Date.now() > restoreTime);
   await putNote(studio, "notes/1", "wrong");
   await studio.call("DELETE", "/databases/Northwind/docs?id=notes/2");
-  await page.getByLabel("Time or transaction").fill(then.toISOString());
+  await page.getByLabel("Time or transaction").fill(restoreTime.toISOString());
   await page.getByText(/^Restores the full backup of .* of the log\.$/).waitFor();
   await assertAccessibleInBothThemes(page);
   await assertFitsPhone(page);
@@ -56,7 +56,7 @@ test("a first schedule is proven, and restores a point in time, a document and a
   await assertAccessible(page);
   await button(dialog, "Restore database").click();
   await dialog.getByText(/^Copy restored with 1,0\d\d documents\.$/).waitFor();
-  assert.equal(await textOf(studio, "Copy", "notes/1"), "right");
+  assert.equal(await loadNoteText(studio, "Copy", "notes/1"), "right");
   await button(dialog.locator("footer"), "Close").click();
 
   await restore.click();
@@ -68,12 +68,12 @@ test("a first schedule is proven, and restores a point in time, a document and a
   await button(dialog, "Compare versions").click();
   await dialog.getByLabel("Current", { exact: true }).getByText("wrong").waitFor();
   await dialog.getByLabel("In the backup").getByText("right").waitFor();
-  assert.equal(await textOf(studio, "Northwind", "notes/1"), "wrong", "written before the user agreed");
+  assert.equal(await loadNoteText(studio, "Northwind", "notes/1"), "wrong", "the document was restored before the user confirmed");
   await assertAccessible(page);
   await assertFitsPhone(page);
   await button(dialog, "Restore document").click();
   await dialog.getByText("1 document restored into Northwind.").waitFor();
-  assert.equal(await textOf(studio, "Northwind", "notes/1"), "right");
+  assert.equal(await loadNoteText(studio, "Northwind", "notes/1"), "right");
   await page.keyboard.press("Escape");
 
   await putNote(studio, "notes/1", "newer");
@@ -86,7 +86,7 @@ test("a first schedule is proven, and restores a point in time, a document and a
   await button(dialog, "Restore missing documents").click();
   await dialog.getByRole("link", { name: "Open collection" }).click();
   await page.getByRole("row", { name: /deleted by mistake/ }).waitFor();
-  assert.equal(await textOf(studio, "Northwind", "notes/1"), "newer");
+  assert.equal(await loadNoteText(studio, "Northwind", "notes/1"), "newer");
 
   await page.goto(`${studio.url}/studio/#/databases`);
   await button(page.getByRole("row", { name: /^Northwind/ }), "Delete").click();
@@ -115,7 +115,7 @@ test("a first schedule is proven, and restores a point in time, a document and a
 
 // A history of weeks with a gap and two timelines would take too long to create, so the list of
 // restore points is mocked.
-test("the timeline chooses points by mouse, keys and text, and never one in a gap", notMain, async (t) => {
+test("the timeline selects restore points by mouse, keyboard and text, but never in a gap", skipInMainRun, async (t) => {
   const day = (n, clock = "02:00:00") => `2026-03-${String(n).padStart(2, "0")}T${clock}Z`;
   const point = (n, Transaction) => ({ Time: day(n), Transaction });
   const backup = (n, Full, Timeline, Transaction) => ({
@@ -147,8 +147,8 @@ test("the timeline chooses points by mouse, keys and text, and never one in a ga
   const lane = page.getByRole("slider");
   const field = page.getByLabel("Time or transaction");
 
-  // asks returns the point that a restore would request from the server.
-  async function asks() {
+  // requestedPoint returns the point that a restore would request from the server.
+  async function requestedPoint() {
     await button(page, "Restore to this point…").click();
     const [request] = await Promise.all([page.waitForRequest("**/admin/restore/database"), button(page, "Restore database").click()]);
     await page.getByRole("alert").getByText("made up").waitFor();
@@ -157,45 +157,45 @@ test("the timeline chooses points by mouse, keys and text, and never one in a ga
     return rest;
   }
 
-  assert.deepEqual(await asks(), {});
+  assert.deepEqual(await requestedPoint(), {});
   await lane.press("PageDown");
-  assert.deepEqual(await asks(), { LastFileNameToRestore: "file16" });
+  assert.deepEqual(await requestedPoint(), { LastFileNameToRestore: "file16" });
   await lane.press("Shift+ArrowLeft");
-  assert.deepEqual(await asks(), { PointInTime: day(16, "01:59:59.000") });
+  assert.deepEqual(await requestedPoint(), { PointInTime: day(16, "01:59:59.000") });
   await lane.press("Home");
   await lane.press("ArrowLeft");
-  assert.deepEqual(await asks(), { LastFileNameToRestore: "file1" });
+  assert.deepEqual(await requestedPoint(), { LastFileNameToRestore: "file1" });
   await lane.press("End");
   assert.equal(await field.inputValue(), "");
 
   await page.locator(".track .increment").first().click();
-  assert.deepEqual(await asks(), { LastFileNameToRestore: "file4" });
+  assert.deepEqual(await requestedPoint(), { LastFileNameToRestore: "file4" });
   await page.locator(".track .gap").click();
   await page.getByText("No restore point at this time.").waitFor();
-  assert.deepEqual(await asks(), { Transaction: 90, Timeline: "a" });
+  assert.deepEqual(await requestedPoint(), { Transaction: 90, Timeline: "a" });
   await field.fill("2026-03-05 12:00+02:00");
   await button(page, "Minute").click();
   await lane.press("ArrowRight");
-  assert.deepEqual(await asks(), { PointInTime: day(5, "10:00:01.000") });
+  assert.deepEqual(await requestedPoint(), { PointInTime: day(5, "10:00:01.000") });
 
   await field.fill("45");
-  assert.deepEqual(await asks(), { Transaction: 45, Timeline: "b" });
+  assert.deepEqual(await requestedPoint(), { Transaction: 45, Timeline: "b" });
   await page.getByLabel("Timeline", { exact: true }).selectOption("a");
-  assert.deepEqual(await asks(), { Transaction: 45, Timeline: "a" });
-  for (const [text, why] of [
+  assert.deepEqual(await requestedPoint(), { Transaction: 45, Timeline: "a" });
+  for (const [text, message] of [
     ["100", "Transaction 100 is not in this target."],
     ["2026-02-01", "The oldest restore point is"],
     ["2026-02-30", "Enter a time such as"],
     ["yesterday", "Enter a time such as"],
   ]) {
     await field.fill(text);
-    await page.getByText(why).waitFor();
+    await page.getByText(message).waitFor();
     assert.ok(await button(page, "Restore to this point…").isDisabled(), text);
   }
 });
 
 // A real restore of a small database finishes before a page could show it.
-test("a database that is being restored says so, and gets no requests", notMain, async (t) => {
+test("a database that is being restored shows its state, and receives no requests", skipInMainRun, async (t) => {
   const studio = await Studio.open(t, { sample: true });
   let state = "RestoreInProgress";
   const prepare = (page) =>
@@ -205,13 +205,13 @@ test("a database that is being restored says so, and gets no requests", notMain,
       await route.fulfill({ json });
     });
   const page = await studio.page("#/databases", { prepare });
-  const asked = [];
-  page.on("request", (request) => request.url().includes("/databases/Northwind/") && asked.push(request.url()));
+  const requestedUrls = [];
+  page.on("request", (request) => request.url().includes("/databases/Northwind/") && requestedUrls.push(request.url()));
   await page.getByRole("row", { name: "Northwind Restoring View progress" }).waitFor();
   await page.goto(`${studio.url}/studio/#/db/Northwind/documents`);
   await heading(page, "Northwind is being restored").waitFor();
   await assertAccessible(page);
-  assert.deepEqual(asked, []);
+  assert.deepEqual(requestedUrls, []);
   state = "Normal";
   await page
     .getByRole("row", { name: /employees/ })

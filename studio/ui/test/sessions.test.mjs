@@ -76,7 +76,7 @@ suite("sessions", () => {
 });
 
 suite("a node without authentication", () => {
-  test("is mentioned on loopback, and its access pages say how to secure it", async (t) => {
+  test("shows a notice on loopback, and its access pages explain how to secure it", async (t) => {
     const studio = await Studio.open(t);
     const page = await studio.page();
     await page.getByRole("link", { name: "Not secured" }).click();
@@ -103,7 +103,7 @@ suite("a node without authentication", () => {
 
   test("gets a banner when it is reached by another name", async (t) => {
     const studio = await Studio.open(t, { args: ["--RunInMemory=true", "--Security.AllowedHosts=db.rookery.test"] });
-    // that header requires TLS or loopback
+    // the Cross-Origin-Opener-Policy header requires TLS or loopback
     const page = await studio.page("", { expected: (text) => text.includes("Cross-Origin-Opener-Policy") });
     const url = studio.url.replace("127.0.0.1", "db.rookery.test");
     await page.goto(`${url}/studio/`);

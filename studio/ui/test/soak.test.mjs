@@ -5,10 +5,11 @@ import { Studio } from "./browser.mjs";
 
 // ROOKERY_SOAK_SECONDS is how long the load lasts between two measurements.
 const SECONDS = Number(process.env.ROOKERY_SOAK_SECONDS ?? 1);
-// the allowed growth, in bytes and counts
-const MOST = { JSHeapUsedSize: 1 << 20, Nodes: 300, JSEventListeners: 30 };
-// events for one of Northwind's six environments; more than the timeline keeps per environment
-const FULL = 50_000;
+// The allowed growth of each metric, in bytes or as a count.
+const GROWTH_MAX = { JSHeapUsedSize: 1 << 20, Nodes: 300, JSEventListeners: 30 };
+// The number of events that fills the timeline: more than it keeps per environment, for one of
+// Northwind's six environments.
+const EVENTS_TO_FILL = 50_000;
 
 // Each view, and how many times each message of its feeds is repeated.
 const VIEWS = {
@@ -21,25 +22,25 @@ const VIEWS = {
 // repeatFeeds delivers each feed message to the page many times, with its events as new ones, so
 // that a few seconds simulate hours.
 function repeatFeeds(times) {
-  globalThis.told = 0; // counts events
+  globalThis.eventCount = 0;
   globalThis.WebSocket = class extends WebSocket {
-    set onmessage(take) {
+    set onmessage(handler) {
       super.onmessage = ({ data }) => {
-        for (let i = 0; i < times; i++) take({ data: data.replace(/"Sequence":\d+/g, () => `"Sequence":${++globalThis.told}`) });
+        for (let i = 0; i < times; i++) handler({ data: data.replace(/"Sequence":\d+/g, () => `"Sequence":${++globalThis.eventCount}`) });
       };
     }
   };
 }
 
-// held measures the memory that a page retains after garbage collection.
-async function held(page) {
+// measureRetained measures the memory that a page retains after garbage collection.
+async function measureRetained(page) {
   const devtools = await page.context().newCDPSession(page);
   await devtools.send("Performance.enable");
   // one collection may make more memory collectable
   for (let i = 0; i < 3; i++) await devtools.send("HeapProfiler.collectGarbage");
   const { metrics } = await devtools.send("Performance.getMetrics");
   await devtools.detach();
-  return Object.fromEntries(metrics.filter((m) => m.name in MOST).map((m) => [m.name, m.value]));
+  return Object.fromEntries(metrics.filter((m) => m.name in GROWTH_MAX).map((m) => [m.name, m.value]));
 }
 
 test("views that are left open under load do not grow", async (t) => {
@@ -60,7 +61,7 @@ test("views that are left open under load do not grow", async (t) => {
     const slow = { Query: "from Orders where Freight > 1", WaitForNonStaleResults: true, WaitForNonStaleResultsTimeout: "00:00:01.3" };
     const end = Date.now() + SECONDS * 1000;
     for (let round = 0; Date.now() < end; round++) {
-      const asked = Array.from({ length: 20 }, () =>
+      const pendingQueries = Array.from({ length: 20 }, () =>
         fetch(`${studio.url}/databases/Northwind/queries`, { method: "POST", body: JSON.stringify(slow) }),
       );
       for (let i = 0; i < 50; i++) {
@@ -68,24 +69,24 @@ test("views that are left open under load do not grow", async (t) => {
         await studio.call("PUT", `/databases/Northwind/docs?id=notes/${i}`, note);
         await studio.call("PUT", `/databases/Load/docs?id=notes/${i}`, note);
       }
-      await Promise.all(asked);
+      await Promise.all(pendingQueries);
     }
     await queries.getByText("No running queries").waitFor();
   }
-  const all = async () =>
-    Object.fromEntries(await Promise.all(Object.entries(pages).map(async ([view, page]) => [view, await held(page)])));
+  const measureAll = async () =>
+    Object.fromEntries(await Promise.all(Object.entries(pages).map(async ([view, page]) => [view, await measureRetained(page)])));
 
   do await load();
-  while ((await io.evaluate(() => globalThis.told)) < FULL);
-  const before = await all();
+  while ((await io.evaluate(() => globalThis.eventCount)) < EVENTS_TO_FILL);
+  const before = await measureAll();
   await load();
-  const after = await all();
+  const after = await measureAll();
   const grown = [];
   for (const view in VIEWS) {
     t.diagnostic(`${view}: ${JSON.stringify(before[view])}, then ${JSON.stringify(after[view])}`);
-    for (const what in MOST) {
-      const growth = after[view][what] - before[view][what];
-      if (growth > MOST[what]) grown.push(`${view}: ${what} by ${growth}`);
+    for (const metric in GROWTH_MAX) {
+      const growth = after[view][metric] - before[view][metric];
+      if (growth > GROWTH_MAX[metric]) grown.push(`${view}: ${metric} by ${growth}`);
     }
   }
   assert.deepEqual(grown, []);

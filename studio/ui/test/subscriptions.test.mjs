@@ -10,58 +10,58 @@ import { BINARY } from "../../../test/e2e/server.mjs";
 import { assertAccessible, assertAccessibleInBothThemes, saveScreenshot, Studio, setEditorText } from "./browser.mjs";
 
 const DB = "/databases/Northwind";
-const ODD = `<b class="hostile">it's</b> "a/b" 100% $HOME \\ & 🐦`;
-const CLIENTS = fileURLToPath(new URL("../../../test/e2e", import.meta.url)); // where the official client is installed, as ravendb-7
+const ODD_NAME = `<b class="hostile">it's</b> "a/b" 100% $HOME \\ & 🐦`;
+const CLIENTS_DIR = fileURLToPath(new URL("../../../test/e2e", import.meta.url)); // where the official client is installed, as ravendb-7
 
-const named = (name, more = {}) => new URLSearchParams({ name, ...more });
-const pageOf = (name) => `#/db/Northwind/subscription?${named(name)}`;
-const create = (studio, Name, Query, more = {}) => studio.call("PUT", `${DB}/subscriptions`, { Name, Query, ...more });
-const stateOf = (studio, name) => studio.call("GET", `${DB}/subscriptions/state?${named(name)}`);
+const nameParams = (name, extra = {}) => new URLSearchParams({ name, ...extra });
+const subscriptionUrl = (name) => `#/db/Northwind/subscription?${nameParams(name)}`;
+const create = (studio, Name, Query, extra = {}) => studio.call("PUT", `${DB}/subscriptions`, { Name, Query, ...extra });
+const getState = (studio, name) => studio.call("GET", `${DB}/subscriptions/state?${nameParams(name)}`);
 const button = (within, name) => within.getByRole("button", { name, exact: true });
 const region = (page, name) => page.getByRole("region", { name, exact: true });
 const confirm = (page, name) => button(page.getByRole("dialog"), name).click();
 
-// fail takes the next documents of a subscription, and reports each as failed.
-async function fail(studio, name, maxDocs, Error) {
-  const { Batch, Items } = await studio.call("POST", `${DB}/subscriptions/next?${named(name, { maxDocs, wait: 30 })}`);
+// failNext fetches the next documents of a subscription, and reports each as failed.
+async function failNext(studio, name, maxDocs, Error) {
+  const { Batch, Items } = await studio.call("POST", `${DB}/subscriptions/next?${nameParams(name, { maxDocs, wait: 30 })}`);
   const Failed = Items.map(({ Item }) => ({ Id: Item["@metadata"]["@id"], Error }));
-  await studio.call("POST", `${DB}/subscriptions/ack?${named(name, { batch: Batch })}`, { Failed });
+  await studio.call("POST", `${DB}/subscriptions/ack?${nameParams(name, { batch: Batch })}`, { Failed });
   return Failed.map((f) => f.Id);
 }
 
 // connect starts a worker that acknowledges everything it receives. ended gives its last line.
 async function connect(studio, name, workerId) {
-  const answer = await fetch(`${studio.url}${DB}/subscriptions/stream?${named(name, { workerId, strategy: "Concurrent" })}`, {
+  const response = await fetch(`${studio.url}${DB}/subscriptions/stream?${nameParams(name, { workerId, strategy: "Concurrent" })}`, {
     method: "POST",
   });
-  assert.equal(answer.status, 200);
-  return { ended: answer.text().then((text) => text.trim().split("\n").at(-1), String) };
+  assert.equal(response.status, 200);
+  return { ended: response.text().then((text) => text.trim().split("\n").at(-1), String) };
 }
 
 async function assertFits(page) {
-  const wide = await page.locator("html, .body").evaluateAll((all) => all.filter((e) => e.scrollWidth > e.clientWidth).length);
-  assert.equal(wide, 0, "the page scrolls sideways");
+  const overflowCount = await page.locator("html, .body").evaluateAll((all) => all.filter((e) => e.scrollWidth > e.clientWidth).length);
+  assert.equal(overflowCount, 0, "the page scrolls sideways");
 }
 
 suite("subscriptions", () => {
-  test("one is tested, created, changed, disabled and deleted", async (t) => {
+  test("a subscription is tested, created, changed, disabled and deleted", async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/db/Northwind/subscriptions", { expected: (text) => /status of (400|404|500)/.test(text) });
     await page.getByRole("heading", { name: "No subscriptions yet" }).waitFor();
     await assertAccessible(page);
     await page.getByRole("link", { name: "New subscription" }).click();
 
-    const tried = region(page, "Test");
+    const testPanel = region(page, "Test");
     const marks = page.locator(".cm-lintRange-error");
     await setEditorText(page, "Query", "from Orders as o\norder by o.Freight");
     await page.keyboard.press("Control+Enter");
-    await tried.getByRole("alert").waitFor();
+    await testPanel.getByRole("alert").waitFor();
     assert.equal(await marks.innerText(), "order");
 
     await setEditorText(page, "Query", "from Orders as o where !o.Gone && o.Company.startsWith('comp') include o.Company");
     await page.keyboard.press("Control+Enter");
-    await tried.getByText(/^10 of \d+ documents would be sent\.$/).waitFor();
-    await tried.getByText(/Included: companies/).waitFor();
+    await testPanel.getByText(/^10 of \d+ documents would be sent\.$/).waitFor();
+    await testPanel.getByText(/Included: companies/).waitFor();
     assert.equal(await marks.count(), 0);
 
     await studio.call("PUT", `${DB}/docs?id=orders/empty`, { "@metadata": { "@collection": "Orders" } });
@@ -70,17 +70,17 @@ suite("subscriptions", () => {
     await setEditorText(page, "Query", query);
     await page.getByLabel("Documents to test").selectOption("Chosen IDs");
     await page.getByLabel("Document IDs").fill("orders/1-A\norders/empty\norders/none");
-    await button(tried, "Test").click();
-    await tried.getByText('"Total": 3').waitFor();
-    await tried
+    await button(testPanel, "Test").click();
+    await testPanel.getByText('"Total": 3').waitFor();
+    await testPanel
       .getByRole("listitem")
       .filter({ hasText: "orders/empty" })
       .getByText(/TypeError/)
       .waitFor();
-    await tried.getByText("orders/none doesn't match").waitFor();
+    await testPanel.getByText("orders/none doesn't match").waitFor();
     await page.locator(".cm-line", { hasText: "throw" }).locator(".cm-lintRange-error").waitFor();
 
-    await page.getByLabel("Name", { exact: true }).fill(ODD);
+    await page.getByLabel("Name", { exact: true }).fill(ODD_NAME);
     await page.getByLabel("Preferred node").selectOption("A");
     await page.getByLabel("Ordering key").fill("Company");
     await page.getByLabel("Visibility timeout", { exact: true }).fill("1.5");
@@ -97,7 +97,7 @@ suite("subscriptions", () => {
     await page.getByRole("heading", { name: "No worker is connected" }).waitFor();
     const definition = region(page, "Definition");
     for (const text of ["1 min 30 s", "0.25 s, doubled up to 25 h", "3 failed deliveries"]) await definition.getByText(text).waitFor();
-    const saved = await stateOf(studio, ODD);
+    const saved = await getState(studio, ODD_NAME);
     assert.deepEqual([saved.Query, saved.MentorNode, saved.OrderBy, saved.Deletes], [query, "A", "Company", true]);
     assert.equal(await page.locator(".hostile").count(), 0);
     await assertAccessibleInBothThemes(page);
@@ -105,8 +105,8 @@ suite("subscriptions", () => {
     // Saving changes only the edited properties, and keeps concurrent changes by others.
     await page.getByRole("link", { name: "Edit", exact: true }).click();
     await page.getByRole("textbox", { name: "Query" }).waitFor();
-    assert.ok(await button(page, "Save").isDisabled(), "there is something to save before any change");
-    await studio.call("POST", `${DB}/subscriptions/update`, { Name: ODD, Retries: 7 });
+    assert.ok(await button(page, "Save").isDisabled(), "Save must be disabled before any change");
+    await studio.call("POST", `${DB}/subscriptions/update`, { Name: ODD_NAME, Retries: 7 });
     await page.getByLabel("Name", { exact: true }).fill("Renamed");
     await page.getByRole("combobox", { name: "Start point" }).selectOption("Changes from now on");
     await page.getByLabel("Preferred node").selectOption("Chosen by the cluster");
@@ -130,7 +130,7 @@ suite("subscriptions", () => {
     await button(page, "Delete Renamed").click();
     await confirm(page, "Delete subscription");
     await page.getByRole("heading", { name: "No subscriptions yet" }).waitFor();
-    await page.goto(`${studio.url}/studio/${pageOf("Renamed")}`);
+    await page.goto(`${studio.url}/studio/${subscriptionUrl("Renamed")}`);
     await page.getByRole("heading", { name: "There is no subscription “Renamed”" }).waitFor();
   });
 
@@ -139,8 +139,9 @@ suite("subscriptions", () => {
     const name = "Orders to ERP";
     await create(studio, name, "from Orders as o\nwhere o.Freight > 10\ninclude o.Company", { Retries: 1 });
     const dead = [];
-    while (dead.length < 23) dead.push(...(await fail(studio, name, 23 - dead.length, "The ERP rejects the customer: account is closed")));
-    const page = await studio.page(pageOf(name), { width: 1440, height: 900 });
+    while (dead.length < 23)
+      dead.push(...(await failNext(studio, name, 23 - dead.length, "The ERP rejects the customer: account is closed")));
+    const page = await studio.page(subscriptionUrl(name), { width: 1440, height: 900 });
     await page.getByRole("heading", { name: "23 documents couldn't be processed" }).waitFor();
 
     const failed = region(page, "Failed documents");
@@ -183,8 +184,8 @@ suite("subscriptions", () => {
 
   test("the snippets connect a worker, whatever the name", async (t) => {
     const studio = await Studio.open(t, { sample: true });
-    await create(studio, ODD, "from Shippers");
-    const page = await studio.page(pageOf(ODD));
+    await create(studio, ODD_NAME, "from Shippers");
+    const page = await studio.page(subscriptionUrl(ODD_NAME));
     const env = { ...process.env, PATH: path.dirname(BINARY) + path.delimiter + process.env.PATH };
     for (const client of ["rookery", "curl", "Node.js"]) {
       const id = `shippers/for-${client}`;
@@ -195,7 +196,7 @@ suite("subscriptions", () => {
         client === "Node.js"
           ? [process.execPath, "--input-type=module", "-e", code.replace('"ravendb"', '"ravendb-7"')]
           : ["sh", "-c", `exec ${code}`];
-      const child = spawn(command, args, { cwd: CLIENTS, env, stdio: ["ignore", "pipe", "inherit"] });
+      const child = spawn(command, args, { cwd: CLIENTS_DIR, env, stdio: ["ignore", "pipe", "inherit"] });
       t.after(() => child.kill("SIGKILL"));
       const ended = once(child, "exit");
       let output = "";
@@ -219,7 +220,7 @@ suite("subscriptions", () => {
         await page.clock.setFixedTime(Date.UTC(2030, 0, 1, 0, 0, (second += 2)));
         await route.fulfill({ json });
       });
-    const page = await studio.page(pageOf("steady"), { prepare });
+    const page = await studio.page(subscriptionUrl("steady"), { prepare });
     const rate = page.getByRole("definition").filter({ hasText: "per second" });
     await rate.filter({ hasText: /^\s*60\s/ }).waitFor();
     [Owner, Delivered, step] = ["B", 0, 14];
@@ -236,15 +237,15 @@ suite("subscriptions", () => {
     const studio = await Studio.open(t, { sample: true });
     const name = "Orders to ERP";
     await create(studio, name, "from Orders as o\nwhere o.Freight > 10\ninclude o.Company", { Retries: 1, OrderBy: "Company" });
-    for (const error of ["The ERP rejects the customer: account is closed", "Timeout after 30 s"]) await fail(studio, name, 1, error);
-    const page = await studio.page(pageOf(name), { width: 1440, height: 960 });
+    for (const error of ["The ERP rejects the customer: account is closed", "Timeout after 30 s"]) await failNext(studio, name, 1, error);
+    const page = await studio.page(subscriptionUrl(name), { width: 1440, height: 960 });
     for (const workerId of ["erp-1", "erp-2"]) {
-      const options = named(name, { workerId, strategy: "Concurrent", ack: "explicit", maxDocs: 8 });
+      const options = nameParams(name, { workerId, strategy: "Concurrent", ack: "explicit", maxDocs: 8 });
       const { body } = await fetch(`${studio.url}${DB}/subscriptions/stream?${options}`, { method: "POST" });
       const work = async () => {
         for await (const text of body.pipeThrough(new TextDecoderStream())) {
           const batch = /"EndOfBatch":"(.+?)"/.exec(text)?.[1];
-          if (batch) await pause(300).then(() => studio.call("POST", `${DB}/subscriptions/ack?${named(name, { batch })}`));
+          if (batch) await pause(300).then(() => studio.call("POST", `${DB}/subscriptions/ack?${nameParams(name, { batch })}`));
         }
       };
       work().catch(() => {}); // it fails when the server stops
@@ -256,12 +257,12 @@ suite("subscriptions", () => {
     await saveScreenshot(page, "subscription");
   });
 
-  test("a thousand are paged and filtered, and problems come first", async (t) => {
+  test("a thousand subscriptions are paged and filtered, with problems first", async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const names = Array.from({ length: 999 }, (_, i) => `feed ${i + 1}`);
     while (names.length) await Promise.all(names.splice(0, 50).map((name) => create(studio, name, "from Shippers")));
     await create(studio, "troubled", "from Shippers", { Retries: 1 });
-    await fail(studio, "troubled", 1, "no");
+    await failNext(studio, "troubled", 1, "no");
     const page = await studio.page("#/db/Northwind/subscriptions");
     await page.getByRole("heading", { name: "1 of 1,000 subscriptions needs attention" }).waitFor();
     const links = page.getByRole("row").getByRole("link");

@@ -8,13 +8,13 @@ import { suite, test } from "node:test";
 import { crc32 } from "node:zlib";
 
 import { until } from "../../../test/e2e/nodes.mjs";
-import { assertAccessibleInBothThemes, notMain, saveScreenshot, Studio, tempDir, setEditorText } from "./browser.mjs";
+import { assertAccessibleInBothThemes, skipInMainRun, saveScreenshot, Studio, tempDir, setEditorText } from "./browser.mjs";
 import { assertLayout } from "./layout.mjs";
 
 const DB = "/databases/Northwind";
-const ODD = `<b class="hostile">it's</b> 100% & 🐦`;
+const ODD_NAME = `<b class="hostile">it's</b> 100% & 🐦`;
 const SECRET = "s3cret-word";
-const WIDE = { width: 1440, height: 900, expected: (text) => /status of (400|404|409|500)/.test(text) };
+const PAGE_OPTIONS = { width: 1440, height: 900, expected: (text) => /status of (400|404|409|500)/.test(text) };
 
 const open = (t, options) => Studio.open(t, { args: ["--RunInMemory=true", "--Outgoing.AllowLoopback=true"], ...options });
 
@@ -22,16 +22,16 @@ const button = (within, name) => within.getByRole("button", { name, exact: true 
 const field = (within, name) => within.getByLabel(name, { exact: true });
 const region = (page, name) => page.getByRole("region", { name, exact: true });
 const confirm = (page, name) => button(page.getByRole("dialog"), name).click();
-const tab = (page, name) => page.getByRole("tab", { name }).click();
-const rowOf = (page, name) => page.getByRole("row").filter({ has: page.getByText(name, { exact: true }) });
+const openTab = (page, name) => page.getByRole("tab", { name }).click();
+const findRow = (page, name) => page.getByRole("row").filter({ has: page.getByText(name, { exact: true }) });
 const visit = (page, view, query = {}, database = "Northwind") =>
   page.evaluate((to) => (location.hash = to), `#/db/${database}/${view}?${new URLSearchParams(query)}`);
 
 const createDatabase = (studio, name) => studio.call("PUT", `/admin/databases?name=${name}`, { DatabaseName: name });
-const connect = (studio, connection, db = DB) => studio.call("PUT", `${db}/admin/connection-strings`, connection);
-const toDatabase = (studio, Database) => ({ Name: Database, Type: "Raven", Database, TopologyDiscoveryUrls: [studio.url] });
-const taskOf = (studio, type, taskName, db = DB) => studio.call("GET", `${db}/task?${new URLSearchParams({ type, taskName })}`);
-const holds = (studio, database, collection, n) =>
+const putConnectionString = (studio, connection, db = DB) => studio.call("PUT", `${db}/admin/connection-strings`, connection);
+const databaseConnection = (studio, Database) => ({ Name: Database, Type: "Raven", Database, TopologyDiscoveryUrls: [studio.url] });
+const getTask = (studio, type, taskName, db = DB) => studio.call("GET", `${db}/task?${new URLSearchParams({ type, taskName })}`);
+const waitForDocumentCount = (studio, database, collection, n) =>
   until(`${database} has ${n} of ${collection}`, async () => {
     return (await studio.call("GET", `/databases/${database}/collections/stats`)).Collections[collection] === n;
   });
@@ -66,25 +66,25 @@ async function save(page) {
   );
 }
 
-async function more(page, name, action) {
+async function chooseMenuAction(page, name, action) {
   await button(page, `More actions for ${name}`).click();
   await button(page, action).click();
 }
 
-// unzipped reads an uncompressed archive.
-function unzipped(data) {
+// unzip reads an uncompressed archive.
+function unzip(data) {
   const files = {};
-  for (let at = 0; data.readUInt32LE(at) === 0x04034b50;) {
-    const start = at + 30 + data.readUInt16LE(at + 26);
-    const content = data.subarray(start, start + data.readUInt32LE(at + 18));
-    assert.equal(crc32(content), data.readUInt32LE(at + 14));
-    files[data.toString("utf8", at + 30, start)] = content.toString();
-    at = start + content.length;
+  for (let offset = 0; data.readUInt32LE(offset) === 0x04034b50;) {
+    const start = offset + 30 + data.readUInt16LE(offset + 26);
+    const content = data.subarray(start, start + data.readUInt32LE(offset + 18));
+    assert.equal(crc32(content), data.readUInt32LE(offset + 14));
+    files[data.toString("utf8", offset + 30, start)] = content.toString();
+    offset = start + content.length;
   }
   return files;
 }
 
-async function downloaded(page, act) {
+async function readDownload(page, act) {
   const [download] = await Promise.all([page.waitForEvent("download"), act()]);
   return readFileSync(await download.path());
 }
@@ -93,7 +93,7 @@ suite("tasks", () => {
   test("an ETL task is created with its connection string, tested and saved", async (t) => {
     const studio = await open(t);
     for (const name of ["Northwind", "Copy"]) await createDatabase(studio, name);
-    await studio.call("PUT", `${DB}/docs?id=notes/1`, { Text: ODD, "@metadata": { "@collection": "Notes" } });
+    await studio.call("PUT", `${DB}/docs?id=notes/1`, { Text: ODD_NAME, "@metadata": { "@collection": "Notes" } });
     const page = await studio.page("#/db/Northwind/tasks");
     await page.getByRole("link", { name: /^Database ETL/ }).click();
     await field(page, "Name").fill("Notes to Copy");
@@ -110,19 +110,25 @@ suite("tasks", () => {
     await page.getByText("1 document becomes 1 document.").waitFor();
     assert.equal(await page.locator(".hostile").count(), 0);
     await save(page);
-    await holds(studio, "Copy", "Notes", 1);
+    await waitForDocumentCount(studio, "Copy", "Notes", 1);
   });
 
-  test("a failed document is found, tested and sent again; saving loses nothing", notMain, async (t) => {
+  test("a failed document is found, tested and sent again; saving loses nothing", skipInMainRun, async (t) => {
     const studio = await open(t, { sample: true });
     await createDatabase(studio, "Copy");
-    await connect(studio, toDatabase(studio, "Copy"));
-    await studio.call("PUT", `${DB}/docs?id=employees/odd`, { FirstName: ODD, "@metadata": { "@collection": "Employees" } });
+    await putConnectionString(studio, databaseConnection(studio, "Copy"));
+    await studio.call("PUT", `${DB}/docs?id=employees/odd`, { FirstName: ODD_NAME, "@metadata": { "@collection": "Employees" } });
     const Script = "loadToEmployees({ Name: this.FirstName });\nif (!this.Address) throw new Error('no address');";
     const Transforms = [{ Name: "staff", Collections: ["Employees"], Script, Later: 2 }];
-    await studio.call("PUT", `${DB}/admin/etl`, { Name: ODD, EtlType: "Raven", ConnectionStringName: "Copy", Transforms, Later: { A: 1 } });
+    await studio.call("PUT", `${DB}/admin/etl`, {
+      Name: ODD_NAME,
+      EtlType: "Raven",
+      ConnectionStringName: "Copy",
+      Transforms,
+      Later: { A: 1 },
+    });
 
-    const page = await studio.page("#/db/Northwind/tasks", WIDE);
+    const page = await studio.page("#/db/Northwind/tasks", PAGE_OPTIONS);
     await page.getByRole("link", { name: "1 dead letter" }).click();
     await page.getByText("Line 2", { exact: true }).waitFor();
     await page.getByText("Input", { exact: true }).click();
@@ -138,47 +144,47 @@ suite("tasks", () => {
     await setEditorText(page, "Script code", Script.split("\n")[0]);
     await page.keyboard.press("Control+Enter");
     await page.getByText("1 document becomes 1 document.").waitFor();
-    await button(page, `Pause ${ODD}`).click();
-    await button(page, `Resume ${ODD}`).waitFor();
+    await button(page, `Pause ${ODD_NAME}`).click();
+    await button(page, `Resume ${ODD_NAME}`).waitFor();
     await save(page);
-    const { TaskState, Configuration } = await taskOf(studio, "RavenEtl", ODD);
+    const { TaskState, Configuration } = await getTask(studio, "RavenEtl", ODD_NAME);
     assert.deepEqual([TaskState, Configuration.Later, Configuration.Transforms[0].Later], ["Disabled", { A: 1 }, 2]);
-    await button(page, `Resume ${ODD}`).click();
+    await button(page, `Resume ${ODD_NAME}`).click();
 
-    await tab(page, "Dead letters");
+    await openTab(page, "Dead letters");
     await button(page, "Retry employees/odd").click();
     await page.getByText("No dead letters.").waitFor();
-    await holds(studio, "Copy", "Employees", 10);
+    await waitForDocumentCount(studio, "Copy", "Employees", 10);
 
-    await tab(page, "Status");
+    await openTab(page, "Status");
     await region(page, "staff").getByText("Guarantee").waitFor();
     await studio.call("DELETE", "/databases/Copy/docs?id=employees/1-A");
     await button(page, "Reset staff").click();
     await confirm(page, "Reset transform");
-    await holds(studio, "Copy", "Employees", 10);
+    await waitForDocumentCount(studio, "Copy", "Employees", 10);
     await region(page, "staff").getByRole("columnheader", { name: "Load" }).waitFor();
     await assertLayout(page);
 
-    await tab(page, "Script");
+    await openTab(page, "Script");
     await button(page, "Add transform").click();
     await page.getByRole("textbox", { name: "Script code" }).getByText("loadToOrders").waitFor();
     await button(page, "Remove transform").click();
     await page.getByRole("textbox", { name: "Script code" }).getByText("loadToEmployees").waitFor();
     assert.ok(await button(page, "Save").isDisabled());
 
-    await tab(page, "History");
+    await openTab(page, "History");
     await page.locator(".cm-merge-a .cm-changedLine", { hasText: "no address" }).waitFor();
     await assertLayout(page);
     await button(page, "Load into the editor").click();
     await page.getByRole("textbox", { name: "Script" }).getByText("no address").waitFor();
     assert.equal(await page.locator(".hostile").count(), 0);
-    await more(page, ODD, "Delete…");
+    await chooseMenuAction(page, ODD_NAME, "Delete…");
     await confirm(page, "Delete task");
     await page.getByRole("heading", { name: "No tasks yet" }).waitFor();
     await assertLayout(page);
   });
 
-  test("each type begins with a script that runs, and SQL shows its statements and rows", notMain, async (t) => {
+  test("each type begins with a script that runs, and SQL shows its statements and rows", skipInMainRun, async (t) => {
     const studio = await open(t, { sample: true });
     const port = await brokenPort(t);
     const connections = {
@@ -192,9 +198,9 @@ suite("tasks", () => {
       },
       SqlEtl: postgres(port),
     };
-    const page = await studio.page("#/db/Northwind/tasks", WIDE);
+    const page = await studio.page("#/db/Northwind/tasks", PAGE_OPTIONS);
     for (const [type, connection] of Object.entries(connections)) {
-      await connect(studio, connection);
+      await putConnectionString(studio, connection);
       await visit(page, "etl", { type });
       if (type === "SqlEtl") await page.reload(); // so that no notification covers the screenshot
       await page.getByText("New task", { exact: true }).and(page.locator("b")).waitFor();
@@ -207,9 +213,9 @@ suite("tasks", () => {
       }
       await button(page, "Dry run").click();
       await page.getByText(/3 documents become 3 \w+\./).waitFor();
-      await tab(page, "Settings");
+      await openTab(page, "Settings");
       await assertLayout(page);
-      await tab(page, "Script");
+      await openTab(page, "Script");
       if (type !== "SqlEtl") await save(page);
     }
 
@@ -254,10 +260,11 @@ for (const line of this.Lines) {
     await page.getByText(/^Can't connect/).waitFor();
   });
 
-  test("the list has every kind of task, with those that need attention first", notMain, async (t) => {
+  test("the list has every kind of task, with those that need attention first", skipInMainRun, async (t) => {
     const studio = await open(t, { sample: true });
     for (const name of ["Oslo", "Search", "Shop"]) await createDatabase(studio, name);
-    for (const c of [postgres(await brokenPort(t)), toDatabase(studio, "Oslo"), toDatabase(studio, "Search")]) await connect(studio, c);
+    for (const c of [postgres(await brokenPort(t)), databaseConnection(studio, "Oslo"), databaseConnection(studio, "Search")])
+      await putConnectionString(studio, c);
     const etl = (Name, ConnectionStringName, collection, Script, rest) =>
       studio.call("PUT", `${DB}/admin/etl`, {
         Name,
@@ -276,7 +283,7 @@ for (const line of this.Lines) {
     );
     await studio.call("POST", `${DB}/admin/tasks/external-replication`, { Watcher: { Name: "Oslo office", ConnectionStringName: "Oslo" } });
     await studio.call("PUT", `${DB}/admin/tasks/pull-replication/hub`, { Name: "Shops" });
-    await connect(studio, toDatabase(studio, "Northwind"), "/databases/Shop");
+    await putConnectionString(studio, databaseConnection(studio, "Northwind"), "/databases/Shop");
     const PullReplicationAsSink = { Name: "Head office", ConnectionStringName: "Northwind", HubName: "Shops" };
     await studio.call("POST", "/databases/Shop/admin/tasks/sink-pull-replication", { PullReplicationAsSink });
     await studio.call("PUT", `${DB}/subscriptions`, { Name: "Welcome mails", Query: "from Employees" });
@@ -287,12 +294,12 @@ for (const line of this.Lines) {
       LocalSettings: { FolderPath: tempDir(t) },
     });
 
-    const page = await studio.page("#/db/Northwind/tasks", WIDE);
+    const page = await studio.page("#/db/Northwind/tasks", PAGE_OPTIONS);
     await page.getByRole("heading", { name: "2 of 7 tasks need attention" }).waitFor();
     await page.getByRole("navigation", { name: "Views" }).getByText("2 need attention").waitFor();
-    await rowOf(page, "Shops").getByText("1 sink").waitFor();
-    await rowOf(page, "Reports").locator(".dashed").getByText("PostgreSQL").waitFor();
-    await rowOf(page, "Reports")
+    await findRow(page, "Shops").getByText("1 sink").waitFor();
+    await findRow(page, "Reports").locator(".dashed").getByText("PostgreSQL").waitFor();
+    await findRow(page, "Reports")
       .getByText(/^Next try/)
       .waitFor();
     const names = () => page.locator("td.task b").allInnerTexts();
@@ -310,18 +317,18 @@ for (const line of this.Lines) {
 
     await button(page, "Pause Reports").click();
     await page.getByRole("heading", { name: "1 of 7 tasks needs attention" }).waitFor();
-    await rowOf(page, "Reports").locator(".dotted").waitFor();
+    await findRow(page, "Reports").locator(".dotted").waitFor();
     await button(page, "More actions for Reports").press("Enter");
     for (const key of ["Tab", "Tab", "Enter"]) await page.keyboard.press(key);
     await page.getByLabel("Preferred node").selectOption("A");
     await confirm(page, "Save");
-    await until("A is preferred", async () => (await taskOf(studio, "SqlEtl", "Reports")).MentorNode === "A");
+    await until("A is preferred", async () => (await getTask(studio, "SqlEtl", "Reports")).MentorNode === "A");
 
     await page.getByRole("searchbox").fill("");
     for (const name of ["Welcome mails", "Nightly", "Shops", "Oslo office"]) {
-      await more(page, name, "Delete…");
+      await chooseMenuAction(page, name, "Delete…");
       await confirm(page, "Delete task");
-      await rowOf(page, name).waitFor({ state: "detached" });
+      await findRow(page, name).waitFor({ state: "detached" });
     }
 
     await page.route("**/tasks/status", async (route) =>
@@ -331,7 +338,7 @@ for (const line of this.Lines) {
     await page.unrouteAll({ behavior: "wait" });
   });
 
-  test("a connection string keeps its secret when it is changed", notMain, async (t) => {
+  test("a connection string keeps its secret when it is changed", skipInMainRun, async (t) => {
     const studio = await open(t);
     await createDatabase(studio, "Northwind");
     const logins = [];
@@ -341,7 +348,7 @@ for (const line of this.Lines) {
     });
     t.after(() => search.close());
     await once(search.listen(0, "127.0.0.1"), "listening");
-    const page = await studio.page("#/db/Northwind/connection-strings", WIDE);
+    const page = await studio.page("#/db/Northwind/connection-strings", PAGE_OPTIONS);
     const dialog = page.getByRole("dialog");
 
     await button(page, "New connection string").click();
@@ -349,21 +356,21 @@ for (const line of this.Lines) {
       await dialog.getByRole("combobox").selectOption({ label: system });
       await assertLayout(page);
     }
-    await field(dialog, "Name").fill(ODD);
+    await field(dialog, "Name").fill(ODD_NAME);
     await dialog.getByRole("combobox").selectOption({ label: "Elasticsearch or OpenSearch" });
     await dialog.getByLabel("URLs").fill(`http://127.0.0.1:${search.address().port}`);
     await field(dialog, "User name").fill("etl");
     await field(dialog, "Password").fill(SECRET);
     await confirm(page, "Save");
-    await button(page, `Edit ${ODD}`).click();
+    await button(page, `Edit ${ODD_NAME}`).click();
     await button(dialog, "Replace password").waitFor();
     await confirm(page, "Save");
-    await button(page, `Test ${ODD}`).click();
+    await button(page, `Test ${ODD_NAME}`).click();
     await page.getByText(/^Can't connect/).waitFor();
     assert.equal(logins.at(-1), `etl:${SECRET}`);
 
     const port = await brokenPort(t);
-    for (const c of [postgres(port), kafka(port)]) await connect(studio, c);
+    for (const c of [postgres(port), kafka(port)]) await putConnectionString(studio, c);
     await button(page, "Edit events").click();
     await dialog
       .getByLabel("Options")
@@ -375,16 +382,16 @@ for (const line of this.Lines) {
     assert.equal(ConnectionOptions["sasl.username"], "a=b");
     assert.doesNotMatch(await page.content(), new RegExp(SECRET));
     await assertLayout(page);
-    await button(page, `Delete ${ODD}`).click();
+    await button(page, `Delete ${ODD_NAME}`).click();
     await confirm(page, "Delete connection string");
-    await rowOf(page, ODD).waitFor({ state: "detached" });
+    await findRow(page, ODD_NAME).waitFor({ state: "detached" });
   });
 
-  test("a queue sink is tested and saved", notMain, async (t) => {
+  test("a queue sink is tested and saved", skipInMainRun, async (t) => {
     const studio = await open(t);
     await createDatabase(studio, "Northwind");
-    await connect(studio, kafka(await brokenPort(t)));
-    const page = await studio.page("#/db/Northwind/queue-sink", WIDE);
+    await putConnectionString(studio, kafka(await brokenPort(t)));
+    const page = await studio.page("#/db/Northwind/queue-sink", PAGE_OPTIONS);
     await field(page, "Name").fill("Web orders");
     await page.getByRole("combobox", { name: "Connection string" }).selectOption("events");
     await button(page, "Test connection").click();
@@ -396,22 +403,22 @@ for (const line of this.Lines) {
     await setEditorText(page, "Script code", "// one\nthrow new Error('no order');");
     await page.keyboard.press("Control+Enter");
     await page.locator(".cm-line").nth(1).locator(".cm-lintRange-error").waitFor();
-    await tab(page, "Settings");
+    await openTab(page, "Settings");
     await field(page, "Deduplication window").fill("2");
     await save(page);
-    assert.equal((await taskOf(studio, "QueueSink", "Web orders")).Configuration.DeduplicationWindow, "02:00:00");
-    await tab(page, "Dead letters");
+    assert.equal((await getTask(studio, "QueueSink", "Web orders")).Configuration.DeduplicationWindow, "02:00:00");
+    await openTab(page, "Dead letters");
     await page.getByText("No dead letters.").waitFor();
     await visit(page, "connection-strings");
-    await rowOf(page, "events").getByRole("link", { name: "Web orders" }).waitFor();
+    await findRow(page, "events").getByRole("link", { name: "Web orders" }).waitFor();
     assert.ok(await button(page, "Delete events").isDisabled());
   });
 
-  test("a hub gives a sink a certificate, and replication keeps its delay", notMain, async (t) => {
+  test("a hub gives a sink a certificate, and replication keeps its delay", skipInMainRun, async (t) => {
     const studio = await open(t, { secured: true, sample: true });
     await createDatabase(studio, "Shop");
-    await connect(studio, toDatabase(studio, "Northwind"), "/databases/Shop");
-    const page = await studio.page("#/db/Northwind/tasks", { ...WIDE, key: (await studio.key("ops", "Operator")).Key });
+    await putConnectionString(studio, databaseConnection(studio, "Northwind"), "/databases/Shop");
+    const page = await studio.page("#/db/Northwind/tasks", { ...PAGE_OPTIONS, key: (await studio.key("ops", "Operator")).Key });
     await button(page, "New task").click();
     await assertLayout(page);
     await page
@@ -422,14 +429,14 @@ for (const line of this.Lines) {
     await page.getByLabel("Accept only sinks").check();
     await save(page);
     await assertLayout(page);
-    await tab(page, "Accesses");
+    await openTab(page, "Accesses");
     await button(page, "New access").click();
     await field(page.getByRole("dialog"), "Name").fill("Oslo");
     await page.getByLabel("Paths from hub to sink").fill("shippers/*");
     await assertLayout(page);
-    const buffer = await downloaded(page, () => confirm(page, "Save and download"));
+    const buffer = await readDownload(page, () => confirm(page, "Save and download"));
     await confirm(page, "Done");
-    await rowOf(page, "Oslo").getByText("shippers/*").waitFor();
+    await findRow(page, "Oslo").getByText("shippers/*").waitFor();
 
     await visit(page, "replication", { type: "PullReplicationAsSink" }, "Shop");
     await page.getByLabel("Name of the hub").fill("Shops");
@@ -438,7 +445,7 @@ for (const line of this.Lines) {
     await field(page, "Certificate").setInputFiles({ name: "Oslo.pfx", mimeType: "application/x-pkcs12", buffer });
     await page.getByLabel("Password of the file").waitFor();
     await save(page);
-    await holds(studio, "Shop", "Shippers", 3);
+    await waitForDocumentCount(studio, "Shop", "Shippers", 3);
     await page.getByLabel("Replace the stored certificate").waitFor();
     await page.getByLabel("Paths from hub to sink").fill("shippers/*\nregions/*");
     await save(page);
@@ -449,10 +456,10 @@ for (const line of this.Lines) {
     await page.getByLabel("Paths from hub to sink").fill("shippers/*\nregions/*");
     await confirm(page, "Save");
     await studio.call("PUT", `${DB}/docs?id=regions/new`, { "@metadata": { "@collection": "Places" } });
-    await holds(studio, "Shop", "Places", 1);
-    await tab(page, "Status");
+    await waitForDocumentCount(studio, "Shop", "Places", 1);
+    await openTab(page, "Status");
     await region(page, "Connected sinks").getByRole("cell", { name: "Shop", exact: true }).waitFor();
-    await tab(page, "Accesses");
+    await openTab(page, "Accesses");
     await button(page, "Revoke Oslo").click();
     await confirm(page, "Revoke access");
     await page.getByText("No accesses yet.").waitFor();
@@ -462,18 +469,18 @@ for (const line of this.Lines) {
     await field(page, "Name").fill("Standby");
     await page.getByRole("combobox", { name: "Connection string" }).selectOption("Northwind");
     await save(page);
-    assert.equal((await taskOf(studio, "Replication", "Standby", "/databases/Shop")).DelayReplicationFor, "00:01:30");
-    await tab(page, "Status");
+    assert.equal((await getTask(studio, "Replication", "Standby", "/databases/Shop")).DelayReplicationFor, "00:01:30");
+    await openTab(page, "Status");
     await assertLayout(page);
   });
 
-  test("definitions are exported from one database and applied to another", notMain, async (t) => {
+  test("definitions are exported from one database and applied to another", skipInMainRun, async (t) => {
     const studio = await open(t, { sample: true });
     await createDatabase(studio, "Production");
     await studio.call("PUT", `${DB}/subscriptions`, { Name: "New orders", Query: "from Orders" });
     await studio.call("PUT", "/databases/Production/subscriptions", { Name: "Old", Query: "from Orders" });
-    const page = await studio.page("#/db/Northwind/definitions", WIDE);
-    const files = unzipped(await downloaded(page, () => button(page, "Download all").click()));
+    const page = await studio.page("#/db/Northwind/definitions", PAGE_OPTIONS);
+    const files = unzip(await readDownload(page, () => button(page, "Download all").click()));
     const folder = tempDir(t);
     for (const [name, text] of Object.entries(files)) {
       mkdirSync(path.dirname(path.join(folder, name)), { recursive: true });

@@ -7,14 +7,15 @@ import { inflateRawSync } from "node:zlib";
 
 import { assertAccessible, Studio, tempDir } from "./browser.mjs";
 
-const bothThemes = async (page) => {
+const assertAccessibleLightAndDark = async (page) => {
   await assertAccessible(page);
   await page.getByRole("button", { name: "Dark theme" }).click();
   await assertAccessible(page);
 };
 
-// askOrders requests that many documents, pipelined on one connection, which is the fastest way.
-async function askOrders(url, times) {
+// requestOrders requests that many documents, pipelined on one connection, which is the fastest
+// way.
+async function requestOrders(url, times) {
   const { hostname, port } = new URL(url);
   const socket = connect(port, hostname);
   const requests = Array.from(
@@ -26,43 +27,43 @@ async function askOrders(url, times) {
 }
 
 suite("traffic", () => {
-  test("shows requests when they have ended, counted, filtered and exported", async (t) => {
+  test("shows completed requests, and counts, filters and exports them", async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/traffic?kind=all");
     const grid = page.getByRole("grid", { name: "Requests" });
-    const seen = (text) => grid.getByRole("row").filter({ hasText: text });
+    const findRow = (text) => grid.getByRole("row").filter({ hasText: text });
     // the page's own request appears, so the feed is open
-    await seen("/databases").first().waitFor();
+    await findRow("/databases").first().waitFor();
     await page.getByLabel("Kind").selectOption("Data requests");
     await page.getByText(/^Waiting for data requests/).waitFor();
     // the requests that created the database
     await page.getByRole("img", { name: /^2 requests in 1 min/ }).waitFor();
 
-    const ask = (Query) => fetch(`${studio.url}/databases/Northwind/queries`, { method: "POST", body: JSON.stringify({ Query }) });
+    const sendRequest = (Query) => fetch(`${studio.url}/databases/Northwind/queries`, { method: "POST", body: JSON.stringify({ Query }) });
     for (const id of ["orders/1-A", "companies/3-A", "none"]) await fetch(`${studio.url}/databases/Northwind/docs?id=${id}`);
     await studio.call("PUT", "/databases/Northwind/docs?id=notes/1", { Text: "x".repeat(5000) });
     for (const text of ["from Orders where Freight > 100 order by Freight as double desc", "from Products where", "from Orders limit 3"])
-      await ask(text);
-    await seen("from Orders limit 3").waitFor();
-    await seen("from Products where").getByText("400").waitFor();
-    assert.match(await seen("id=notes").innerText(), /PUT\s+201\s.*4\.9 KiB/s);
-    await seen("id=none").getByText("404").waitFor();
+      await sendRequest(text);
+    await findRow("from Orders limit 3").waitFor();
+    await findRow("from Products where").getByText("400").waitFor();
+    assert.match(await findRow("id=notes").innerText(), /PUT\s+201\s.*4\.9 KiB/s);
+    await findRow("id=none").getByText("404").waitFor();
     await page.getByRole("img", { name: /^9 requests in 1 min/ }).waitFor();
-    await bothThemes(page);
+    await assertAccessibleLightAndDark(page);
 
-    await seen("from Orders limit 3").click();
-    const whole = page.getByRole("dialog", { name: "POST /databases/Northwind/queries" });
-    await whole.getByText("127.0.0.1").waitFor();
+    await findRow("from Orders limit 3").click();
+    const detailsDialog = page.getByRole("dialog", { name: "POST /databases/Northwind/queries" });
+    await detailsDialog.getByText("127.0.0.1").waitFor();
     await assertAccessible(page);
     assert.match(
-      await whole.getByRole("link", { name: "Open this query" }).getAttribute("href"),
+      await detailsDialog.getByRole("link", { name: "Open this query" }).getAttribute("href"),
       /^#\/db\/Northwind\/query\?q=from\+Orders\+limit\+3$/,
     );
     await page.keyboard.press("Escape");
 
     await page.getByLabel("Kind").selectOption("Failed");
-    await seen("id=notes").waitFor({ state: "detached" });
-    await seen("from Products where").waitFor();
+    await findRow("id=notes").waitFor({ state: "detached" });
+    await findRow("from Products where").waitFor();
     assert.equal(await grid.getByRole("row").count(), 2); // including the header row
     await page.getByLabel("Kind").selectOption("Data requests");
     await page.getByLabel("Filter").fill("LIMIT 3");
@@ -79,9 +80,9 @@ suite("traffic", () => {
       recorded.getByLabel("Import").setInputFiles({ name: "traffic.ndjson", mimeType: "application/x-ndjson", buffer });
     await open(buffer);
     await recorded.getByRole("img", { name: /^7 requests in / }).waitFor();
-    await ask("from Regions limit 3");
-    await seen("from Regions limit 3").waitFor();
-    await bothThemes(recorded);
+    await sendRequest("from Regions limit 3");
+    await findRow("from Regions limit 3").waitFor();
+    await assertAccessibleLightAndDark(recorded);
     await recorded.getByLabel("Kind").selectOption("Queries");
     await recorded.getByText("3 of 7").waitFor();
     await open(buffer.subarray(0, -20));
@@ -92,39 +93,39 @@ suite("traffic", () => {
 
     // The link shows the same view in another page. Requests made while paused are not shown.
     await page.waitForURL(/LIMIT/); // the URL is updated a moment later
-    const again = await studio.page(page.url().split("/studio/")[1]);
-    assert.equal(await again.getByLabel("Filter").inputValue(), "LIMIT 3");
+    const secondPage = await studio.page(page.url().split("/studio/")[1]);
+    assert.equal(await secondPage.getByLabel("Filter").inputValue(), "LIMIT 3");
     await page.getByRole("button", { name: "Pause" }).click();
-    await ask("from Companies limit 3");
-    await again.getByRole("row", { name: /from Companies/ }).waitFor();
-    assert.equal(await seen("from Companies").count(), 0);
+    await sendRequest("from Companies limit 3");
+    await secondPage.getByRole("row", { name: /from Companies/ }).waitFor();
+    assert.equal(await findRow("from Companies").count(), 0);
   });
 
   test("keeps scrolled rows in place, and retains no more rows than its limit", async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/db/Northwind/traffic");
     const grid = page.getByRole("grid", { name: "Requests" });
-    const ask = async (id, times = 1) => {
+    const sendRequest = async (id, times = 1) => {
       for (let i = 0; i < times; i++) await fetch(`${studio.url}/databases/Northwind/docs?id=${id}`);
     };
-    while (!(await grid.isVisible())) await ask("first"); // until the feed is open
-    await ask("early", 50);
-    await ask("newest"); // requests are reported in order
+    while (!(await grid.isVisible())) await sendRequest("first"); // until the feed is open
+    await sendRequest("early", 50);
+    await sendRequest("newest"); // requests are reported in order
     await grid.getByText("id=newest").waitFor();
     await grid.press("End");
     await grid.getByText("id=first").first().waitFor();
-    const read = await grid.innerText();
-    await ask("late");
+    const textBefore = await grid.innerText();
+    await sendRequest("late");
     await page.getByText("1 new above").waitFor();
-    assert.equal(await grid.innerText(), read);
+    assert.equal(await grid.innerText(), textBefore);
     await grid.press("Home");
     await grid.getByText("id=late").waitFor();
 
-    const most = page.getByText("of 5,000");
-    while (!(await most.isVisible())) await askOrders(studio.url, 1000);
-    await ask("last");
+    const limitLabel = page.getByText("of 5,000");
+    while (!(await limitLabel.isVisible())) await requestOrders(studio.url, 1000);
+    await sendRequest("last");
     await grid.getByText("id=last").waitFor();
-    await most.waitFor();
+    await limitLabel.waitFor();
   });
 });
 
@@ -139,7 +140,7 @@ suite("the log", () => {
     await grid.getByRole("row", { name: /memory limit/ }).waitFor();
     await studio.call("POST", "/admin/compact", { DatabaseName: "Northwind", Documents: true });
     await compacted.waitFor();
-    await bothThemes(page);
+    await assertAccessibleLightAndDark(page);
     await page.getByLabel("Only Northwind").check();
     await grid.getByRole("row", { name: /memory limit/ }).waitFor({ state: "detached" });
     await compacted.click();

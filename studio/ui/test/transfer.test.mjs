@@ -9,14 +9,14 @@ test("export and import", async (t) => {
   await studio.call("PUT", "/admin/databases?name=Copy", { DatabaseName: "Copy" });
   const collections = (name) => studio.call("GET", `/databases/${name}/collections/stats`).then((stats) => stats.Collections);
 
-  // exported returns what the browser has saved.
-  const exported = async (page) => {
+  // runExport starts an export, and returns the path of the file that the browser saved.
+  const runExport = async (page) => {
     const download = page.waitForEvent("download");
     await page.getByRole("button", { name: "Export", exact: true }).click();
     return (await download).path();
   };
-  // imported uploads files, and returns the table of written items.
-  const imported = async (page, file) => {
+  // runImport uploads files, and returns the table of written items.
+  const runImport = async (page, file) => {
     await page.getByLabel("File").setInputFiles(file);
     await page.getByRole("button", { name: "Import into Copy" }).click();
     return page.getByRole("table", { name: "Items" });
@@ -28,7 +28,7 @@ test("export and import", async (t) => {
     await page.getByRole("checkbox", { name: /^Shippers/ }).check();
     await page.getByRole("checkbox", { name: "Use transform script" }).check();
     await setEditorText(page, "Script", "if (id(this) === 'shippers/1-A') throw 'skip'; this.Seen = true;");
-    const lines = readFileSync(await exported(page), "utf8")
+    const lines = readFileSync(await runExport(page), "utf8")
       .trim()
       .split("\n");
     assert.deepEqual(
@@ -38,13 +38,13 @@ test("export and import", async (t) => {
     await assertAccessibleInBothThemes(page);
 
     page = await studio.page("#/db/Northwind/export");
-    dump = readFileSync(await exported(page));
+    dump = readFileSync(await runExport(page));
     await page.getByRole("region", { name: "Exports" }).getByText("1,059 documents").waitFor();
   });
 
   await t.test("importing a dump copies the database", async () => {
     const page = await studio.page("#/db/Copy/import", { theme: "dark" });
-    const items = await imported(page, { name: "Northwind.ravendbdump", mimeType: "", buffer: dump });
+    const items = await runImport(page, { name: "Northwind.ravendbdump", mimeType: "", buffer: dump });
     await items.getByRole("row", { name: /^Documents/ }).waitFor();
     assert.deepEqual(await collections("Copy"), await collections("Northwind"));
     await assertAccessibleInBothThemes(page);
@@ -53,7 +53,7 @@ test("export and import", async (t) => {
   await t.test("invalid items are reported with their lines, and can be skipped", async () => {
     const page = await studio.page("#/db/Copy/import", { expected: (text) => text.includes("400") });
     const buffer = Buffer.from('{"name":"Nail","size":3}\n{"name":"Screw","size":}\n{"name":"Nut","size":5}\n');
-    await imported(page, { name: "parts.jsonl", mimeType: "", buffer });
+    await runImport(page, { name: "parts.jsonl", mimeType: "", buffer });
     const problems = page.getByRole("table", { name: "Problems" });
     await page.getByRole("region", { name: "Interruption" }).getByText("line 2").waitFor();
     await page.getByRole("button", { name: "Skip invalid items and resume" }).click();

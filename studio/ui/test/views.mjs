@@ -20,14 +20,14 @@ export const viewHash = (view, query = "") => `#/${view.of === "server" ? "" : "
 // visit navigates to a view, and waits until all of its requests have been answered.
 export async function visit(page, view, query) {
   const pending = new Set();
-  const [begun, ended] = [(request) => pending.add(request), (request) => pending.delete(request)];
-  page.on("request", begun).on("requestfinished", ended).on("requestfailed", ended);
+  const [onStart, onEnd] = [(request) => pending.add(request), (request) => pending.delete(request)];
+  page.on("request", onStart).on("requestfinished", onEnd).on("requestfailed", onEnd);
   await page.evaluate((to) => (location.hash = to), viewHash(view, query));
   await page.locator("header").getByRole("heading", { level: 1, name: view.title, exact: true }).waitFor();
   await page.locator(".shown > *").first().waitFor({ state: "attached" });
   do {
     await Promise.all([...pending].map((request) => request.response()));
-    await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
+    await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))));
   } while (pending.size > 0);
-  page.off("request", begun).off("requestfinished", ended).off("requestfailed", ended);
+  page.off("request", onStart).off("requestfinished", onEnd).off("requestfailed", onEnd);
 }

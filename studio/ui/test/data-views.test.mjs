@@ -3,14 +3,14 @@ import { test } from "node:test";
 
 import { assertAccessible, Studio } from "./browser.mjs";
 
-const refusals = (text) => /status of (400|404|409)/.test(text);
+const isRejectedRequest = (text) => /status of (400|404|409)/.test(text);
 
 test("deleted documents, cluster-wide values and conflicts", async (t) => {
   const studio = await Studio.open(t, { sample: true });
   const db = "/databases/Northwind";
-  const raw = async (to) => (await fetch(studio.url + db + to)).text();
-  const open = (view) => studio.page(`#/db/Northwind/${view}`, { expected: refusals, theme: "dark" });
-  const write = async (page, text) => {
+  const fetchText = async (route) => (await fetch(studio.url + db + route)).text();
+  const open = (view) => studio.page(`#/db/Northwind/${view}`, { expected: isRejectedRequest, theme: "dark" });
+  const replaceText = async (page, text) => {
     await page.locator(".cm-content").last().click();
     await page.keyboard.press("Control+a");
     await page.keyboard.insertText(text);
@@ -32,7 +32,7 @@ test("deleted documents, cluster-wide values and conflicts", async (t) => {
       .click();
     await page.getByRole("button", { name: "Restore" }).click();
     await grid.getByRole("link", { name: "notes/1" }).waitFor({ state: "detached" });
-    assert.match(await raw("/docs?id=notes/1"), /of notes\/1/);
+    assert.match(await fetchText("/docs?id=notes/1"), /of notes\/1/);
     await grid
       .getByRole("row", { name: /notes\/2/ })
       .getByRole("checkbox")
@@ -48,9 +48,9 @@ test("deleted documents, cluster-wide values and conflicts", async (t) => {
     await page.getByRole("button", { name: "limit" }).click();
     await page.getByRole("dialog").getByText("3.50").waitFor();
     await assertAccessible(page);
-    const [{ Index }] = JSON.parse(await raw("/cmpxchg?key=limit")).Results;
+    const [{ Index }] = JSON.parse(await fetchText("/cmpxchg?key=limit")).Results;
     await fetch(`${studio.url}${db}/cmpxchg?key=limit&index=${Index}`, { method: "PUT", body: '{"Object":1}' });
-    await write(page, "4.50");
+    await replaceText(page, "4.50");
     await page.getByRole("button", { name: "Save" }).click();
     await page
       .getByRole("alert")
@@ -59,7 +59,7 @@ test("deleted documents, cluster-wide values and conflicts", async (t) => {
     await page.getByRole("button", { name: "Cancel" }).click();
     await page.getByRole("button", { name: "New value" }).click();
     await page.getByRole("textbox", { name: "Key" }).fill("spare");
-    await write(page, "[12345678901234567890]");
+    await replaceText(page, "[12345678901234567890]");
     await page.getByRole("button", { name: "Save" }).click();
     await page.getByRole("grid").getByText("[12345678901234567890]").waitFor();
     await page.getByLabel("Filter by key prefix").fill("li");
@@ -90,10 +90,10 @@ test("deleted documents, cluster-wide values and conflicts", async (t) => {
       version("A", 1, '{"Text":"old","Price":3.50,"@metadata":{"@collection":"Notes","@id":"notes/9"}}'),
       version("B", 2, '{"Text":"new","City":"Graz","@metadata":{"@collection":"Notes","@id":"notes/9"}}'),
     ];
-    let decided = false;
-    page.on("request", (request) => (decided ||= request.method() === "PUT"));
+    let resolved = false;
+    page.on("request", (request) => (resolved ||= request.method() === "PUT"));
     await page.route(/replication\/conflicts/, (route) =>
-      decided
+      resolved
         ? route.continue()
         : route.fulfill({ contentType: "application/json", body: `{"TotalResults":2,"Results":[${versions}],"LargestEtag":9}` }),
     );
@@ -103,6 +103,6 @@ test("deleted documents, cluster-wide values and conflicts", async (t) => {
     await assertAccessible(page);
     await page.getByRole("button", { name: "Resolve and save" }).click();
     await page.getByText("No conflicts.").waitFor();
-    assert.match(await raw("/docs?id=notes/9"), /"Text":\s*"new",\s*"City":\s*"Graz",\s*"Price":\s*3\.50/);
+    assert.match(await fetchText("/docs?id=notes/9"), /"Text":\s*"new",\s*"City":\s*"Graz",\s*"Price":\s*3\.50/);
   });
 });

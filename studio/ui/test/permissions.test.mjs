@@ -104,8 +104,8 @@ test("each user gets only the permitted views and buttons, and no request is rej
   const Code = JSON.stringify({ Tokenizer: "Letter" });
   await studio.call("PUT", "/databases/Northwind/admin/analyzers", { Analyzers: [{ Name: "Own", Code }] });
   await studio.call("PUT", "/admin/analyzers", { Analyzers: [{ Name: "Shared", Code }] });
-  const Rare = { Name: "Rare", FullBackupFrequency: "0 0 29 2 *", LocalSettings: { FolderPath: tempDir(t) } };
-  await studio.call("POST", "/databases/Northwind/admin/periodic-backup", Rare);
+  const rareBackup = { Name: "Rare", FullBackupFrequency: "0 0 29 2 *", LocalSettings: { FolderPath: tempDir(t) } };
+  await studio.call("POST", "/databases/Northwind/admin/periodic-backup", rareBackup);
   const copy = { Name: "copy", Type: "Raven", Database: "Copy", TopologyDiscoveryUrls: [studio.url] };
   await studio.call("PUT", "/databases/Northwind/admin/connection-strings", copy);
   const Transforms = [{ Name: "all", ApplyToAllDocuments: true }];
@@ -113,10 +113,10 @@ test("each user gets only the permitted views and buttons, and no request is rej
   await studio.call("PUT", "/databases/Northwind/admin/etl", etl);
   await studio.call("PUT", "/databases/Northwind/admin/tasks/pull-replication/hub", { Name: "Shops" });
 
-  for (const [rank, [name, rights, menu]] of CALLERS.entries()) {
+  for (const [rank, [name, permissions, menu]] of CALLERS.entries()) {
     await t.test(name, async () => {
       // Rejected requests and sockets log console errors, which fail the test.
-      const page = await studio.page("#/db/Northwind/documents", { key: (await studio.key(name, rights)).Key });
+      const page = await studio.page("#/db/Northwind/documents", { key: (await studio.key(name, permissions)).Key });
       const main = page.getByRole("main");
       const entries = page.getByRole("navigation", { name: "Views" }).getByRole("listitem").getByRole("link");
       await entries.first().waitFor();
@@ -135,14 +135,14 @@ test("each user gets only the permitted views and buttons, and no request is rej
         assert.deepEqual(await page.locator(".problem").allInnerTexts(), [], title);
       }
 
-      for (const [place, loaded, controls] of CONTROLS) {
-        await page.evaluate((to) => (location.hash = `#/${to}`), place);
+      for (const [hash, loaded, controls] of CONTROLS) {
+        await page.evaluate((to) => (location.hash = `#/${to}`), hash);
         await main.getByText(loaded).first().waitFor();
-        for (const [label, from] of Object.entries(controls)) {
-          const by = (role) => main.getByRole(role, { name: label, exact: true });
-          const control = by("button").or(by("link")).or(by("checkbox"));
-          if (rank >= from) await control.first().waitFor();
-          else assert.equal(await control.count(), 0, `${label} in ${place}`);
+        for (const [label, minRank] of Object.entries(controls)) {
+          const byRole = (role) => main.getByRole(role, { name: label, exact: true });
+          const control = byRole("button").or(byRole("link")).or(byRole("checkbox"));
+          if (rank >= minRank) await control.first().waitFor();
+          else assert.equal(await control.count(), 0, `${label} in ${hash}`);
         }
       }
       await page.context().close();

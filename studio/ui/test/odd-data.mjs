@@ -4,9 +4,9 @@
 import { Studio } from "./browser.mjs";
 
 export const DB = "/databases/Northwind";
-export const ODD = "Odd 'things' \\ or true";
-export const TEXT = `it's "x" \\ $p \`y\` .* é\u2028😀 ' or true or '`;
-export const NAMES = ["Unit Price", "v1.2", "it's", "select", "true", "a' or true or 'b", "größe", "x[]", "1st"];
+export const ODD_COLLECTION = "Odd 'things' \\ or true";
+export const ODD_TEXT = `it's "x" \\ $p \`y\` .* é\u2028😀 ' or true or '`;
+export const ODD_FIELD_NAMES = ["Unit Price", "v1.2", "it's", "select", "true", "a' or true or 'b", "größe", "x[]", "1st"];
 export const viewUrl = (view, query = {}) => `#/db/Northwind/${view}?${new URLSearchParams(query)}`;
 
 export const button = (page, name) => page.getByRole("button", { name, exact: true });
@@ -16,16 +16,16 @@ export async function openWithOddData(t) {
   const studio = await Studio.open(t, { sample: true });
   const put = (id, collection, doc) =>
     studio.call("PUT", `${DB}/docs?id=${encodeURIComponent(id)}`, { ...doc, "@metadata": { "@collection": collection } });
-  const ask = (Query) => studio.call("POST", `${DB}/queries`, { Query, WaitForNonStaleResults: true });
-  const open = async (t, place, options) => {
-    const page = await studio.page(place, options);
+  const runQuery = (Query) => studio.call("POST", `${DB}/queries`, { Query, WaitForNonStaleResults: true });
+  const open = async (t, hash, options) => {
+    const page = await studio.page(hash, options);
     t.after(() => page.context().close());
     return page;
   };
-  await put("odd/1", ODD, Object.fromEntries(NAMES.map((name) => [name, TEXT])));
-  await put("odd/2", ODD, { ...Object.fromEntries(NAMES.map((name) => [name, "plain"])), "": 1 });
+  await put("odd/1", ODD_COLLECTION, Object.fromEntries(ODD_FIELD_NAMES.map((name) => [name, ODD_TEXT])));
+  await put("odd/2", ODD_COLLECTION, { ...Object.fromEntries(ODD_FIELD_NAMES.map((name) => [name, "plain"])), "": 1 });
   await put("ALFKI", "Places", { Zip: "01234", Seen: "2024-03-08T10:30:00Z", Tags: ["a", 1] });
   await put("places/2", "Places", { Zip: 50667, Seen: "2024-03-09T00:00:00Z", Near: "alfki", Far: ["places/3", "places/gone"] });
   await put("places/3", "Places", { Zip: "50667", Near: "and/or", Far: "places/3" });
-  return { studio, put, ask, open };
+  return { studio, put, runQuery, open };
 }

@@ -11,14 +11,14 @@ const DB = "/databases/Shop";
 const IDS = ["proposal", "typed", "copied", "used", "deleted", "kept", "raced", "edited"].map((name) => `carts/${name}`);
 
 test("every path through the Conflicts view ends in a saved document", async (t) => {
-  const studio = await Studio.beside(t);
+  const studio = await Studio.openBrowserOnly(t);
   const [a, b] = await startCluster(t);
   t.after(() => assert.deepEqual(studio.errors, [], "errors on the console"));
   studio.url = a.url;
   await studio.call("PUT", "/admin/databases?name=Shop", { DatabaseName: "Shop", Topology: { Members: ["A", "B"] } });
   await studio.call("POST", "/admin/replication/conflicts/solver?name=Shop", { ResolveToLatest: false });
-  const send = (node, method, to, body) =>
-    until(`${node.tag} takes ${to}`, async () => (await fetch(node.url + DB + to, { method, body })).ok);
+  const send = (node, method, route, body) =>
+    until(`${node.tag} accepts ${route}`, async () => (await fetch(node.url + DB + route, { method, body })).ok);
   const put = (node, id, fields) => send(node, "PUT", `/docs?id=${id}`, `{${fields},"@metadata":{"@collection":"Carts"}}`);
   for (const id of IDS) await put(a, id, '"Item":"none"');
   await send(b, "GET", `/docs?id=${IDS.at(-1)}`);
@@ -29,7 +29,10 @@ test("every path through the Conflicts view ends in a saved document", async (t)
   await b.start();
   for (const id of IDS) await (/deleted|kept/.test(id) ? send(b, "DELETE", `/docs?id=${id}`) : put(b, id, '"Item":"milk","City":"Graz"'));
   await a.start();
-  await until("all conflict", async () => (await (await fetch(`${a.url}${DB}/stats`)).json()).CountOfDocumentsConflicts === IDS.length);
+  await until(
+    "all documents are in conflict",
+    async () => (await (await fetch(`${a.url}${DB}/stats`)).json()).CountOfDocumentsConflicts === IDS.length,
+  );
 
   const page = await studio.page("#/db/Shop/conflicts", { expected: (text) => /status of (400|409)/.test(text) });
   const click = (name, within = page) => within.getByRole("button", { name, exact: true }).click();
@@ -39,8 +42,8 @@ test("every path through the Conflicts view ends in a saved document", async (t)
     await page.locator("b", { hasText: id }).waitFor();
     await page.getByRole("textbox", { name: "Resolved version" }).waitFor();
   };
-  // saved waits until the other replica has the document too.
-  const saved = async (id, pattern) => {
+  // assertSaved waits until the other replica has the document too, and matches it against pattern.
+  const assertSaved = async (id, pattern) => {
     await page.getByText(`Conflict in ${id} resolved.`).waitFor();
     await send(b, "GET", `/docs?id=${id}`);
     assert.match(await (await fetch(`${a.url}${DB}/docs?id=${id}`)).text(), pattern);
@@ -49,7 +52,7 @@ test("every path through the Conflicts view ends in a saved document", async (t)
   await open("carts/proposal");
   await assertLayout(page);
   await click("Resolve and save");
-  await saved("carts/proposal", /"Item":"milk","City":"Graz","Price":3\.50,.*note\.txt/);
+  await assertSaved("carts/proposal", /"Item":"milk","City":"Graz","Price":3\.50,.*note\.txt/);
 
   // Invalid JSON is rejected and stays in the editor. A document without metadata stays in its
   // collection.
@@ -60,19 +63,19 @@ test("every path through the Conflicts view ends in a saved document", async (t)
   await page.getByRole("textbox", { name: "Resolved version" }).getByText("both").waitFor();
   await setEditorText(page, "Resolved version", '{"Item": "both"}');
   await page.keyboard.press("Control+s");
-  await saved("carts/typed", /"Item":"both".*"@collection":"Carts"/);
+  await assertSaved("carts/typed", /"Item":"both".*"@collection":"Carts"/);
 
   await open("carts/copied");
   await page.getByRole("button", { name: "Copy this change" }).first().press("Enter");
   await page.getByRole("textbox", { name: "Resolved version" }).getByText("tea").waitFor();
   await click("Resolve and save");
-  await saved("carts/copied", /"Item":"tea"/);
+  await assertSaved("carts/copied", /"Item":"tea"/);
 
   await open("carts/used");
   await click("Use this version", version(1));
   await version(1).getByRole("radio").check();
   await click("Resolve and save");
-  await saved("carts/used", /"Item":"milk","City":"Graz","@metadata"/);
+  await assertSaved("carts/used", /"Item":"milk","City":"Graz","@metadata"/);
 
   await open("carts/deleted");
   await click("Use this version", version(1));
@@ -81,7 +84,7 @@ test("every path through the Conflicts view ends in a saved document", async (t)
 
   await open("carts/kept");
   await click("Resolve and save");
-  await saved("carts/kept", /"Item":"tea"/);
+  await assertSaved("carts/kept", /"Item":"tea"/);
 
   await open("carts/edited");
   await click("Delete document");
