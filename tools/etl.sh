@@ -7,9 +7,9 @@ dir=$PWD/bin/etl
 mkdir -p "$dir"
 PATH=$PATH:/usr/sbin
 
-# debian PACKAGE installs a package if the script runs as root. It does nothing under systemd, where
-# the package would also start a system-wide server.
-debian() {
+# apt_install PACKAGE installs a package if the script runs as root. It does nothing under systemd,
+# where the package would also start a system-wide server.
+apt_install() {
 	if [ "$(id -u)" = 0 ] && [ ! -d /run/systemd/system ] && command -v apt-get >/dev/null; then
 		apt-get update -qq || true # the existing package lists may be sufficient
 		DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$1" >/dev/null
@@ -34,10 +34,10 @@ find_postgres() {
 	for folder in /usr/lib/postgresql/*/bin; do PATH=$PATH:$folder; done
 	command -v initdb >/dev/null
 }
-find_postgres || { debian postgresql && find_postgres; } || true
+find_postgres || { apt_install postgresql && find_postgres; } || true
 link postgresql initdb postgres
 
-command -v mariadbd >/dev/null || debian mariadb-server
+command -v mariadbd >/dev/null || apt_install mariadb-server
 link mariadb-server mariadb-install-db mariadbd
 
 # OpenSearch substitutes for Elasticsearch, and DuckDB reads Parquet files. OpenSearch is used from
@@ -54,7 +54,7 @@ ln -sf "$dir/conda/bin/duckdb" "$dir/duckdb"
 # Debian's rabbitmq-server on PATH is a wrapper for the system's node, so prefer the real program.
 # The Kafka broker runs inside the tests.
 PATH=/usr/lib/rabbitmq/bin:$PATH
-command -v rabbitmq-server >/dev/null || debian rabbitmq-server
+command -v rabbitmq-server >/dev/null || apt_install rabbitmq-server
 link rabbitmq-server rabbitmq-server epmd
-command -v kcat >/dev/null || debian kcat
+command -v kcat >/dev/null || apt_install kcat
 link kcat kcat

@@ -4,8 +4,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-listed() { grep -v '^#' tools/inlined.txt; }
-report=$(go build -gcflags='-m=2 -dwarf=false' $(listed | awk '{print "./" $1}' | sort -u) 2>&1 | grep -E ': (can|cannot) inline ' | cut -c1-300)
+list_functions() { grep -v '^#' tools/inlined.txt; }
+report=$(go build -gcflags='-m=2 -dwarf=false' $(list_functions | awk '{print "./" $1}' | sort -u) 2>&1 | grep -E ': (can|cannot) inline ' | cut -c1-300)
 failed=0
 while read -r package function; do
 	line=$(grep -E "$package/[^/]+\.go:" <<<"$report" | grep -F -e "can inline $function with" -e "cannot inline $function:" | head -n 1 || true)
@@ -16,5 +16,5 @@ while read -r package function; do
 		failed=1
 		;;
 	esac
-done < <(listed)
+done < <(list_functions)
 exit $failed

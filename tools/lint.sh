@@ -6,7 +6,7 @@ set -euo pipefail
 module=$(dirname "$0")/lint/go.mod
 version=$(sed -n 's|.*golangci-lint/v2 v\([0-9.]*\).*|\1|p' "$module")
 home=${XDG_CACHE_HOME:-$HOME/.cache}/rookery/golangci-lint-$version
-built=$home/bin/golangci-lint
+binary=$home/bin/golangci-lint
 
 # The linters use much memory. Collecting garbage half as often, and keeping freed pages, saves a
 # tenth of their time.
@@ -16,13 +16,13 @@ export GOGC=200 GODEBUG=madvdontneed=0
 GOLANGCI_LINT_CACHE=$(cd "$(dirname "$0")/.." && pwd)/bin/lint-cache
 export GOLANGCI_LINT_CACHE
 
-if [ ! -x "$built" ] && command -v micromamba >/dev/null; then
+if [ ! -x "$binary" ] && command -v micromamba >/dev/null; then
 	micromamba create --quiet --yes --prefix "$home" --override-channels --channel conda-forge "golangci-lint=$version" >&2 ||
 		echo "conda-forge has no golangci-lint $version for this machine: compiling it" >&2
 fi
 # golangci-lint cannot read the standard library of a newer Go than the one that built it.
-language() { grep -o 'go1\.[0-9]*' | tail -n 1; }
-if [ -x "$built" ] && [ "$("$built" version | language)" = "$(go env GOVERSION | language)" ]; then
-	exec "$built" "$@"
+go_version() { grep -o 'go1\.[0-9]*' | tail -n 1; }
+if [ -x "$binary" ] && [ "$("$binary" version | go_version)" = "$(go env GOVERSION | go_version)" ]; then
+	exec "$binary" "$@"
 fi
 exec go tool -modfile="$module" golangci-lint "$@"

@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 
 SHORT=${SHORT--short}
 symbol=github.com/rookerydb/rookery/internal/base/mutation.active
-listed="$(sed -n 's/^\t[A-Za-z]* *Fault = "\([a-z-]*\)".*/\1/p' internal/base/mutation/fault.go) stale-read"
+all_faults="$(sed -n 's/^\t[A-Za-z]* *Fault = "\([a-z-]*\)".*/\1/p' internal/base/mutation/fault.go) stale-read"
 missed=0 found=0
 
 # packages prints the packages whose tests should detect a fault, and tags prints their build tags.
@@ -44,9 +44,9 @@ tags() {
 	*) echo "invariants planted" ;;
 	esac
 }
-# The fault stale-read patches the Raft library to serve reads as its version 3.6 did. library
-# prints the flag that builds with the patched copy.
-library() {
+# The fault stale-read patches the Raft library to serve reads as its version 3.6 did.
+# raft_modfile_flag prints the flag that builds with the patched copy.
+raft_modfile_flag() {
 	[[ $1 == stale-read ]] || return 0
 	cp -r "$(go list -m -f '{{.Dir}}' go.etcd.io/raft/v3)" "$patched/raft"
 	chmod -R u+w "$patched/raft"
@@ -55,9 +55,9 @@ library() {
 	go mod edit -print -replace "go.etcd.io/raft/v3=$patched/raft" >"$patched/go.mod"
 	echo "-modfile=$patched/go.mod"
 }
-# simulated reports whether a fault needs the cluster simulation, as faults in the Raft log and
-# membership do.
-simulated() {
+# needs_simulation reports whether a fault needs the cluster simulation, as faults in the Raft log
+# and membership do.
+needs_simulation() {
 	case $1 in
 	forget-vote | forget-commit | read-unapplied | forget-members | apply-twice) return 0 ;;
 	esac
@@ -72,8 +72,8 @@ anomaly() {
 	*) return 1 ;;
 	esac
 }
-# selection prints the flags that select the relevant tests in packages that have many.
-selection() {
+# test_flags prints the flags that select the relevant tests in packages that have many.
+test_flags() {
 	case $1 in
 	trust-plan) echo "-run TestPatch_" ;;
 	tell-early) echo "-run TestChanges_" ;;
@@ -94,15 +94,15 @@ patched=$(mktemp -d) # outside the project, whose checks read all Go files
 trap 'rm -rf "$patched"; find internal test/model -path "*/testdata/rapid" -prune -exec rm -rf {} +' EXIT # also removes the failures that rapid saved
 
 printf '%-22s %-8s %s\n' fault seconds "found by"
-for fault in ${FAULTS:-none $listed}; do
+for fault in ${FAULTS:-none $all_faults}; do
 	start=$SECONDS
 	# shellcheck disable=SC2046,SC2086 # lists of words
-	if simulated "$fault"; then
+	if needs_simulation "$fault"; then
 		if out=$(make -s simulation PLANTED="$fault" SEEDS=1000 2>&1); then verdict=ok; else verdict=$(grep -m1 -oE 'seed [0-9]+ fails|build failed' <<<"$out") || verdict="an error"; fi
 	elif wanted=$(anomaly "$fault"); then
 		out=$(make -s histories PLANTED="$fault" HISTORY_ROUNDS=1 2>&1) || true
 		verdict=$(grep -m1 -oE "anomaly: $wanted in [a-z-]+" <<<"$out") || verdict=ok
-	elif out=$(go test $(library "$fault") -count=1 $SHORT -failfast -timeout 10m -tags "$(tags "$fault")" -ldflags "-X $symbol=$fault" $(packages "$fault") $(selection "$fault") 2>&1); then
+	elif out=$(go test $(raft_modfile_flag "$fault") -count=1 $SHORT -failfast -timeout 10m -tags "$(tags "$fault")" -ldflags "-X $symbol=$fault" $(packages "$fault") $(test_flags "$fault") 2>&1); then
 		verdict=ok
 	else
 		verdict=$(grep -m1 -oE -- '--- FAIL: [A-Za-z0-9_]+|^panic: .*|^fatal error: .*|build failed' <<<"$out" | sed 's/^--- FAIL: //') || verdict="an error"
