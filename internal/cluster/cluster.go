@@ -498,7 +498,7 @@ func (c *Cluster) stoppedError() error {
 // and seals and encodes it.
 func (c *Cluster) prepare(ctx context.Context, p Proposal) (*pendingProposal, error) {
 	if len(p.RequestID) > requestIDBytesMax {
-		return nil, &state.InvalidCommandError{Field: "raft-request-id", Why: fmt.Sprintf("is longer than %d bytes", requestIDBytesMax)}
+		return nil, &state.InvalidCommandError{Field: "raft-request-id", Reason: fmt.Sprintf("is longer than %d bytes", requestIDBytesMax)}
 	}
 	if cmd, ok := p.Command.(state.CreateDatabase); ok {
 		if err := state.ValidateName(cmd.Name); err != nil {

@@ -200,7 +200,7 @@ func (c *Cluster) awaitFollower(ctx context.Context, node state.Node) error {
 		}
 	}
 	return &state.InvalidCommandError{
-		Field: "Role", Why: "cannot be raised while node " + node.Tag + " does not follow the leader: start the node, and try again",
+		Field: "Role", Reason: "cannot be raised while node " + node.Tag + " does not follow the leader: start the node, and try again",
 	}
 }
 

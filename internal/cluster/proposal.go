@@ -68,7 +68,7 @@ func AppendProposal(dst []byte, p Proposal) ([]byte, error) {
 	}
 	encoded, err := state.Marshal(envelope[state.Command]{header, p.Command})
 	if err != nil {
-		return dst, &state.InvalidCommandError{Field: p.Command.Type(), Why: err.Error()}
+		return dst, &state.InvalidCommandError{Field: p.Command.Type(), Reason: err.Error()}
 	}
 	return append(dst, encoded...), nil
 }

@@ -77,7 +77,7 @@ func (r *recoverer) open(o Options, commit bool) (err error) {
 		r.batch.valueStore = r.valueStore
 	}
 	if !r.logStore.HasLog() {
-		return &RecoveryError{Why: "the node knows nothing of a cluster yet: it has joined one, and never got its state"}
+		return &RecoveryError{Reason: "the node knows nothing of a cluster yet: it has joined one, and never got its state"}
 	}
 	snap, err := r.logStore.Snapshot()
 	if err != nil {
@@ -117,10 +117,10 @@ func (r *recoverer) forceNewCluster(commit bool) error {
 	identity, _ := r.logStore.Identity()
 	node, ok := before.NodeByID(identity.RaftID)
 	if !ok {
-		return &RecoveryError{Why: fmt.Sprintf("node %s was removed from the cluster", identity.Tag)}
+		return &RecoveryError{Reason: fmt.Sprintf("node %s was removed from the cluster", identity.Tag)}
 	}
 	if len(before.Nodes) == 1 {
-		return &RecoveryError{Why: "the cluster has no other node: start the server"}
+		return &RecoveryError{Reason: "the cluster has no other node: start the server"}
 	}
 	entry := state.Entry{Index: state.IndexAfterRecovery(lastIndex), Term: max(hardState.GetTerm(), term) + 1, At: r.at}
 	next, outcomes, err := before.Recover(entry, node.Tag, r.id)
@@ -174,8 +174,8 @@ func newRecoveryPlan(before, next *state.State, node state.Node) Recovery {
 }
 
 // RecoveryError reports a node that cannot be recovered. Nothing was changed.
-type RecoveryError struct{ Why string }
+type RecoveryError struct{ Reason string }
 
 func (e *RecoveryError) Kind() fault.Kind { return fault.Conflict }
 
-func (e *RecoveryError) Error() string { return "there is nothing to recover here: " + e.Why }
+func (e *RecoveryError) Error() string { return "there is nothing to recover here: " + e.Reason }

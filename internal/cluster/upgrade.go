@@ -89,7 +89,7 @@ func (c *Cluster) FinishUpgrade(ctx context.Context, requestID string) (Upgrade,
 	case upgrade.ClusterVersion >= upgrade.NewestVersion:
 		return upgrade, nil
 	case upgrade.commonVersion <= upgrade.ClusterVersion:
-		return upgrade, &state.UpgradeError{Why: joinObstacles(upgrade.Nodes)}
+		return upgrade, &state.UpgradeError{Reason: joinObstacles(upgrade.Nodes)}
 	}
 	raise := state.RaiseVersion{To: upgrade.commonVersion}
 	for _, n := range st.Nodes {

@@ -53,11 +53,11 @@ func (e *RecordingNameError) Error() string {
 }
 
 // RecordingStateError reports a recording that cannot be started or stopped now.
-type RecordingStateError struct{ Why string }
+type RecordingStateError struct{ Reason string }
 
 func (e *RecordingStateError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *RecordingStateError) Error() string { return e.Why }
+func (e *RecordingStateError) Error() string { return e.Reason }
 
 // RecordingStoppedError reports a recording that was stopped by an error. The file has the earlier
 // commands, although its end may be missing.

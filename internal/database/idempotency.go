@@ -72,7 +72,7 @@ func (i *Idempotency) checkRetry(tx storage.Tx, store *bundle.Store, batch *Batc
 		return err
 	}
 	if reason := r.hazard(batch); reason != "" {
-		return &UnsafeRetryError{ID: i.ID, Nodes: r.otherNodes, Why: reason}
+		return &UnsafeRetryError{ID: i.ID, Nodes: r.otherNodes, Reason: reason}
 	}
 	return nil
 }
@@ -153,14 +153,14 @@ func (r *retryCheck) isUnknownChange(e changevector.Entry) bool {
 
 // UnsafeRetryError reports a retry that could be applied twice. Nothing was written on this node.
 type UnsafeRetryError struct {
-	ID    receipt.ID
-	Nodes []string
-	Why   string
+	ID     receipt.ID
+	Nodes  []string
+	Reason string
 }
 
 func (e *UnsafeRetryError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *UnsafeRetryError) Error() string {
 	return fmt.Sprintf("write %s may have been applied on node %s, and %s: retry when that node is reachable", e.ID,
-		strings.Join(e.Nodes, " or "), e.Why)
+		strings.Join(e.Nodes, " or "), e.Reason)
 }

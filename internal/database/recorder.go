@@ -34,17 +34,17 @@ func (db *DB) StartRecording(name string) error {
 		return &RecordingNameError{Name: name}
 	}
 	if db.options.Encryption != nil {
-		return &RecordingStateError{Why: "the database is encrypted, and a recording would show its documents"}
+		return &RecordingStateError{Reason: "the database is encrypted, and a recording would show its documents"}
 	}
 	if db.recorder.Load() != nil {
-		return &RecordingStateError{Why: "another recording goes on: stop it first"}
+		return &RecordingStateError{Reason: "another recording goes on: stop it first"}
 	}
 	r, err := db.newRecorder(name)
 	if err != nil {
 		return err
 	}
 	if !db.recorder.CompareAndSwap(nil, r) {
-		return errors.Join(&RecordingStateError{Why: "another recording goes on: stop it first"}, r.file.Close(),
+		return errors.Join(&RecordingStateError{Reason: "another recording goes on: stop it first"}, r.file.Close(),
 			db.options.FS.Remove(r.path))
 	}
 	return nil
@@ -69,7 +69,7 @@ func (db *DB) newRecorder(name string) (*recorder, error) {
 	r.idle.L = &r.mu
 	file, err := db.options.FS.Open(r.path, vfs.Write|vfs.Create|vfs.Exclusive)
 	if errors.Is(err, fs.ErrExist) {
-		return nil, &RecordingStateError{Why: fmt.Sprintf("there is a recording called %q", name)}
+		return nil, &RecordingStateError{Reason: fmt.Sprintf("there is a recording called %q", name)}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("make recording %q: %w", name, wrapDiskFull(err))
@@ -87,7 +87,7 @@ func (db *DB) newRecorder(name string) (*recorder, error) {
 func (db *DB) StopRecording() error {
 	r := db.recorder.Swap(nil)
 	if r == nil {
-		return &RecordingStateError{Why: "nothing is being recorded"}
+		return &RecordingStateError{Reason: "nothing is being recorded"}
 	}
 	return r.stop()
 }

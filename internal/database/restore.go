@@ -86,7 +86,7 @@ func (c *Restore) findExisting(tx storage.Tx, store *bundle.Store) (docstore.Doc
 	switch collection := cmp.Or(importedCollection.Str(), docstore.EmptyCollection); {
 	case c.KeepOthers && existing.ID != c.In.Put.ID: // in the source of the import, these are two different keys
 		return existing, &docstore.InvalidIDError{
-			ID: c.In.Put.ID, Why: "IDs are case-insensitive, and " + strconv.Quote(existing.ID) +
+			ID: c.In.Put.ID, Reason: "IDs are case-insensitive, and " + strconv.Quote(existing.ID) +
 				" already exists; take the IDs from another field",
 		}
 	case strings.EqualFold(existing.Collection, collection):

@@ -66,7 +66,7 @@ func (pl *planner) evalCount(v rql.Value, fallback int) int {
 		}
 		n, ok := value.Int64()
 		if !ok || n < 0 {
-			pl.fail(&ParameterError{Pos: v.Pos, Name: v.Name, Why: "is not a non-negative integer, as limit and offset require"})
+			pl.fail(&ParameterError{Pos: v.Pos, Name: v.Name, Reason: "is not a non-negative integer, as limit and offset require"})
 		}
 		return int(n)
 	}

@@ -15,5 +15,5 @@ func (ps parameters) get(p *rql.Param) (jsondoc.Value, error) {
 			return v, nil
 		}
 	}
-	return jsondoc.Value{}, &ParameterError{Pos: p.Pos, Name: p.Name, Why: "has no value"}
+	return jsondoc.Value{}, &ParameterError{Pos: p.Pos, Name: p.Name, Reason: "has no value"}
 }

@@ -104,7 +104,7 @@ func (pl *planner) stringOperand(v rql.Value) stringOperand {
 		if err != nil {
 			pl.fail(err)
 		} else if value.Kind() != jsondoc.String {
-			pl.fail(&ParameterError{Pos: v.Pos, Name: v.Name, Why: "is not a text, as it has to be here"})
+			pl.fail(&ParameterError{Pos: v.Pos, Name: v.Name, Reason: "is not a text, as it has to be here"})
 		}
 		return stringOperand{text: value.Str()}
 	}

@@ -17,7 +17,7 @@ import (
 func RecoverCluster(o cluster.Options, commit bool) (plan cluster.Recovery, err error) {
 	l := layout{root: o.Dir}
 	if _, err := o.FS.Stat(path.Join(l.system(), storage.DataFileName)); errors.Is(err, fs.ErrNotExist) {
-		return plan, &cluster.RecoveryError{Why: fmt.Sprintf("%s is not the data directory of a server", o.Dir)}
+		return plan, &cluster.RecoveryError{Reason: fmt.Sprintf("%s is not the data directory of a server", o.Dir)}
 	}
 	lock, err := o.FS.Lock(l.lock())
 	if _, locked := errors.AsType[*vfs.LockedError](err); locked {

@@ -52,9 +52,9 @@ type message struct {
 }
 
 // MessageError reports a malformed gossip message, or one in an unknown format.
-type MessageError struct{ Why string }
+type MessageError struct{ Reason string }
 
-func (e *MessageError) Error() string { return "message about peers: " + e.Why }
+func (e *MessageError) Error() string { return "message about peers: " + e.Reason }
 
 func (m *message) encode() []byte {
 	size := 16 + versionBytesMax*len(m.versions)
@@ -90,7 +90,7 @@ func (e digestEntry) append(b []byte) []byte {
 // *MessageError.
 func decodeMessage(b []byte) (m message, err error) {
 	if len(b) < 2 || b[0] != messageVersion || b[1] > 1 {
-		return m, &MessageError{Why: fmt.Sprintf("it begins with % x", b[:min(2, len(b))])}
+		return m, &MessageError{Reason: fmt.Sprintf("it begins with % x", b[:min(2, len(b))])}
 	}
 	r := reader{rest: b[2:]}
 	m.fullDigest = b[1] == 1
@@ -100,12 +100,12 @@ func decodeMessage(b []byte) (m message, err error) {
 	for n := r.count(versionBytesMin + 2); n > 0 && !r.truncated; n-- {
 		u := update{digestEntry: r.digestEntry(), age: time.Duration(min(r.uvarint(), ageMillisMax)) * time.Millisecond}
 		if u.payload = r.take(r.count(1)); len(u.payload) > PayloadBytesMax {
-			return message{}, &MessageError{Why: fmt.Sprintf("a text has %d bytes", len(u.payload))}
+			return message{}, &MessageError{Reason: fmt.Sprintf("a text has %d bytes", len(u.payload))}
 		}
 		m.updates = append(m.updates, u)
 	}
 	if r.truncated || len(r.rest) > 0 {
-		return message{}, &MessageError{Why: "its lengths do not match"}
+		return message{}, &MessageError{Reason: "its lengths do not match"}
 	}
 	return m, nil
 }

@@ -101,9 +101,9 @@ const (
 )
 
 // RecordError reports a record that this node cannot decode.
-type RecordError struct{ Why string }
+type RecordError struct{ Reason string }
 
-func (e *RecordError) Error() string { return "what a node says of itself: " + e.Why }
+func (e *RecordError) Error() string { return "what a node says of itself: " + e.Reason }
 
 // Encode returns the record as a payload for Table.Round. Databases that do not fit are dropped,
 // and counted in Omitted.
@@ -182,10 +182,10 @@ func truncate(text string) string {
 // *RecordError.
 func DecodeRecord(payload []byte) (r Record, err error) {
 	if err := json.Unmarshal(payload, &r); err != nil {
-		return Record{}, &RecordError{Why: err.Error()}
+		return Record{}, &RecordError{Reason: err.Error()}
 	}
 	if r.Format != recordFormat {
-		return Record{}, &RecordError{Why: fmt.Sprintf("format %d is unknown: upgrade this node", r.Format)}
+		return Record{}, &RecordError{Reason: fmt.Sprintf("format %d is unknown: upgrade this node", r.Format)}
 	}
 	return r, nil
 }

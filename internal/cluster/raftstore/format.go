@@ -41,7 +41,7 @@ func appendKey(dst []byte, index uint64) []byte { return binary.BigEndian.Append
 
 func decodeKey(b []byte) (uint64, error) {
 	if len(b) != 8 {
-		return 0, &CorruptError{What: "log", Why: "has a key that is no index"}
+		return 0, &CorruptError{What: "log", Reason: "has a key that is no index"}
 	}
 	return binary.BigEndian.Uint64(b), nil
 }
@@ -56,11 +56,11 @@ func appendEntry(dst []byte, e *raftpb.Entry) []byte {
 // Data.
 func decodeEntry(index uint64, b []byte) (*raftpb.Entry, error) {
 	if len(b) < entryDataOff {
-		return nil, &CorruptError{What: "entry", Why: "is shorter than its header"}
+		return nil, &CorruptError{What: "entry", Reason: "is shorter than its header"}
 	}
 	kind := raftpb.EntryType(b[entryTypeOff])
 	if _, ok := raftpb.EntryType_name[int32(kind)]; !ok {
-		return nil, &CorruptError{What: "entry", Why: "has a type that only a newer version of Rookery may know"}
+		return nil, &CorruptError{What: "entry", Reason: "has a type that only a newer version of Rookery may know"}
 	}
 	e := &raftpb.Entry{Index: &index, Term: new(binary.BigEndian.Uint64(b)), Type: &kind}
 	if len(b) > entryDataOff {
@@ -72,7 +72,7 @@ func decodeEntry(index uint64, b []byte) (*raftpb.Entry, error) {
 // entryTerm decodes only the term of an entry.
 func entryTerm(b []byte) (uint64, error) {
 	if len(b) < entryDataOff {
-		return 0, &CorruptError{What: "entry", Why: "is shorter than its header"}
+		return 0, &CorruptError{What: "entry", Reason: "is shorter than its header"}
 	}
 	return binary.BigEndian.Uint64(b), nil
 }
@@ -88,7 +88,7 @@ func appendHardState(dst []byte, h *raftpb.HardState) []byte {
 
 func decodeHardState(b []byte) (*raftpb.HardState, error) {
 	if len(b) != hardStateBytes {
-		return nil, &CorruptError{What: "hard state", Why: "does not have 24 bytes"}
+		return nil, &CorruptError{What: "hard state", Reason: "does not have 24 bytes"}
 	}
 	return &raftpb.HardState{
 		Term:   new(binary.BigEndian.Uint64(b)),
@@ -110,7 +110,7 @@ func appendEntryID(dst []byte, id entryID) []byte {
 
 func decodeEntryID(b []byte) (entryID, error) {
 	if len(b) != entryIDBytes {
-		return entryID{}, &CorruptError{What: "compaction point", Why: "does not have 16 bytes"}
+		return entryID{}, &CorruptError{What: "compaction point", Reason: "does not have 16 bytes"}
 	}
 	return entryID{index: binary.BigEndian.Uint64(b), term: binary.BigEndian.Uint64(b[8:])}, nil
 }
@@ -124,7 +124,7 @@ func appendMetadata(dst []byte, m *raftpb.SnapshotMetadata) ([]byte, error) {
 func decodeMetadata(b []byte) (*raftpb.SnapshotMetadata, error) {
 	var m raftpb.SnapshotMetadata
 	if err := proto.Unmarshal(b, &m); err != nil {
-		return nil, &CorruptError{What: "snapshot metadata", Why: err.Error()}
+		return nil, &CorruptError{What: "snapshot metadata", Reason: err.Error()}
 	}
 	return raftpb.EnsureSnapshotMetadata(&m), nil
 }

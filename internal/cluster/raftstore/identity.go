@@ -44,10 +44,10 @@ func (s *Store) putIdentity(tx *storage.WriteTx, id Identity) error {
 
 func decodeIdentity(b []byte) (id Identity, err error) {
 	if err := json.Unmarshal(b, &id); err != nil {
-		return id, &CorruptError{What: "identity", Why: err.Error()}
+		return id, &CorruptError{What: "identity", Reason: err.Error()}
 	}
 	if id.RaftID == 0 || id.Tag == "" {
-		return id, &CorruptError{What: "identity", Why: "lacks the tag or the Raft id"}
+		return id, &CorruptError{What: "identity", Reason: "lacks the tag or the Raft id"}
 	}
 	return id, nil
 }

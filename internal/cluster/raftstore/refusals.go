@@ -45,7 +45,7 @@ func (s *Store) Refusals() (r Refusals, err error) {
 			return err
 		}
 		if err := json.Unmarshal(b, &r); err != nil {
-			return &CorruptError{What: "refusals by other nodes", Why: err.Error()}
+			return &CorruptError{What: "refusals by other nodes", Reason: err.Error()}
 		}
 		return nil
 	})

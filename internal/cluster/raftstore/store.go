@@ -59,7 +59,7 @@ func (s *Store) loadBounds(tx storage.Tx) error {
 	}
 	if first != s.compacted.index+1 {
 		return &CorruptError{
-			What: fmt.Sprintf("entry %d", s.compacted.index+1), Why: fmt.Sprintf("is missing: the log begins at %d", first),
+			What: fmt.Sprintf("entry %d", s.compacted.index+1), Reason: fmt.Sprintf("is missing: the log begins at %d", first),
 		}
 	}
 	if !c.Last() {
@@ -69,7 +69,7 @@ func (s *Store) loadBounds(tx storage.Tx) error {
 		return err
 	}
 	if s.lastIndex-first+1 != log.Entries() {
-		return &CorruptError{What: "log", Why: fmt.Sprintf("has %d entries from %d to %d", log.Entries(), first, s.lastIndex)}
+		return &CorruptError{What: "log", Reason: fmt.Sprintf("has %d entries from %d to %d", log.Entries(), first, s.lastIndex)}
 	}
 	return nil
 }
@@ -158,7 +158,7 @@ func readTerm(tx storage.Tx, i uint64) (uint64, error) {
 }
 
 func missingEntryError(i uint64) error {
-	return &CorruptError{What: fmt.Sprintf("entry %d", i), Why: "is missing"}
+	return &CorruptError{What: fmt.Sprintf("entry %d", i), Reason: "is missing"}
 }
 
 // Entries returns as many of the entries from lo to hi-1 as fit in maxBytes, but at least one.

@@ -214,7 +214,7 @@ func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, 
 	}
 	for _, id := range []string{cmd.DatabaseID, cmd.TopologyID, cmd.ClusterTransactionID} {
 		if !validDatabaseID(id) {
-			return nil, nil, &InvalidCommandError{Field: "DatabaseID", Why: fmt.Sprintf("%q is not 16 bytes in base64", id)}
+			return nil, nil, &InvalidCommandError{Field: "DatabaseID", Reason: fmt.Sprintf("%q is not 16 bytes in base64", id)}
 		}
 	}
 	r, err := parseRecord(cmd.Record)
@@ -222,7 +222,7 @@ func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, 
 		return nil, nil, err
 	}
 	if r.encrypted != nil && *r.encrypted != cmd.Encrypted {
-		return nil, nil, &InvalidCommandError{Field: "Record.Encrypted", Why: "does not agree with how the database would be kept"}
+		return nil, nil, &InvalidCommandError{Field: "Record.Encrypted", Reason: "does not agree with how the database would be kept"}
 	}
 	members, err := s.chooseMembers(r.members, cmd.ReplicationFactor, cmd.Prefer)
 	if err != nil {
@@ -261,7 +261,7 @@ func (s *State) chooseMembers(requested []string, factor int, prefer string) ([]
 			return nil, &NodeMissingError{Tag: tag}
 		}
 		if slices.Contains(requested[:i], tag) {
-			return nil, &InvalidCommandError{Field: "Record.Topology", Why: fmt.Sprintf("member %s stands there twice", tag)}
+			return nil, &InvalidCommandError{Field: "Record.Topology", Reason: fmt.Sprintf("member %s stands there twice", tag)}
 		}
 	}
 	if len(requested) > 0 {
@@ -270,7 +270,7 @@ func (s *State) chooseMembers(requested []string, factor int, prefer string) ([]
 	factor = max(factor, 1)
 	if factor > len(s.Nodes) {
 		return nil, &InvalidCommandError{
-			Field: "replicationFactor", Why: fmt.Sprintf("%d copies need as many nodes, the cluster has %d", factor, len(s.Nodes)),
+			Field: "replicationFactor", Reason: fmt.Sprintf("%d copies need as many nodes, the cluster has %d", factor, len(s.Nodes)),
 		}
 	}
 	replicaCounts := map[string]int{}
@@ -317,7 +317,7 @@ func (s *State) updateDatabase(e Entry, cmd UpdateDatabase) (*State, []Outcome, 
 	}
 	if r.encrypted != nil && *r.encrypted != d.Encrypted {
 		return nil, nil, &InvalidCommandError{
-			Field: "Record.Encrypted", Why: "cannot be changed; make a new database that is encrypted, or is not, and copy the documents",
+			Field: "Record.Encrypted", Reason: "cannot be changed; make a new database that is encrypted, or is not, and copy the documents",
 		}
 	}
 	if d, err = d.withRecord(e, r); err != nil {
@@ -430,7 +430,7 @@ func (s *State) setDisabled(e Entry, cmd SetDisabled) (*State, []Outcome, error)
 func (s *State) setLockMode(e Entry, cmd SetLockMode) (*State, []Outcome, error) {
 	if !cmd.Mode.valid() {
 		return nil, nil, &InvalidCommandError{
-			Field: "Mode", Why: fmt.Sprintf("%q is not Unlock, PreventDeletesIgnore or PreventDeletesError", cmd.Mode),
+			Field: "Mode", Reason: fmt.Sprintf("%q is not Unlock, PreventDeletesIgnore or PreventDeletesError", cmd.Mode),
 		}
 	}
 	list, err := s.findAll(cmd.Names)
@@ -454,7 +454,7 @@ func (s *State) putSettings(e Entry, cmd PutSettings) (*State, []Outcome, error)
 	}
 	settings, err := ParseSettings(cmd.Settings)
 	if err != nil {
-		return nil, nil, &InvalidCommandError{Field: "Settings", Why: err.Error()}
+		return nil, nil, &InvalidCommandError{Field: "Settings", Reason: err.Error()}
 	}
 	next := d.modifiedBy(e)
 	next.Settings = settings
@@ -487,13 +487,13 @@ func (s *State) putRecordFields(e Entry, cmd PutRecordFields) (*State, []Outcome
 	}
 	properties, err := parseObject(cmd.Fields)
 	if err != nil {
-		return nil, nil, &InvalidCommandError{Field: "Fields", Why: err.Error()}
+		return nil, nil, &InvalidCommandError{Field: "Fields", Reason: err.Error()}
 	}
 	next := d.modifiedBy(e)
 	next.opaque = slices.Clone(d.opaque)
 	for _, p := range properties {
 		if isInterpreted(p.name) {
-			return nil, nil, &InvalidCommandError{Field: p.name, Why: "has a command of its own, or cannot be changed"}
+			return nil, nil, &InvalidCommandError{Field: p.name, Reason: "has a command of its own, or cannot be changed"}
 		}
 		next.opaque = slices.DeleteFunc(next.opaque, func(old property) bool { return old.name == p.name })
 		if string(p.value) != "null" {
@@ -532,7 +532,7 @@ func (s *State) findAll(names []string) ([]*Database, error) {
 
 func checkNames(names []string) error {
 	if len(names) == 0 || len(names) > namesMax {
-		return &InvalidCommandError{Field: "DatabaseNames", Why: fmt.Sprintf("has %d names; 1 to %d are possible", len(names), namesMax)}
+		return &InvalidCommandError{Field: "DatabaseNames", Reason: fmt.Sprintf("has %d names; 1 to %d are possible", len(names), namesMax)}
 	}
 	return nil
 }

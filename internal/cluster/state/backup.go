@@ -159,8 +159,10 @@ func (e *BackupMissingError) Error() string {
 }
 
 // BackupConflictError reports a change that conflicts with the current state of a backup schedule.
-type BackupConflictError struct{ Name, Why string }
+type BackupConflictError struct{ Name, Reason string }
 
 func (e *BackupConflictError) Kind() fault.Kind { return fault.Conflict }
 
-func (e *BackupConflictError) Error() string { return fmt.Sprintf("backup task %q %s", e.Name, e.Why) }
+func (e *BackupConflictError) Error() string {
+	return fmt.Sprintf("backup task %q %s", e.Name, e.Reason)
+}

@@ -70,7 +70,7 @@ func (s *State) putBackup(e Entry, cmd PutBackup) (*State, []Outcome, error) {
 		return nil, nil, d.checkOwnBackup(old.Task())
 	}
 	if prefix := strings.ToLower(ServerWidePrefix); strings.HasPrefix(strings.ToLower(cmd.Backup.Name), prefix) {
-		return nil, nil, &InvalidCommandError{Field: "Name", Why: fmt.Sprintf("must not start with %q", ServerWidePrefix)}
+		return nil, nil, &InvalidCommandError{Field: "Name", Reason: fmt.Sprintf("must not start with %q", ServerWidePrefix)}
 	}
 	b, err := prepareBackup(e, cmd.Backup, slices.DeleteFunc(slices.Clone(d.Backups), func(b Backup) bool { return b.ServerWide }))
 	if err != nil {
@@ -91,14 +91,14 @@ func prepareBackup(e Entry, b Backup, existing []Backup) (Backup, error) {
 		return b, err
 	}
 	if slices.ContainsFunc(existing, func(o Backup) bool { return o.ID != b.ID && strings.EqualFold(o.Name, b.Name) }) {
-		return b, &BackupConflictError{Name: b.Name, Why: "already exists: send its TaskId to change it, or choose another name"}
+		return b, &BackupConflictError{Name: b.Name, Reason: "already exists: send its TaskId to change it, or choose another name"}
 	}
 	b.ServerWide = false
 	i := slices.IndexFunc(existing, func(o Backup) bool { return o.ID == b.ID })
 	switch {
 	case b.ID == 0 && len(existing) >= BackupsMax:
 		return b, &InvalidCommandError{
-			Field: "Backup", Why: fmt.Sprintf("would exceed the limit of %d backup tasks: delete unused ones", BackupsMax),
+			Field: "Backup", Reason: fmt.Sprintf("would exceed the limit of %d backup tasks: delete unused ones", BackupsMax),
 		}
 	case b.ID == 0:
 		b.ID, b.Etag, b.CreatedAt = e.Index, e.Index, e.At
@@ -108,7 +108,7 @@ func prepareBackup(e Entry, b Backup, existing []Backup) (Backup, error) {
 	}
 	old := existing[i]
 	if b.Etag != old.Etag {
-		return b, &BackupConflictError{Name: old.Name, Why: reasonConcurrentChange}
+		return b, &BackupConflictError{Name: old.Name, Reason: reasonConcurrentChange}
 	}
 	if b.Name != old.Name || b.ByOperator != old.ByOperator || !bytes.Equal(b.Definition, old.Definition) ||
 		!bytes.Equal(b.Secrets, old.Secrets) {
@@ -167,7 +167,7 @@ func (d *Database) checkOwnBackup(name TaskName) error {
 	case d.isOrphanTask(name):
 		return &BackupMissingError{Name: name.Name}
 	case b.ServerWide:
-		return &BackupConflictError{Name: b.Name, Why: ReasonServerWide}
+		return &BackupConflictError{Name: b.Name, Reason: ReasonServerWide}
 	}
 	return nil
 }
@@ -229,9 +229,9 @@ func (s *State) checkServerWide(assignment, previous Assignment, excluded []stri
 	case assignment.Mentor != "" && !isNode && previous.Mentor != assignment.Mentor:
 		return &NodeMissingError{Tag: assignment.Mentor}
 	case assignment.Mentor == "" && assignment.Pinned:
-		return &InvalidCommandError{Field: "Pinned", Why: "needs a preferred node"}
+		return &InvalidCommandError{Field: "Pinned", Reason: "needs a preferred node"}
 	case len(excluded) > namesMax:
-		return &InvalidCommandError{Field: "ExcludedDatabases", Why: fmt.Sprintf("has more than %d names", namesMax)}
+		return &InvalidCommandError{Field: "ExcludedDatabases", Reason: fmt.Sprintf("has more than %d names", namesMax)}
 	}
 	for _, name := range excluded {
 		if err := ValidateName(name); err != nil {

@@ -25,7 +25,7 @@ func newClientConfiguration(text json.RawMessage, etag uint64) (*ClientConfigura
 	}
 	fields, err := parseObject(text)
 	if err != nil {
-		return nil, &InvalidCommandError{Field: "Client", Why: err.Error()}
+		return nil, &InvalidCommandError{Field: "Client", Reason: err.Error()}
 	}
 	out := append([]byte(`{"Etag":`), strconv.FormatUint(etag, 10)...)
 	for _, f := range fields {

@@ -37,11 +37,11 @@ func (PutCode) Type() string { return "PutCode" }
 
 func (s *State) putCode(e Entry, cmd PutCode) (*State, []Outcome, error) {
 	if cmd.Kind != Analyzers && cmd.Kind != Sorters {
-		return nil, nil, &InvalidCommandError{Field: "Kind", Why: fmt.Sprintf("%q is neither %s nor %s", cmd.Kind, Analyzers, Sorters)}
+		return nil, nil, &InvalidCommandError{Field: "Kind", Reason: fmt.Sprintf("%q is neither %s nor %s", cmd.Kind, Analyzers, Sorters)}
 	}
 	put, err := parseOptionalObject(cmd.Put)
 	if err != nil {
-		return nil, nil, &InvalidCommandError{Field: "Put", Why: err.Error()}
+		return nil, nil, &InvalidCommandError{Field: "Put", Reason: err.Error()}
 	}
 	if cmd.Name == "" {
 		merged, changed := mergeProperties(s.code[cmd.Kind], put, cmd.Remove)
@@ -60,7 +60,7 @@ func (s *State) putCode(e Entry, cmd PutCode) (*State, []Outcome, error) {
 	}
 	existing, err := parseOptionalObject(d.Field(string(cmd.Kind)))
 	if err != nil {
-		return nil, nil, &InvalidCommandError{Field: "Record." + string(cmd.Kind), Why: err.Error()}
+		return nil, nil, &InvalidCommandError{Field: "Record." + string(cmd.Kind), Reason: err.Error()}
 	}
 	merged, changed := mergeProperties(existing, put, cmd.Remove)
 	if !changed {

@@ -94,7 +94,7 @@ func (DeleteConnectionString) ClusterVersion() int { return OngoingVersion }
 // Check returns an *InvalidCommandError if c is invalid in every State.
 func (c *ConnectionString) Check() error {
 	if !slices.Contains(ConnectionTypes, c.Type) {
-		return &InvalidCommandError{Field: "Type", Why: "must be one of " + strings.Join(ConnectionTypes, ", ")}
+		return &InvalidCommandError{Field: "Type", Reason: "must be one of " + strings.Join(ConnectionTypes, ", ")}
 	}
 	return cmp.Or(checkDefinition(c.Name, c.Definition, c.Secrets, connectionBytesMax), checkNoPrefix(c.Name, ServerWideConnectionPrefix))
 }
@@ -111,15 +111,15 @@ func (s *State) putConnectionString(e Entry, cmd PutConnectionString) (*State, [
 	old, exists := d.ConnectionString(c.ConnectionName)
 	switch err := c.Check(); {
 	case old.ServerWide:
-		return nil, nil, &ConnectionConflictError{Name: old.Name, Why: ReasonServerWide}
+		return nil, nil, &ConnectionConflictError{Name: old.Name, Reason: ReasonServerWide}
 	case err != nil:
 		return nil, nil, err
 	case c.Etag != 0 && c.Etag != old.Etag:
-		return nil, nil, &ConnectionConflictError{Name: c.Name, Why: reasonConcurrentChange}
+		return nil, nil, &ConnectionConflictError{Name: c.Name, Reason: reasonConcurrentChange}
 	case !exists && ownCount >= ConnectionStringsMax:
 		return nil, nil, &InvalidCommandError{
-			Field: "ConnectionString",
-			Why:   fmt.Sprintf("would exceed the limit of %d connection strings: delete unused ones", ConnectionStringsMax),
+			Field:  "ConnectionString",
+			Reason: fmt.Sprintf("would exceed the limit of %d connection strings: delete unused ones", ConnectionStringsMax),
 		}
 	}
 	c.ServerWide = false
@@ -174,10 +174,10 @@ func (s *State) deleteConnectionString(e Entry, cmd DeleteConnectionString) (*St
 	case !exists && !wasOpaque:
 		return nil, nil, d.MissingConnectionError(cmd.String)
 	case old.ServerWide:
-		return nil, nil, &ConnectionConflictError{Name: old.Name, Why: ReasonServerWide}
+		return nil, nil, &ConnectionConflictError{Name: old.Name, Reason: ReasonServerWide}
 	case exists && len(d.TasksUsingConnection(cmd.String)) > 0:
 		return nil, nil, &ConnectionConflictError{
-			Name: old.Name, Why: "is used by " + quoteFirstFew(d.TasksUsingConnection(cmd.String)) + ": delete or change each task that uses it first",
+			Name: old.Name, Reason: "is used by " + quoteFirstFew(d.TasksUsingConnection(cmd.String)) + ": delete or change each task that uses it first",
 		}
 	}
 	d = d.modifiedBy(e)
@@ -246,10 +246,10 @@ func (e *ConnectionMissingError) Error() string {
 
 // ConnectionConflictError reports a change that conflicts with the current state of a connection
 // string.
-type ConnectionConflictError struct{ Name, Why string }
+type ConnectionConflictError struct{ Name, Reason string }
 
 func (e *ConnectionConflictError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *ConnectionConflictError) Error() string {
-	return fmt.Sprintf("connection string %q %s", e.Name, e.Why)
+	return fmt.Sprintf("connection string %q %s", e.Name, e.Reason)
 }

@@ -30,7 +30,7 @@ func (s *State) moveReplica(e Entry, cmd MoveReplica) (*State, []Outcome, error)
 		return nil, nil, err
 	}
 	if n, _ := s.Node(cmd.From); !n.MovesReplicas || !d.Topology.Has(cmd.From) {
-		return nil, nil, &InvalidCommandError{Field: "From", Why: "is not a node that is moving a replica of this database"}
+		return nil, nil, &InvalidCommandError{Field: "From", Reason: "is not a node that is moving a replica of this database"}
 	}
 	if to, ok := d.Topology.MoveTarget(cmd.From); ok {
 		return s, doneOutcomes(to), nil

@@ -52,11 +52,13 @@ func (e *RecordConflictError) Error() string {
 }
 
 // InvalidNameError reports an invalid database name.
-type InvalidNameError struct{ Name, Why string }
+type InvalidNameError struct{ Name, Reason string }
 
 func (e *InvalidNameError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *InvalidNameError) Error() string { return fmt.Sprintf("database name %q %s", e.Name, e.Why) }
+func (e *InvalidNameError) Error() string {
+	return fmt.Sprintf("database name %q %s", e.Name, e.Reason)
+}
 
 // LockModeError reports a database that is protected from deletion.
 type LockModeError struct{ Name string }
@@ -69,13 +71,13 @@ func (e *LockModeError) Error() string {
 
 // InvalidCommandError reports a command with an invalid field. Nothing was changed.
 type InvalidCommandError struct {
-	Field string // the invalid field, such as "Record" or "Settings"
-	Why   string
+	Field  string // the invalid field, such as "Record" or "Settings"
+	Reason string
 }
 
 func (e *InvalidCommandError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *InvalidCommandError) Error() string { return e.Field + ": " + e.Why }
+func (e *InvalidCommandError) Error() string { return e.Field + ": " + e.Reason }
 
 // NodeMissingError reports a node that is not in the cluster, or has no replica of the database.
 type NodeMissingError struct {

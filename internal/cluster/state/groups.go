@@ -256,7 +256,7 @@ func (s *State) reorderMembers(e Entry, cmd ReorderMembers) (*State, []Outcome, 
 	}
 	if a, b := slices.Sorted(slices.Values(cmd.Order)), slices.Sorted(slices.Values(d.Topology.Members)); !slices.Equal(a, b) {
 		return nil, nil, &InvalidCommandError{
-			Field: "MembersOrder", Why: fmt.Sprintf("is %v, and the members are %v", cmd.Order, d.Topology.Members),
+			Field: "MembersOrder", Reason: fmt.Sprintf("is %v, and the members are %v", cmd.Order, d.Topology.Members),
 		}
 	}
 	next := d.withNewStamp(e)

@@ -41,11 +41,11 @@ func (s *State) putIndexes(e Entry, cmd PutIndexes) (*State, []Outcome, error) {
 	}{{staticIndexes, cmd.Static}, {automaticIndexes, cmd.Automatic}} {
 		put, err := parseOptionalObject(kind.put)
 		if err != nil {
-			return nil, nil, &InvalidCommandError{Field: kind.propertyName, Why: err.Error()}
+			return nil, nil, &InvalidCommandError{Field: kind.propertyName, Reason: err.Error()}
 		}
 		existing, err := parseOptionalObject(next.Field(kind.propertyName))
 		if err != nil {
-			return nil, nil, &InvalidCommandError{Field: "Record." + kind.propertyName, Why: err.Error()}
+			return nil, nil, &InvalidCommandError{Field: "Record." + kind.propertyName, Reason: err.Error()}
 		}
 		merged, kindChanged := mergeProperties(existing, put, cmd.Remove)
 		if !kindChanged {
@@ -108,7 +108,7 @@ func (d *Database) setObjectProperty(name string, properties []property) {
 func (d *Database) updateIndexHistory(at time.Time, put []property, remove []string) error {
 	history, err := parseOptionalObject(d.Field(indexHistory))
 	if err != nil {
-		return &InvalidCommandError{Field: "Record." + indexHistory, Why: err.Error()}
+		return &InvalidCommandError{Field: "Record." + indexHistory, Reason: err.Error()}
 	}
 	history, _ = mergeProperties(history, nil, remove)
 	for _, p := range put {
@@ -116,7 +116,7 @@ func (d *Database) updateIndexHistory(at time.Time, put []property, remove []str
 		var versions []json.RawMessage
 		if i >= 0 {
 			if err := json.Unmarshal(history[i].value, &versions); err != nil {
-				return &InvalidCommandError{Field: "Record." + indexHistory, Why: err.Error()}
+				return &InvalidCommandError{Field: "Record." + indexHistory, Reason: err.Error()}
 			}
 			history = slices.Delete(history, i, i+1)
 		}

@@ -12,7 +12,7 @@ import (
 // " < > |. It must not start or end with a space, end with a dot, or be a reserved device name on
 // Windows, with or without an extension.
 func ValidateName(name string) error {
-	invalid := func(reason string) error { return &InvalidNameError{Name: name, Why: reason} }
+	invalid := func(reason string) error { return &InvalidNameError{Name: name, Reason: reason} }
 	switch {
 	case name == "":
 		return invalid("is empty")

@@ -67,7 +67,7 @@ func (s *State) setNodeURL(e Entry, cmd SetNodeURL) (*State, []Outcome, error) {
 
 func checkAddresses(url, address string) error {
 	if len(url) > urlBytesMax || len(address) > urlBytesMax {
-		return &InvalidCommandError{Field: "URL", Why: fmt.Sprintf("is longer than %d bytes", urlBytesMax)}
+		return &InvalidCommandError{Field: "URL", Reason: fmt.Sprintf("is longer than %d bytes", urlBytesMax)}
 	}
 	return nil
 }
@@ -87,7 +87,7 @@ func (s *State) withNode(e Entry, node Node) *State {
 
 func (s *State) addNode(e Entry, cmd AddNode) (*State, []Outcome, error) {
 	if cmd.RaftID == 0 || cmd.Instance == "" || cmd.Address == "" {
-		return nil, nil, &InvalidCommandError{Field: "Node", Why: "lacks its Raft id, instance or address"}
+		return nil, nil, &InvalidCommandError{Field: "Node", Reason: "lacks its Raft id, instance or address"}
 	}
 	if err := checkAddresses(cmd.URL, cmd.Address); err != nil {
 		return nil, nil, err
@@ -99,7 +99,7 @@ func (s *State) addNode(e Entry, cmd AddNode) (*State, []Outcome, error) {
 	}
 	tag := cmp.Or(cmd.Tag, s.ReservedTag(cmd.URL), s.nextTag())
 	if !validTag(tag) {
-		return nil, nil, &InvalidCommandError{Field: "Tag", Why: fmt.Sprintf("%q is not 1 to %d upper-case letters", tag, tagBytesMax)}
+		return nil, nil, &InvalidCommandError{Field: "Tag", Reason: fmt.Sprintf("%q is not 1 to %d upper-case letters", tag, tagBytesMax)}
 	}
 	if _, ok := s.findNode(tag); ok {
 		return nil, nil, &NodeExistsError{Tag: tag}
@@ -157,9 +157,9 @@ func (s *State) changeRole(e Entry, cmd ChangeRole) (*State, []Outcome, error) {
 	}
 	switch {
 	case cmd.Role != Member && cmd.Role != Watcher && cmd.Role != Promotable:
-		return nil, nil, &InvalidCommandError{Field: "Role", Why: fmt.Sprintf("%q is none", cmd.Role)}
+		return nil, nil, &InvalidCommandError{Field: "Role", Reason: fmt.Sprintf("%q is none", cmd.Role)}
 	case cmd.Role != Member && s.countVotersExcept(cmd.Tag) == 0:
-		return nil, nil, &InvalidCommandError{Field: "Role", Why: "node " + cmd.Tag + " is the last one that votes"}
+		return nil, nil, &InvalidCommandError{Field: "Role", Reason: "node " + cmd.Tag + " is the last one that votes"}
 	}
 	node := s.Nodes[i]
 	node.Role = cmd.Role
@@ -172,7 +172,7 @@ func (s *State) removeNode(e Entry, cmd RemoveNode) (*State, []Outcome, error) {
 		return nil, nil, &NodeMissingError{Tag: cmd.Tag}
 	}
 	if s.countVotersExcept(cmd.Tag) == 0 {
-		return nil, nil, &InvalidCommandError{Field: "Tag", Why: "node " + cmd.Tag + " is the last one that votes"}
+		return nil, nil, &InvalidCommandError{Field: "Tag", Reason: "node " + cmd.Tag + " is the last one that votes"}
 	}
 	next := *s
 	next.Nodes = slices.Delete(slices.Clone(s.Nodes), i, i+1)

@@ -134,8 +134,8 @@ func (SetDynamicDistribution) Type() string { return "SetDynamicDistribution" }
 func (SetDynamicDistribution) ClusterVersion() int { return ObserverVersion }
 
 var errDynamicEncrypted = &InvalidCommandError{
-	Field: "DynamicNodesDistribution",
-	Why:   "cannot be enabled for an encrypted database, whose key goes only to nodes that you choose: add replicas yourself",
+	Field:  "DynamicNodesDistribution",
+	Reason: "cannot be enabled for an encrypted database, whose key goes only to nodes that you choose: add replicas yourself",
 }
 
 func (s *State) setDynamicDistribution(e Entry, cmd SetDynamicDistribution) (*State, []Outcome, error) {

@@ -28,10 +28,10 @@ const (
 
 // OngoingKind describes a kind of ongoing task.
 type OngoingKind struct {
-	Name       string
-	Member     string // the record property from which clients read such tasks
-	Connection string // the type of their connection strings; empty if they have none
-	IsEtl      bool
+	Name           string
+	RecordProperty string // the record property from which clients read such tasks
+	ConnectionType string // the type of their connection strings; empty if they have none
+	IsEtl          bool
 }
 
 // OngoingKinds lists all kinds of ongoing tasks.
@@ -119,13 +119,13 @@ func findFirst[T any](list []T, match func(T) bool) (found T, ok bool) {
 func (t *OngoingTask) Check() error {
 	switch kind, ok := FindOngoingKind(t.Kind); {
 	case !ok || kind.Name != t.Kind:
-		return &InvalidCommandError{Field: "Kind", Why: fmt.Sprintf("%q is no kind of ongoing task", t.Kind)}
-	case kind.Connection != t.ConnectionString.Type || (kind.Connection == "") != (t.ConnectionString.Name == ""):
+		return &InvalidCommandError{Field: "Kind", Reason: fmt.Sprintf("%q is no kind of ongoing task", t.Kind)}
+	case kind.ConnectionType != t.ConnectionString.Type || (kind.ConnectionType == "") != (t.ConnectionString.Name == ""):
 		return &InvalidCommandError{
-			Field: "ConnectionStringName", Why: fmt.Sprintf("must name a connection string of type %q", kind.Connection),
+			Field: "ConnectionStringName", Reason: fmt.Sprintf("must name a connection string of type %q", kind.ConnectionType),
 		}
 	case len(t.ConnectionString.Name) > taskNameBytesMax:
-		return &InvalidCommandError{Field: "ConnectionStringName", Why: "is too long"}
+		return &InvalidCommandError{Field: "ConnectionStringName", Reason: "is too long"}
 	}
 	return checkDefinition(t.Name, t.Definition, t.Secrets, ongoingBytesMax)
 }
@@ -135,12 +135,12 @@ func checkDefinition(name string, definition json.RawMessage, secrets []byte, by
 	case strings.TrimSpace(name) == "" || len(name) > definedNameBytesMax || !utf8.ValidString(name) ||
 		strings.ContainsFunc(name, unicode.IsControl):
 		return &InvalidCommandError{
-			Field: "Name", Why: fmt.Sprintf("must have 1 to %d bytes, and no control characters", definedNameBytesMax),
+			Field: "Name", Reason: fmt.Sprintf("must have 1 to %d bytes, and no control characters", definedNameBytesMax),
 		}
 	case len(definition)+len(secrets) > bytesMax:
-		return &InvalidCommandError{Field: "Definition", Why: fmt.Sprintf("is larger than %d bytes", bytesMax)}
+		return &InvalidCommandError{Field: "Definition", Reason: fmt.Sprintf("is larger than %d bytes", bytesMax)}
 	case err != nil:
-		return &InvalidCommandError{Field: "Definition", Why: err.Error()}
+		return &InvalidCommandError{Field: "Definition", Reason: err.Error()}
 	}
 	return nil
 }
@@ -177,8 +177,8 @@ func (e *OngoingMissingError) Error() string {
 }
 
 // OngoingConflictError reports a change that conflicts with the current state of an ongoing task.
-type OngoingConflictError struct{ Name, Why string }
+type OngoingConflictError struct{ Name, Reason string }
 
 func (e *OngoingConflictError) Kind() fault.Kind { return fault.Conflict }
 
-func (e *OngoingConflictError) Error() string { return fmt.Sprintf("task %q %s", e.Name, e.Why) }
+func (e *OngoingConflictError) Error() string { return fmt.Sprintf("task %q %s", e.Name, e.Reason) }

@@ -66,7 +66,7 @@ func (s *State) putOngoingTask(e Entry, cmd PutOngoingTask) (*State, []Outcome, 
 		return nil, nil, err
 	}
 	if old, _ := d.OngoingByKey(cmd.Task.Key); old.ServerWide {
-		return nil, nil, &OngoingConflictError{Name: old.Name, Why: ReasonServerWide}
+		return nil, nil, &OngoingConflictError{Name: old.Name, Reason: ReasonServerWide}
 	}
 	t, err := prepareOngoing(e, cmd.Task,
 		slices.DeleteFunc(slices.Clone(d.Ongoing), func(t OngoingTask) bool { return t.ServerWide }), OngoingMax)
@@ -74,7 +74,7 @@ func (s *State) putOngoingTask(e Entry, cmd PutOngoingTask) (*State, []Outcome, 
 		return nil, nil, err
 	}
 	kind, _ := FindOngoingKind(t.Kind)
-	d = d.withoutOpaqueTask(kind.Member, t.Name).modifiedBy(e)
+	d = d.withoutOpaqueTask(kind.RecordProperty, t.Name).modifiedBy(e)
 	if err := d.changeTask(e, d.setOngoing(e, t), ChangeTask{Paused: cmd.Paused, Assign: cmd.Assign, Restart: cmd.Progress}); err != nil {
 		return nil, nil, err
 	}
@@ -83,7 +83,7 @@ func (s *State) putOngoingTask(e Entry, cmd PutOngoingTask) (*State, []Outcome, 
 
 func checkNoPrefix(name, prefix string) error {
 	if len(name) >= len(prefix) && strings.EqualFold(name[:len(prefix)], prefix) {
-		return &InvalidCommandError{Field: "Name", Why: fmt.Sprintf("must not start with %q", prefix)}
+		return &InvalidCommandError{Field: "Name", Reason: fmt.Sprintf("must not start with %q", prefix)}
 	}
 	return nil
 }
@@ -93,7 +93,7 @@ func checkNoPrefix(name, prefix string) error {
 func (d *Database) checkTaskConnection(t OngoingTask, mayBeMissing bool) error {
 	switch _, ok := d.ConnectionString(t.ConnectionString); {
 	case checkNoPrefix(t.ConnectionString.Name, ServerWideConnectionPrefix) != nil:
-		return &ConnectionConflictError{Name: t.ConnectionString.Name, Why: "belongs to a server-wide task: give this task one of its own"}
+		return &ConnectionConflictError{Name: t.ConnectionString.Name, Reason: "belongs to a server-wide task: give this task one of its own"}
 	case !ok && !mayBeMissing && t.ConnectionString.Type != "":
 		return d.MissingConnectionError(t.ConnectionString)
 	}
@@ -114,7 +114,7 @@ func prepareOngoing(e Entry, t OngoingTask, existing []OngoingTask, countMax int
 		}
 		if size += len(o.Definition); strings.EqualFold(o.Name, t.Name) {
 			return t, &OngoingConflictError{
-				Name: o.Name, Why: fmt.Sprintf("already exists, with the type %s and the TaskId %d: send that to change it, or choose another name",
+				Name: o.Name, Reason: fmt.Sprintf("already exists, with the type %s and the TaskId %d: send that to change it, or choose another name",
 					o.Kind, o.ID),
 			}
 		}
@@ -123,20 +123,20 @@ func prepareOngoing(e Entry, t OngoingTask, existing []OngoingTask, countMax int
 	switch {
 	case size > allOngoingBytesMax:
 		return t, &InvalidCommandError{
-			Field: "Definition", Why: fmt.Sprintf("would make those of all ongoing tasks larger than %d bytes", allOngoingBytesMax),
+			Field: "Definition", Reason: fmt.Sprintf("would make those of all ongoing tasks larger than %d bytes", allOngoingBytesMax),
 		}
 	case t.Key == 0 && len(existing) >= countMax:
-		return t, &InvalidCommandError{Field: "Task", Why: fmt.Sprintf("would exceed the limit of %d tasks: delete unused ones", countMax)}
+		return t, &InvalidCommandError{Field: "Task", Reason: fmt.Sprintf("would exceed the limit of %d tasks: delete unused ones", countMax)}
 	case t.Key == 0:
 		old = OngoingTask{Key: e.Index, ID: e.Index, CreatedAt: e.At}
 	case !exists:
 		return t, &OngoingMissingError{TaskName: t.Task()}
 	case t.Kind != old.Kind:
 		return t, &OngoingConflictError{
-			Name: old.Name, Why: fmt.Sprintf("has the type %s, which cannot be changed: delete it, and create another", old.Kind),
+			Name: old.Name, Reason: fmt.Sprintf("has the type %s, which cannot be changed: delete it, and create another", old.Kind),
 		}
 	case t.Etag != old.Etag:
-		return t, &OngoingConflictError{Name: old.Name, Why: reasonConcurrentChange}
+		return t, &OngoingConflictError{Name: old.Name, Reason: reasonConcurrentChange}
 	}
 	t.Key, t.ID, t.CreatedAt, t.History, t.ServerWide = old.Key, old.ID, old.CreatedAt, old.History, false
 	if kind, _ := FindOngoingKind(t.Kind); kind.IsEtl {
@@ -206,7 +206,7 @@ func (s *State) deleteOngoingTask(e Entry, cmd DeleteOngoingTask) (*State, []Out
 	case !ok:
 		return nil, nil, &OngoingMissingError{ID: cmd.Key}
 	case t.ServerWide:
-		return nil, nil, &OngoingConflictError{Name: t.Name, Why: ReasonServerWide}
+		return nil, nil, &OngoingConflictError{Name: t.Name, Reason: ReasonServerWide}
 	}
 	d.removeOngoing(t)
 	return s.withDatabase(d.modifiedBy(e)), doneOutcomes(t.Name), nil
@@ -222,7 +222,7 @@ func (d *Database) prepareOngoingChange(e Entry, cmd ChangeTask) (*Database, err
 	case cmd.Paused == nil && cmd.Assign == nil:
 		return d, nil
 	case t.ServerWide:
-		return nil, &OngoingConflictError{Name: t.Name, Why: ReasonServerWide}
+		return nil, &OngoingConflictError{Name: t.Name, Reason: ReasonServerWide}
 	}
 	return d.modifiedBy(e), nil
 }

@@ -85,14 +85,14 @@ func parseRecord(text json.RawMessage) (record, error) {
 	}
 	properties, err := parseObject(text)
 	if err != nil {
-		return r, &InvalidCommandError{Field: "Record", Why: err.Error()}
+		return r, &InvalidCommandError{Field: "Record", Reason: err.Error()}
 	}
 	for _, p := range properties {
 		if string(p.value) == "null" {
 			continue
 		}
 		if err := r.setProperty(p); err != nil {
-			return r, &InvalidCommandError{Field: "Record." + p.name, Why: err.Error()}
+			return r, &InvalidCommandError{Field: "Record." + p.name, Reason: err.Error()}
 		}
 	}
 	return r, nil

@@ -54,7 +54,7 @@ func (Regroup) ClusterVersion() int { return ObserverVersion }
 func (s *State) regroup(e Entry, cmd Regroup) (*State, []Outcome, error) {
 	if len(cmd.Changes) > ChangesMax {
 		return nil, nil, &InvalidCommandError{
-			Field: "Changes", Why: fmt.Sprintf("has %d elements; at most %d are possible", len(cmd.Changes), ChangesMax),
+			Field: "Changes", Reason: fmt.Sprintf("has %d elements; at most %d are possible", len(cmd.Changes), ChangesMax),
 		}
 	}
 	next, outcomes := s, make([]Outcome, len(cmd.Changes))
@@ -162,7 +162,7 @@ func (s *State) addMentoredReplica(e Entry, cmd AddMentoredReplica) (*State, []O
 	d := next.databases[Key(cmd.Name)].modifiedBy(e)
 	if !slices.Contains(d.Topology.Members, cmd.Mentor) {
 		return nil, nil, &InvalidCommandError{
-			Field: "mentor", Why: fmt.Sprintf("is %q, and the members are %v", cmd.Mentor, d.Topology.Members),
+			Field: "mentor", Reason: fmt.Sprintf("is %q, and the members are %v", cmd.Mentor, d.Topology.Members),
 		}
 	}
 	d.Topology.Mentors = mapWith(d.Topology.Mentors, outcomes[0].Name, cmd.Mentor)

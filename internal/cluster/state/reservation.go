@@ -79,7 +79,7 @@ func (s *State) reserveTag(cmd ReserveTag) (*State, []Outcome, error) {
 	}
 	if len(next.reserved) == reservationsMax {
 		return nil, nil, &InvalidCommandError{
-			Field: "Tag", Why: fmt.Sprintf("cannot be reserved: %d others are waiting for their nodes", reservationsMax),
+			Field: "Tag", Reason: fmt.Sprintf("cannot be reserved: %d others are waiting for their nodes", reservationsMax),
 		}
 	}
 	r.URL = cmp.Or(cmd.URL, r.URL)

@@ -117,7 +117,7 @@ func (s *State) finishRestore(e Entry, cmd FinishRestore) (*State, []Outcome, er
 	case !d.IsRestoring():
 		return s, doneOutcomes(d.Name), nil
 	case !IsEncodableTime(cmd.From.Time):
-		return nil, nil, &InvalidCommandError{Field: "From.Time", Why: "is out of range"}
+		return nil, nil, &InvalidCommandError{Field: "From.Time", Reason: "is out of range"}
 	}
 	d = d.modifiedBy(e)
 	d.Restore = &Restore{From: cmd.From, At: e.At, TasksOff: true}
@@ -177,7 +177,7 @@ func (s *State) resumeTasks(e Entry, cmd ResumeTasks) (*State, []Outcome, error)
 // check rejects a Restore that could not be encoded again.
 func (r *Restore) check() error {
 	if r != nil && slices.ContainsFunc([]time.Time{r.At, r.From.Time}, func(t time.Time) bool { return !IsEncodableTime(t) }) {
-		return &InvalidCommandError{Field: "Restore", Why: "has a time out of range"}
+		return &InvalidCommandError{Field: "Restore", Reason: "has a time out of range"}
 	}
 	return nil
 }

@@ -86,15 +86,15 @@ func (t *SecurityTable) apply(index uint64, c SecurityChange) error {
 	old, exists := t.Records[c.Name]
 	switch {
 	case c.Kind == "" || c.Name == "":
-		return &InvalidCommandError{Field: "Changes", Why: "has a record without a kind or a name"}
+		return &InvalidCommandError{Field: "Changes", Reason: "has a record without a kind or a name"}
 	case c.Expected != nil && *c.Expected != old.Etag:
 		return &SecurityConflictError{Of: c.Kind, Name: c.Name}
 	case len(c.Value) == 0:
 		delete(t.Records, c.Name)
 	case len(c.Name)+len(c.Value) > SecurityRecordBytesMax:
-		return &InvalidCommandError{Field: c.Kind, Why: fmt.Sprintf("is larger than %d bytes", SecurityRecordBytesMax)}
+		return &InvalidCommandError{Field: c.Kind, Reason: fmt.Sprintf("is larger than %d bytes", SecurityRecordBytesMax)}
 	case !exists && len(t.Records) >= SecurityRecordsMax:
-		return &InvalidCommandError{Field: c.Kind, Why: fmt.Sprintf("would exceed the limit of %d: delete unused ones", SecurityRecordsMax)}
+		return &InvalidCommandError{Field: c.Kind, Reason: fmt.Sprintf("would exceed the limit of %d: delete unused ones", SecurityRecordsMax)}
 	default:
 		t.Records[c.Name] = SecurityRecord{Etag: index, Value: c.Value}
 	}

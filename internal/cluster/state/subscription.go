@@ -120,9 +120,9 @@ func (s Subscription) Check() error {
 	case err != nil:
 		return err
 	case strings.ContainsFunc(s.Name, unicode.IsControl):
-		return &InvalidCommandError{Field: "Name", Why: "contains a control character"}
+		return &InvalidCommandError{Field: "Name", Reason: "contains a control character"}
 	case strings.TrimSpace(s.Query) == "":
-		return &InvalidCommandError{Field: "Query", Why: "is empty: give one such as \"from Orders\""}
+		return &InvalidCommandError{Field: "Query", Reason: "is empty: give one such as \"from Orders\""}
 	}
 	return nil
 }
@@ -132,9 +132,9 @@ func (w *Webhook) check() error {
 	case w == nil:
 		return nil
 	case w.URL == "":
-		return &InvalidCommandError{Field: "Webhook.Url", Why: "is empty"}
+		return &InvalidCommandError{Field: "Webhook.Url", Reason: "is empty"}
 	case w.SecretName == "" && w.PreviousSecretName != "":
-		return &InvalidCommandError{Field: "Webhook.PreviousSecretName", Why: "needs a SecretName"}
+		return &InvalidCommandError{Field: "Webhook.PreviousSecretName", Reason: "needs a SecretName"}
 	}
 	return cmp.Or(
 		checkString("Webhook.Url", w.URL, urlBytesMax),
@@ -148,23 +148,23 @@ func (w *Webhook) check() error {
 func checkString(field, text string, bytesMax int) error {
 	switch {
 	case len(text) > bytesMax:
-		return &InvalidCommandError{Field: field, Why: fmt.Sprintf("has %d bytes, and the limit is %d", len(text), bytesMax)}
+		return &InvalidCommandError{Field: field, Reason: fmt.Sprintf("has %d bytes, and the limit is %d", len(text), bytesMax)}
 	case !utf8.ValidString(text):
-		return &InvalidCommandError{Field: field, Why: "is not valid UTF-8"}
+		return &InvalidCommandError{Field: field, Reason: "is not valid UTF-8"}
 	}
 	return nil
 }
 
 func checkCount(field string, n, limit int) error {
 	if n < 0 || n > limit {
-		return &InvalidCommandError{Field: field, Why: fmt.Sprintf("is %d, and must be between 0 and %d", n, limit)}
+		return &InvalidCommandError{Field: field, Reason: fmt.Sprintf("is %d, and must be between 0 and %d", n, limit)}
 	}
 	return nil
 }
 
 func checkDuration(field string, d, lo, hi time.Duration) error {
 	if d != 0 && (d < lo || d > hi) {
-		return &InvalidCommandError{Field: field, Why: fmt.Sprintf("is %v, and must be between %v and %v", d, lo, hi)}
+		return &InvalidCommandError{Field: field, Reason: fmt.Sprintf("is %v, and must be between %v and %v", d, lo, hi)}
 	}
 	return nil
 }

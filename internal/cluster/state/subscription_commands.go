@@ -146,10 +146,10 @@ func (d *Database) addSubscription(e Entry, def Subscription) error {
 	case taken:
 		return &SubscriptionExistsError{Name: d.Subscriptions[i].Name}
 	case len(d.Subscriptions) >= SubscriptionsMax:
-		return &InvalidCommandError{Field: "Subscription", Why: fmt.Sprintf("a database has at most %d subscriptions", SubscriptionsMax)}
+		return &InvalidCommandError{Field: "Subscription", Reason: fmt.Sprintf("a database has at most %d subscriptions", SubscriptionsMax)}
 	case queryBytes > allQueriesBytesMax:
 		return &InvalidCommandError{
-			Field: "Query", Why: fmt.Sprintf("the queries of a database's subscriptions have at most %d bytes together",
+			Field: "Query", Reason: fmt.Sprintf("the queries of a database's subscriptions have at most %d bytes together",
 				allQueriesBytesMax),
 		}
 	}

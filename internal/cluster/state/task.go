@@ -102,7 +102,7 @@ func (d *Database) putTask(t Task) error {
 	case found:
 		d.Tasks[i] = &t
 	case len(d.Tasks) >= tasksMax+len(d.Subscriptions)+len(d.Backups)+len(d.Ongoing):
-		return &InvalidCommandError{Field: "Task", Why: fmt.Sprintf("a database has at most %d tasks", tasksMax)}
+		return &InvalidCommandError{Field: "Task", Reason: fmt.Sprintf("a database has at most %d tasks", tasksMax)}
 	default:
 		d.Tasks = slices.Insert(d.Tasks, i, &t)
 	}
@@ -113,14 +113,14 @@ func (t *Task) check() error {
 	switch {
 	case t.Kind == "" || t.Name == "" || len(t.Kind)+len(t.Name) > taskNameBytesMax:
 		return &InvalidCommandError{
-			Field: "Task", Why: fmt.Sprintf("needs a kind and a name of at most %d bytes together", taskNameBytesMax),
+			Field: "Task", Reason: fmt.Sprintf("needs a kind and a name of at most %d bytes together", taskNameBytesMax),
 		}
 	case len(t.Progress) > TaskProgressBytesMax:
 		return &InvalidCommandError{
-			Field: "Progress", Why: fmt.Sprintf("has %d bytes, and the limit is %d", len(t.Progress), TaskProgressBytesMax),
+			Field: "Progress", Reason: fmt.Sprintf("has %d bytes, and the limit is %d", len(t.Progress), TaskProgressBytesMax),
 		}
 	case t.Pinned && t.Mentor == "":
-		return &InvalidCommandError{Field: "Pinned", Why: "needs a preferred node"}
+		return &InvalidCommandError{Field: "Pinned", Reason: "needs a preferred node"}
 	}
 	return nil
 }

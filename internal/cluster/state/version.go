@@ -48,7 +48,7 @@ func (RaiseVersion) Type() string { return "RaiseVersion" }
 func (s *State) raiseVersion(cmd RaiseVersion) (*State, []Outcome, error) {
 	if cmd.To < FirstVersion || cmd.To > NewestVersion {
 		return nil, nil, &InvalidCommandError{
-			Field: "To", Why: fmt.Sprintf("is %d, and this build knows the cluster versions %d to %d", cmd.To, FirstVersion, NewestVersion),
+			Field: "To", Reason: fmt.Sprintf("is %d, and this build knows the cluster versions %d to %d", cmd.To, FirstVersion, NewestVersion),
 		}
 	}
 	if cmd.To <= s.ClusterVersion() {
@@ -56,7 +56,7 @@ func (s *State) raiseVersion(cmd RaiseVersion) (*State, []Outcome, error) {
 	}
 	for _, n := range s.Nodes {
 		if len(cmd.Asked) > 0 && !slices.Contains(cmd.Asked, n.ID()) {
-			return nil, nil, &UpgradeError{Why: fmt.Sprintf("Node %s joined in the meantime: try again.", n.Tag)}
+			return nil, nil, &UpgradeError{Reason: fmt.Sprintf("Node %s joined in the meantime: try again.", n.Tag)}
 		}
 	}
 	next := *s
@@ -65,11 +65,11 @@ func (s *State) raiseVersion(cmd RaiseVersion) (*State, []Outcome, error) {
 }
 
 // UpgradeError reports that the cluster version was not raised.
-type UpgradeError struct{ Why string } // one or more complete sentences
+type UpgradeError struct{ Reason string } // one or more complete sentences
 
 func (e *UpgradeError) Kind() fault.Kind { return fault.Conflict }
 
-func (e *UpgradeError) Error() string { return "the cluster version was not raised. " + e.Why }
+func (e *UpgradeError) Error() string { return "the cluster version was not raised. " + e.Reason }
 
 // VersionError reports a command that the cluster's version does not allow yet.
 type VersionError struct {

@@ -7,11 +7,11 @@ import (
 )
 
 // FrameError reports bytes that violate the protocol. The connection is closed.
-type FrameError struct{ Why string }
+type FrameError struct{ Reason string }
 
 func (e *FrameError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *FrameError) Error() string { return "received an invalid frame: " + e.Why }
+func (e *FrameError) Error() string { return "received an invalid frame: " + e.Reason }
 
 // MessageTooLargeError reports a message that exceeds the size limit of the sender or the receiver.
 type MessageTooLargeError struct{ Bytes int }

@@ -75,11 +75,11 @@ func readMessage(r io.Reader, dst []byte, bytesMax int) (kind byte, body []byte,
 		more := header[frameFlagsOff] == flagMore
 		switch {
 		case size > frameBodyMax || header[frameFlagsOff] > flagMore || header[frameZeroOff] != 0 || header[frameZeroOff+1] != 0:
-			return 0, dst, &FrameError{Why: fmt.Sprintf("its head is % x", header[:frameChecksumOff])}
+			return 0, dst, &FrameError{Reason: fmt.Sprintf("its head is % x", header[:frameChecksumOff])}
 		case more && size == 0:
-			return 0, dst, &FrameError{Why: "it is empty, and says that more follows"}
+			return 0, dst, &FrameError{Reason: "it is empty, and says that more follows"}
 		case !first && header[frameKindOff] != kind:
-			return 0, dst, &FrameError{Why: "another message began in the middle of one"}
+			return 0, dst, &FrameError{Reason: "another message began in the middle of one"}
 		case len(dst)+size > bytesMax:
 			return 0, dst, &MessageTooLargeError{Bytes: len(dst) + size}
 		}
@@ -94,7 +94,7 @@ func readMessage(r io.Reader, dst []byte, bytesMax int) (kind byte, body []byte,
 		}
 		sum := crc32.Update(crc32.Checksum(header[:frameChecksumOff], castagnoli), castagnoli, dst[start:])
 		if sum != binary.BigEndian.Uint32(header[frameChecksumOff:]) {
-			return 0, dst, &FrameError{Why: "its checksum does not match"}
+			return 0, dst, &FrameError{Reason: "its checksum does not match"}
 		}
 		if !more {
 			return kind, dst, nil

@@ -111,10 +111,10 @@ func readHandshake(r io.Reader, v any) error {
 		return err
 	}
 	if kind != kindHandshake {
-		return &FrameError{Why: "it is no greeting"}
+		return &FrameError{Reason: "it is no greeting"}
 	}
 	if err := json.Unmarshal(encoded, v); err != nil {
-		return &FrameError{Why: "its greeting cannot be read: " + err.Error()}
+		return &FrameError{Reason: "its greeting cannot be read: " + err.Error()}
 	}
 	return nil
 }

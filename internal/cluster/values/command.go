@@ -117,7 +117,7 @@ func NewPutCompareExchange(name, key string, index uint64, object, metadata json
 			Expires *string `json:"@expires"`
 		}
 		if err := json.Unmarshal(metadata, &m); err != nil {
-			return cmd, &state.InvalidCommandError{Field: "@metadata", Why: err.Error()}
+			return cmd, &state.InvalidCommandError{Field: "@metadata", Reason: err.Error()}
 		}
 		if m.Expires != nil {
 			var err error
@@ -137,7 +137,7 @@ func parseExpires(text string) (time.Time, error) {
 	t, err := timestamp.Parse(text)
 	if err != nil || !state.IsEncodableTime(t) {
 		return time.Time{}, &state.InvalidCommandError{
-			Field: "@expires", Why: fmt.Sprintf("%q is no time such as 2030-01-02T12:00:00.0000000Z", text),
+			Field: "@expires", Reason: fmt.Sprintf("%q is no time such as 2030-01-02T12:00:00.0000000Z", text),
 		}
 	}
 	if t.Unix() < 1 { // the zero time would mean "never"
@@ -160,12 +160,12 @@ func (ExpireCompareExchange) check() error { return nil }
 func (c NextIdentities) check() error {
 	if len(c.Takes) == 0 || len(c.Takes) > identityRequestsMax {
 		return &state.InvalidCommandError{
-			Field: "Takes", Why: fmt.Sprintf("has %d identities; 1 to %d are possible", len(c.Takes), identityRequestsMax),
+			Field: "Takes", Reason: fmt.Sprintf("has %d identities; 1 to %d are possible", len(c.Takes), identityRequestsMax),
 		}
 	}
 	for _, request := range c.Takes {
 		if request.Count < 1 || request.Count > math.MaxInt32 {
-			return &state.InvalidCommandError{Field: "Count", Why: fmt.Sprintf("%d is not 1 to %d", request.Count, math.MaxInt32)}
+			return &state.InvalidCommandError{Field: "Count", Reason: fmt.Sprintf("%d is not 1 to %d", request.Count, math.MaxInt32)}
 		}
 		if err := checkIdentity(request.Identity); err != nil {
 			return err
@@ -176,7 +176,7 @@ func (c NextIdentities) check() error {
 
 func (c SeedIdentity) check() error {
 	if c.Value < 0 {
-		return &state.InvalidCommandError{Field: "Value", Why: fmt.Sprintf("%d is below 0", c.Value)}
+		return &state.InvalidCommandError{Field: "Value", Reason: fmt.Sprintf("%d is below 0", c.Value)}
 	}
 	return checkIdentity(c.Identity)
 }
@@ -184,17 +184,17 @@ func (c SeedIdentity) check() error {
 func checkExchangeKey(key string) error {
 	switch {
 	case key == "":
-		return &state.InvalidCommandError{Field: "key", Why: "is empty"}
+		return &state.InvalidCommandError{Field: "key", Reason: "is empty"}
 	case len(key) > CompareExchangeKeyBytesMax:
 		return &CompareExchangeKeyTooLongError{Key: key}
 	case !utf8.ValidString(key):
-		return &state.InvalidCommandError{Field: "key", Why: "is not valid UTF-8"}
+		return &state.InvalidCommandError{Field: "key", Reason: "is not valid UTF-8"}
 	}
 	return nil
 }
 
 func checkIdentity(name string) error {
-	invalid := func(reason string) error { return &state.InvalidCommandError{Field: "identity name", Why: reason} }
+	invalid := func(reason string) error { return &state.InvalidCommandError{Field: "identity name", Reason: reason} }
 	switch {
 	case strings.Trim(name, "|") == "":
 		return invalid("is empty")

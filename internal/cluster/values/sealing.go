@@ -270,7 +270,7 @@ func (s *Sealer) OpenResult(r *Result, cmd state.Command) (err error) {
 		r.Transaction, r.Err = &TransactionOutcome{Conflict: &opened}, &opened
 	case *state.InvalidCommandError:
 		if name, err := s.openName(rejected.Field); err == nil {
-			r.Err = &state.InvalidCommandError{Field: name, Why: rejected.Why}
+			r.Err = &state.InvalidCommandError{Field: name, Reason: rejected.Reason}
 		}
 	}
 	return nil

@@ -80,13 +80,13 @@ func (ConfirmTransactions) check() error { return nil }
 func (c Transaction) check() error {
 	if n := len(c.Exchanges) + len(c.Documents); n == 0 || n > TransactionWritesMax {
 		return &state.InvalidCommandError{
-			Field: "Commands", Why: fmt.Sprintf("has %d entries; a cluster-wide transaction has 1 to %d", n, TransactionWritesMax),
+			Field: "Commands", Reason: fmt.Sprintf("has %d entries; a cluster-wide transaction has 1 to %d", n, TransactionWritesMax),
 		}
 	}
 	seen := make(map[string]bool, len(c.Exchanges)+len(c.Documents))
 	checkUnique := func(field, key string) error {
 		if key = strings.ToLower(key); seen[key] {
-			return &state.InvalidCommandError{Field: field, Why: fmt.Sprintf("%q is written twice in one cluster-wide transaction", key)}
+			return &state.InvalidCommandError{Field: field, Reason: fmt.Sprintf("%q is written twice in one cluster-wide transaction", key)}
 		}
 		seen[key] = true
 		return nil

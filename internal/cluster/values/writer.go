@@ -377,7 +377,7 @@ func (c NextIdentities) apply(w *Writer, _ state.Entry) (Outcome, error, error) 
 			return Outcome{}, nil, err
 		}
 		if current.Last > math.MaxInt64-math.MaxInt32*int64(len(c.Takes)) {
-			return Outcome{}, &state.InvalidCommandError{Field: request.Identity, Why: "has no numbers left"}, nil
+			return Outcome{}, &state.InvalidCommandError{Field: request.Identity, Reason: "has no numbers left"}, nil
 		}
 	}
 	out := Outcome{Numbers: make([]int64, len(c.Takes))}

@@ -87,7 +87,7 @@ func (c *checker) checkRevisions(lists iter.Seq2[[]byte, error]) {
 	}
 	if stored, err := readRevisionRefs(c.tx); err != nil || stored != found {
 		c.report(&CorruptError{
-			Where: stateTree, Key: revisionRefsKey, Why: fmt.Sprintf("it says %d, revisions hold %d (%v)", stored, found, err),
+			Where: stateTree, Key: revisionRefsKey, Reason: fmt.Sprintf("it says %d, revisions hold %d (%v)", stored, found, err),
 		})
 	}
 }
@@ -100,12 +100,12 @@ func (c *checker) checkBlobs() {
 		}
 		if found := c.references[b.Hash]; found != b.References {
 			c.report(&CorruptError{
-				Where: "blobs", Key: b.Hash.String(), Why: fmt.Sprintf("it counts %d references, there are %d", b.References, found),
+				Where: "blobs", Key: b.Hash.String(), Reason: fmt.Sprintf("it counts %d references, there are %d", b.References, found),
 			})
 		}
 		delete(c.references, b.Hash)
 	}
 	for hash, n := range c.references {
-		c.report(&CorruptError{Where: "blobs", Key: hash.String(), Why: fmt.Sprintf("the content is missing, there are %d references", n)})
+		c.report(&CorruptError{Where: "blobs", Key: hash.String(), Reason: fmt.Sprintf("the content is missing, there are %d references", n)})
 	}
 }

@@ -8,9 +8,9 @@ import (
 
 // NameError reports an invalid attachment name or content type. Nothing was written.
 type NameError struct {
-	What string // "name" or "content type"
-	Text string // the invalid value, truncated if it is too long
-	Why  string
+	What   string // "name" or "content type"
+	Text   string // the invalid value, truncated if it is too long
+	Reason string
 	// TooLong is true if the value exceeds a length limit, and false if it is malformed.
 	TooLong bool
 }
@@ -23,7 +23,7 @@ func (e *NameError) Kind() fault.Kind {
 }
 
 func (e *NameError) Error() string {
-	return fmt.Sprintf("%s of an attachment %q: %s", e.What, e.Text, e.Why)
+	return fmt.Sprintf("%s of an attachment %q: %s", e.What, e.Text, e.Reason)
 }
 
 // ConflictError reports a write that was refused because the attachment does not have the expected
@@ -60,11 +60,11 @@ func (e *MissingError) Error() string {
 
 // CorruptError reports stored data that this package cannot have written.
 type CorruptError struct {
-	Where string // the table, tree or attachment list
-	Key   string // the key of the damaged entry
-	Why   string
+	Where  string // the table, tree or attachment list
+	Key    string // the key of the damaged entry
+	Reason string
 }
 
 func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
-func (e *CorruptError) Error() string { return fmt.Sprintf("%s, key %q: %s", e.Where, e.Key, e.Why) }
+func (e *CorruptError) Error() string { return fmt.Sprintf("%s, key %q: %s", e.Where, e.Key, e.Reason) }

@@ -85,5 +85,5 @@ func decodeRow(row *table.Row) (Attachment, error) {
 }
 
 func corruptRow(row *table.Row, reason string) error {
-	return &CorruptError{Where: rowsTable, Key: string(row.Field(fieldDocument)) + string(row.Field(fieldNameKey)), Why: reason}
+	return &CorruptError{Where: rowsTable, Key: string(row.Field(fieldDocument)) + string(row.Field(fieldNameKey)), Reason: reason}
 }

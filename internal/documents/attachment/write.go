@@ -13,7 +13,7 @@ import (
 // an HTTP header.
 func CheckNames(name, contentType string) error {
 	if name == "" {
-		return &NameError{What: "name", Why: "it is empty"}
+		return &NameError{What: "name", Reason: "it is empty"}
 	}
 	if err := checkString("name", name, NameBytesMax); err != nil {
 		return err
@@ -25,13 +25,13 @@ func checkString(field, text string, bytesMax int) error {
 	const shownBytesMax = 64
 	switch {
 	case len(text) > bytesMax:
-		return &NameError{What: field, Text: strings.ToValidUTF8(text[:shownBytesMax], "") + "…", Why: "it is longer than 512 bytes", TooLong: true}
+		return &NameError{What: field, Text: strings.ToValidUTF8(text[:shownBytesMax], "") + "…", Reason: "it is longer than 512 bytes", TooLong: true}
 	case !utf8.ValidString(text):
-		return &NameError{What: field, Text: text, Why: "it is not UTF-8"}
+		return &NameError{What: field, Text: text, Reason: "it is not UTF-8"}
 	}
 	for i := range len(text) {
 		if text[i] < ' ' || text[i] == 0x7f {
-			return &NameError{What: field, Text: text, Why: "it has a control character"}
+			return &NameError{What: field, Text: text, Reason: "it has a control character"}
 		}
 	}
 	return nil
@@ -118,7 +118,7 @@ func addRevisionRefs(tx *storage.WriteTx, n int64) error {
 		return err
 	}
 	if count += n; count < 0 {
-		return &CorruptError{Where: stateTree, Key: revisionRefsKey, Why: "the number would fall below zero"}
+		return &CorruptError{Where: stateTree, Key: revisionRefsKey, Reason: "the number would fall below zero"}
 	}
 	tree, err := tx.WriteTree(stateTree)
 	if err != nil {

@@ -79,13 +79,13 @@ func (s *Store) checkUnreferenced(tx storage.Tx, known map[Number]bool, yield fu
 	c := tree.Cursor()
 	for ok := c.First(); ok; ok = c.Next() {
 		if len(c.Key()) != 8 || len(c.Value()) != 1 || c.Value()[0] > streamGarbage {
-			if !yield(&CorruptError{Where: unreferencedTree, Why: fmt.Sprintf("entry %x is %x", c.Key(), c.Value())}) {
+			if !yield(&CorruptError{Where: unreferencedTree, Reason: fmt.Sprintf("entry %x is %x", c.Key(), c.Value())}) {
 				return false
 			}
 			continue
 		}
 		n := Number(binary.BigEndian.Uint64(c.Key()))
-		if known[n] && !yield(&CorruptError{Where: unreferencedTree, Why: fmt.Sprintf("number %d is a blob's too", n)}) {
+		if known[n] && !yield(&CorruptError{Where: unreferencedTree, Reason: fmt.Sprintf("number %d is a blob's too", n)}) {
 			return false
 		}
 		known[n] = true
@@ -106,7 +106,7 @@ func (s *Store) checkChunks(tx storage.Tx, known map[Number]bool, yield func(err
 		if len(key) == 12 && known[Number(binary.BigEndian.Uint64(key))] {
 			continue
 		}
-		if !yield(&CorruptError{Where: chunksTable, Why: fmt.Sprintf("chunk %x belongs to nothing", key)}) {
+		if !yield(&CorruptError{Where: chunksTable, Reason: fmt.Sprintf("chunk %x belongs to nothing", key)}) {
 			return
 		}
 	}

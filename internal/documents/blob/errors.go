@@ -8,18 +8,18 @@ import (
 
 // CorruptError reports stored data that this package cannot have written.
 type CorruptError struct {
-	Where string // the table or tree
-	Hash  string // the hash of the blob, if known
-	Why   string
+	Where  string // the table or tree
+	Hash   string // the hash of the blob, if known
+	Reason string
 }
 
 func (e *CorruptError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptError) Error() string {
 	if e.Hash == "" {
-		return fmt.Sprintf("%s: %s", e.Where, e.Why)
+		return fmt.Sprintf("%s: %s", e.Where, e.Reason)
 	}
-	return fmt.Sprintf("%s, blob %s: %s", e.Where, e.Hash, e.Why)
+	return fmt.Sprintf("%s, blob %s: %s", e.Where, e.Hash, e.Reason)
 }
 
 // UploadError reports an operation on a stream that is not an active upload: it was finished,

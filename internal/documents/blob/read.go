@@ -121,7 +121,7 @@ func (r *Reader) chunk() ([]byte, error) {
 }
 
 func (r *Reader) corruptError(reason string) error {
-	return &CorruptError{Where: chunksTable, Hash: r.blob.Hash.String(), Why: reason}
+	return &CorruptError{Where: chunksTable, Hash: r.blob.Hash.String(), Reason: reason}
 }
 
 // Seek sets the offset of the next read. Seeking past the end is allowed; Read then returns io.EOF.

@@ -71,12 +71,12 @@ func (s *Store) adoptSeriesNames(tx *storage.WriteTx, id string, names []byte) e
 	}
 	list, err := jsondoc.Parse(names)
 	if err != nil {
-		return &ItemError{Why: "its time series: " + err.Error()}
+		return &ItemError{Reason: "its time series: " + err.Error()}
 	}
 	collection := string(foldedID(doc.Collection))
 	for name := range list.Root().Items() {
 		if err := timeseries.CheckWritable(name.Str()); err != nil {
-			return &ItemError{Why: "its time series: " + err.Error()}
+			return &ItemError{Reason: "its time series: " + err.Error()}
 		}
 		if _, err := s.series.MergeName(tx, foldedID(id), collection, name.Str()); err != nil {
 			return err

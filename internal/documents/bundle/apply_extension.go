@@ -24,7 +24,7 @@ func (s *Store) applyExtensionRow(tx *storage.WriteTx, item *Item) (err error) {
 // adoptSeriesName adopts the casing that another replica uses for the name of one time series.
 func (s *Store) adoptSeriesName(tx *storage.WriteTx, id, name string) error {
 	if err := timeseries.CheckWritable(name); err != nil {
-		return &ItemError{Why: "its time series: " + err.Error()}
+		return &ItemError{Reason: "its time series: " + err.Error()}
 	}
 	doc, _, err := s.getUnconflicted(tx, id)
 	if err != nil {

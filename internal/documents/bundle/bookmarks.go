@@ -27,7 +27,7 @@ func (s *Store) Bookmark(tx storage.Tx, key BookmarkKey) (int64, error) {
 		return 0, err
 	}
 	if len(value) != 8 {
-		return 0, &docstore.CorruptDocumentError{Where: bookmarksTree, Key: string(key[:]), Why: "it does not have 8 bytes"}
+		return 0, &docstore.CorruptDocumentError{Where: bookmarksTree, Key: string(key[:]), Reason: "it does not have 8 bytes"}
 	}
 	return int64(binary.BigEndian.Uint64(value)), nil
 }
@@ -42,7 +42,7 @@ func (s *Store) Bookmarks(tx storage.Tx) (keys []BookmarkKey, err error) {
 	for ok := c.First(); ok; ok = c.Next() {
 		if len(c.Key()) != len(BookmarkKey{}) {
 			return nil, &docstore.CorruptDocumentError{
-				Where: bookmarksTree, Key: string(bytes.Clone(c.Key())), Why: "its key does not have 16 bytes",
+				Where: bookmarksTree, Key: string(bytes.Clone(c.Key())), Reason: "its key does not have 16 bytes",
 			}
 		}
 		keys = append(keys, BookmarkKey(c.Key()))

@@ -36,7 +36,7 @@ func (s *Store) checkAttachmentLists(tx storage.Tx) iter.Seq[error] {
 			if err == nil && !bytes.Equal(list, d.Extensions.Attachments) {
 				err = &docstore.CorruptDocumentError{
 					Where: "documents", Key: d.ID,
-					Why: fmt.Sprintf("it lists attachments %s, there are %s", d.Extensions.Attachments, list),
+					Reason: fmt.Sprintf("it lists attachments %s, there are %s", d.Extensions.Attachments, list),
 				}
 			}
 			if err != nil && !yield(err) {
@@ -65,7 +65,7 @@ func (s *Store) checkAttachmentLists(tx storage.Tx) iter.Seq[error] {
 			}
 		}
 		if stored := s.attachments.Count(tx); stored != listed {
-			yield(&docstore.CorruptDocumentError{Where: "attachments", Why: fmt.Sprintf("there are %d, documents list %d", stored, listed)})
+			yield(&docstore.CorruptDocumentError{Where: "attachments", Reason: fmt.Sprintf("there are %d, documents list %d", stored, listed)})
 		}
 	}
 }

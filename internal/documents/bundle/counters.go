@@ -33,7 +33,7 @@ func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op)
 		return CountersResult{}, err
 	}
 	if !ok {
-		return CountersResult{}, &docstore.MissingDocumentError{ID: id, Why: "it cannot have counters"}
+		return CountersResult{}, &docstore.MissingDocumentError{ID: id, Reason: "it cannot have counters"}
 	}
 	before, err := s.extensionSnapshot(tx, &doc)
 	if err != nil {

@@ -143,42 +143,44 @@ func AppendItem(dst []byte, item *Item) []byte {
 }
 
 // ItemError reports an invalid item.
-type ItemError struct{ Why string }
+type ItemError struct{ Reason string }
 
 func (e *ItemError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *ItemError) Error() string { return "received an invalid change of another replica: " + e.Why }
+func (e *ItemError) Error() string {
+	return "received an invalid change of another replica: " + e.Reason
+}
 
 // DecodeItem decodes an item written by AppendItem. The result points into src.
 func DecodeItem(src []byte) (item Item, rest []byte, err error) {
 	if len(src) == 0 {
-		return item, nil, &ItemError{Why: "it is empty"}
+		return item, nil, &ItemError{Reason: "it is empty"}
 	}
 	item.Kind, src = Kind(src[0]), src[1:]
 	if item.Kind >= kindCount || Replicated&(1<<item.Kind) == 0 {
-		return item, nil, &ItemError{Why: fmt.Sprintf("its kind is %d", item.Kind)}
+		return item, nil, &ItemError{Reason: fmt.Sprintf("its kind is %d", item.Kind)}
 	}
 	var fields [7][]byte
 	for i := range fields {
 		n, prefixBytes := binary.Uvarint(src)
 		if prefixBytes <= 0 || n > uint64(len(src)-prefixBytes) {
-			return item, nil, &ItemError{Why: "it is cut off"}
+			return item, nil, &ItemError{Reason: "it is cut off"}
 		}
 		fields[i], src = src[prefixBytes:prefixBytes+int(n):prefixBytes+int(n)], src[prefixBytes+int(n):]
 	}
 	const timeAndFlagsBytes = 12
 	if len(fields[2]) < timeAndFlagsBytes {
-		return item, nil, &ItemError{Why: "it has no time"}
+		return item, nil, &ItemError{Reason: "it has no time"}
 	}
 	var ok bool
 	if item.Origin, ok = docrow.DecodeOrigin(fields[2][timeAndFlagsBytes:]); !ok {
-		return item, nil, &ItemError{Why: "its origin is invalid"}
+		return item, nil, &ItemError{Reason: "its origin is invalid"}
 	}
 	item.ID, item.ChangeVector, item.Collection = string(fields[0]), string(fields[1]), string(fields[3])
 	item.Ticks, item.Flags = int64(binary.BigEndian.Uint64(fields[2])), docstore.Flags(binary.BigEndian.Uint32(fields[2][8:]))
 	if len(fields[4]) > 0 {
 		if _, err := jsondoc.Check(fields[4]); err != nil {
-			return item, nil, &ItemError{Why: "its body: " + err.Error()}
+			return item, nil, &ItemError{Reason: "its body: " + err.Error()}
 		}
 		item.Data = jsondoc.Doc(fields[4])
 	}
@@ -195,13 +197,13 @@ func decodeAttachments(text []byte) ([]Attachment, error) {
 	}
 	var list []itemAttachment
 	if err := json.Unmarshal(text, &list); err != nil {
-		return nil, &ItemError{Why: "its attachments: " + err.Error()}
+		return nil, &ItemError{Reason: "its attachments: " + err.Error()}
 	}
 	out := make([]Attachment, len(list))
 	for i, a := range list {
 		hash, ok := blob.ParseHash(a.Hash)
 		if !ok || a.Length < 0 {
-			return nil, &ItemError{Why: "an attachment without a hash"}
+			return nil, &ItemError{Reason: "an attachment without a hash"}
 		}
 		out[i] = Attachment{Name: a.Name, ContentType: a.ContentType, Hash: hash, Length: a.Length, ChangeVector: a.ChangeVector}
 	}
@@ -364,7 +366,7 @@ func (s *Store) retainEach(tx *storage.WriteTx, list []Attachment) error {
 func (s *Store) applyRevision(tx *storage.WriteTx, item *Item) error {
 	_, lists, ok := docrow.DecodeFlags(item.Row)
 	if !ok || item.Data == nil {
-		return &ItemError{Why: "a revision without its lists or its body"}
+		return &ItemError{Reason: "a revision without its lists or its body"}
 	}
 	lists.Attachments = attachment.AppendList(nil, item.Attachments)
 	if len(item.Attachments) == 0 {

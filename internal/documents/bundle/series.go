@@ -145,7 +145,7 @@ func (s *Store) newSeriesWrite(tx *storage.WriteTx, doc docstore.Document, name 
 func (s *Store) requireSeriesDocument(tx storage.Tx, id string) (docstore.Document, error) {
 	doc, ok, err := s.Get(tx, id)
 	if err == nil && !ok {
-		err = &docstore.MissingDocumentError{ID: id, Why: "Cannot operate on time series of a missing document"}
+		err = &docstore.MissingDocumentError{ID: id, Reason: "Cannot operate on time series of a missing document"}
 	}
 	return doc, err
 }

@@ -86,7 +86,7 @@ func ParseCommand(id int64, command, param string, params []string) (Command, er
 	watchCommand, end := strings.CutPrefix(command, "un")
 	kind, shape, ok := lookupCommand(watchCommand)
 	if !ok {
-		return c, &CommandError{Command: command, Why: "there is no such command"}
+		return c, &CommandError{Command: command, Reason: "there is no such command"}
 	}
 	c.End, c.Watch.Kind = end, kind
 	reason := c.Watch.setNames(shape, param, params)
@@ -94,7 +94,7 @@ func ParseCommand(id int64, command, param string, params []string) (Command, er
 		reason = "a name has 512 bytes at most"
 	}
 	if reason != "" {
-		return c, &CommandError{Command: command, Why: reason}
+		return c, &CommandError{Command: command, Reason: reason}
 	}
 	return c, nil
 }

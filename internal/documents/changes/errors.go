@@ -7,11 +7,11 @@ import (
 )
 
 // CommandError reports an invalid command.
-type CommandError struct{ Command, Why string }
+type CommandError struct{ Command, Reason string }
 
 func (*CommandError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *CommandError) Error() string { return fmt.Sprintf("command %.40q: %s", e.Command, e.Why) }
+func (e *CommandError) Error() string { return fmt.Sprintf("command %.40q: %s", e.Command, e.Reason) }
 
 // TooManyWatchesError reports that a subscription has reached its limit of watches.
 type TooManyWatchesError struct{ Max int }

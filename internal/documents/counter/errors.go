@@ -22,7 +22,7 @@ func (e *OverflowError) Error() string {
 // NameError reports an invalid counter name. Nothing was written.
 type NameError struct {
 	Name    string // truncated if it is too long
-	Why     string
+	Reason  string
 	TooLong bool // the name exceeds the length limit, as opposed to being malformed
 }
 
@@ -33,4 +33,4 @@ func (e *NameError) Kind() fault.Kind {
 	return fault.Invalid
 }
 
-func (e *NameError) Error() string { return fmt.Sprintf("counter name %q: %s", e.Name, e.Why) }
+func (e *NameError) Error() string { return fmt.Sprintf("counter name %q: %s", e.Name, e.Reason) }

@@ -112,13 +112,13 @@ func (op *Op) check() error {
 	case op.Kind == Get || op.Kind == Delete: // no counter has an invalid name, so these find nothing
 		return nil
 	case op.Name == "":
-		return &NameError{Why: "it is empty"}
+		return &NameError{Reason: "it is empty"}
 	case len(op.Name) > NameBytesMax:
 		return &NameError{
-			Name: truncate(op.Name), Why: fmt.Sprintf("it has %d bytes, the limit is %d", len(op.Name), NameBytesMax), TooLong: true,
+			Name: truncate(op.Name), Reason: fmt.Sprintf("it has %d bytes, the limit is %d", len(op.Name), NameBytesMax), TooLong: true,
 		}
 	case !utf8.ValidString(op.Name):
-		return &NameError{Name: op.Name, Why: "it is not UTF-8"}
+		return &NameError{Name: op.Name, Reason: "it is not UTF-8"}
 	}
 	if reason := op.Parts.Problem(); op.Kind == Merge && reason != "" {
 		return fault.Errorf(fault.Invalid, "counter %q cannot be merged: %s", op.Name, reason)

@@ -114,15 +114,15 @@ func (c *checker) checkCollections() {
 		key := string(appendFolded(nil, stats.Name))
 		got := counts{stats.Documents, stats.Tombstones, stats.SizeBytes, stats.TombstoneBytes, stats.SavedBytes}
 		if want := c.counted[key]; got != want {
-			c.report(&CorruptDocumentError{Where: collectionsTree, Key: key, Why: fmt.Sprintf("record says %+v, there are %+v", got, want)})
+			c.report(&CorruptDocumentError{Where: collectionsTree, Key: key, Reason: fmt.Sprintf("record says %+v, there are %+v", got, want)})
 		}
 		delete(c.counted, key)
 	}
 	for key, n := range c.counted {
-		c.report(&CorruptDocumentError{Where: collectionsTree, Key: key, Why: fmt.Sprintf("no record, there are %+v", n)})
+		c.report(&CorruptDocumentError{Where: collectionsTree, Key: key, Reason: fmt.Sprintf("no record, there are %+v", n)})
 	}
 }
 
 func corruptRow(tableName string, row *table.Row, reason string) error {
-	return &CorruptDocumentError{Where: tableName, Key: string(row.Field(fieldKey)), Why: reason}
+	return &CorruptDocumentError{Where: tableName, Key: string(row.Field(fieldKey)), Reason: reason}
 }

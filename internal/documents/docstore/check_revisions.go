@@ -78,7 +78,7 @@ func (c *checker) compareTree(name string, want map[string]string) {
 		for ok := cur.First(); ok; ok = cur.Next() {
 			if value, known := want[string(cur.Key())]; !known || value != string(cur.Value()) {
 				c.report(&CorruptDocumentError{
-					Where: name, Key: string(cur.Key()), Why: fmt.Sprintf("the record is %x, the revisions say %x", cur.Value(), value),
+					Where: name, Key: string(cur.Key()), Reason: fmt.Sprintf("the record is %x, the revisions say %x", cur.Value(), value),
 				})
 			}
 			delete(want, string(cur.Key()))
@@ -86,7 +86,7 @@ func (c *checker) compareTree(name string, want map[string]string) {
 		c.report(cur.Err())
 	}
 	for key, value := range want {
-		c.report(&CorruptDocumentError{Where: name, Key: key, Why: fmt.Sprintf("no record, the revisions say %x", value)})
+		c.report(&CorruptDocumentError{Where: name, Key: key, Reason: fmt.Sprintf("no record, the revisions say %x", value)})
 	}
 }
 
@@ -115,7 +115,7 @@ func (c *checker) checkConflicts() {
 	}
 	for key, n := range counted {
 		if n[0] < 2 {
-			c.report(&CorruptDocumentError{Where: conflictsTable, Key: key, Why: "a single version is no conflict"})
+			c.report(&CorruptDocumentError{Where: conflictsTable, Key: key, Reason: "a single version is no conflict"})
 		}
 	}
 	c.compareSums(conflictCountsTree, counted)

@@ -140,7 +140,7 @@ func (s *Store) LastClusterTx(tx storage.Tx, id string) (int64, error) {
 		return 0, err
 	}
 	if len(value) != 8+changevector.DatabaseIDBytes {
-		return 0, &CorruptDocumentError{Where: storeTree, Key: string(lastClusterTxKey()), Why: fmt.Sprintf("it has %d bytes", len(value))}
+		return 0, &CorruptDocumentError{Where: storeTree, Key: string(lastClusterTxKey()), Reason: fmt.Sprintf("it has %d bytes", len(value))}
 	}
 	if string(value[8:]) != id {
 		return 0, nil

@@ -133,7 +133,7 @@ func (w *write) addCollectionCounts(key []byte, delta counts) error {
 	}
 	switch {
 	case delta.hasNegative():
-		return &CorruptDocumentError{Where: collectionsTree, Key: string(key), Why: "a count would fall below zero"}
+		return &CorruptDocumentError{Where: collectionsTree, Key: string(key), Reason: "a count would fall below zero"}
 	case delta.documents == 0 && delta.tombstones == 0:
 		_, err = tree.Delete(key)
 		return err
@@ -165,7 +165,7 @@ func decodeCollection(key, value []byte) (c counts, name []byte, err error) {
 		nameOff = offCompressedName
 	}
 	if len(value) < nameOff || value[0] != collectionVersion && value[0] != collectionCompressedVersion {
-		return c, nil, &CorruptDocumentError{Where: collectionsTree, Key: string(bytes.Clone(key)), Why: "unknown version or too short"}
+		return c, nil, &CorruptDocumentError{Where: collectionsTree, Key: string(bytes.Clone(key)), Reason: "unknown version or too short"}
 	}
 	c = counts{
 		documents:      int64(binary.BigEndian.Uint64(value[offDocuments:])),
@@ -177,7 +177,7 @@ func decodeCollection(key, value []byte) (c counts, name []byte, err error) {
 		c.savedBytes = int64(binary.BigEndian.Uint64(value[offSavedBytes:]))
 	}
 	if c.hasNegative() {
-		return c, nil, &CorruptDocumentError{Where: collectionsTree, Key: string(key), Why: "a count is below zero"}
+		return c, nil, &CorruptDocumentError{Where: collectionsTree, Key: string(key), Reason: "a count is below zero"}
 	}
 	return c, value[nameOff:], nil
 }

@@ -51,7 +51,7 @@ func (d *inputDocument) readDate(id string, key []byte, value jsondoc.Value) err
 			}
 		}
 		return &InvalidDocumentError{
-			ID: id, Why: fmt.Sprintf("%s must be a date such as 2024-01-02T03:04:05.0000000Z, this is %.40s", key, value.Raw()),
+			ID: id, Reason: fmt.Sprintf("%s must be a date such as 2024-01-02T03:04:05.0000000Z, this is %.40s", key, value.Raw()),
 		}
 	}
 	return nil

@@ -124,11 +124,11 @@ func TestErrors_MessagesAndKinds(t *testing.T) {
 		}
 	}
 	checkError(&docstore.IdentityIDError{ID: "users|"}, fault.Invalid, `"users|"`, "before the write")
-	checkError(&docstore.InvalidIDError{ID: "a", Why: "it is bad"}, fault.Invalid, `"a"`, "it is bad")
+	checkError(&docstore.InvalidIDError{ID: "a", Reason: "it is bad"}, fault.Invalid, `"a"`, "it is bad")
 	checkError(&docstore.InvalidIDError{ID: "a", TooLong: true}, fault.TooLarge)
 	checkError(&docstore.CollectionMismatchError{ID: "a", Existing: "B", Given: "C"}, fault.Invalid, "a", `"B"`, `"C"`)
-	checkError(&docstore.InvalidDocumentError{ID: "a", Why: "it is bad"}, fault.Invalid, `"a"`, "it is bad")
-	checkError(&docstore.HiLoError{ID: "a", Why: "it is bad"}, fault.Invalid, "a", "it is bad")
+	checkError(&docstore.InvalidDocumentError{ID: "a", Reason: "it is bad"}, fault.Invalid, `"a"`, "it is bad")
+	checkError(&docstore.HiLoError{ID: "a", Reason: "it is bad"}, fault.Invalid, "a", "it is bad")
 }
 
 // Errors from storage, such as a full disk, reach the caller with their type.

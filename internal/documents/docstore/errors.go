@@ -48,8 +48,8 @@ func (e *InConflictError) Error() string {
 
 // InvalidIDError reports an invalid document ID. Nothing was written.
 type InvalidIDError struct {
-	ID  string // truncated if it is too long
-	Why string
+	ID     string // truncated if it is too long
+	Reason string
 	// TooLong is true if the ID exceeds the length limit, and false if it is malformed.
 	TooLong bool
 }
@@ -61,7 +61,7 @@ func (e *InvalidIDError) Kind() fault.Kind {
 	return fault.Invalid
 }
 
-func (e *InvalidIDError) Error() string { return fmt.Sprintf("document ID %q: %s", e.ID, e.Why) }
+func (e *InvalidIDError) Error() string { return fmt.Sprintf("document ID %q: %s", e.ID, e.Reason) }
 
 // IdentityIDError reports a put with an ID that ends with "|". The caller must complete such an ID
 // with a cluster-wide identity before the write. Nothing was written.
@@ -91,8 +91,8 @@ func (e *CollectionMismatchError) Error() string {
 
 // InvalidDocumentError reports valid JSON that cannot be stored as a document. Nothing was written.
 type InvalidDocumentError struct {
-	ID  string // as given
-	Why string
+	ID     string // as given
+	Reason string
 	// TooLong is true if the document exceeds a limit, and false if it is malformed.
 	TooLong bool
 }
@@ -104,22 +104,22 @@ func (e *InvalidDocumentError) Kind() fault.Kind {
 	return fault.Invalid
 }
 
-func (e *InvalidDocumentError) Error() string { return fmt.Sprintf("document %q: %s", e.ID, e.Why) }
+func (e *InvalidDocumentError) Error() string { return fmt.Sprintf("document %q: %s", e.ID, e.Reason) }
 
 // MissingDocumentError reports a write to an extension of a document that does not exist. Nothing
 // was written.
 type MissingDocumentError struct {
-	ID  string
-	Why string // the operation that is not possible; may be empty
+	ID     string
+	Reason string // the operation that is not possible; may be empty
 }
 
 func (e *MissingDocumentError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *MissingDocumentError) Error() string {
-	if e.Why == "" {
+	if e.Reason == "" {
 		return fmt.Sprintf("Document %s does not exist", e.ID)
 	}
-	return fmt.Sprintf("Document %s does not exist: %s", e.ID, e.Why)
+	return fmt.Sprintf("Document %s does not exist: %s", e.ID, e.Reason)
 }
 
 // UnsavedError reports a request to create a revision of a document that does not exist. Nothing
@@ -136,23 +136,23 @@ func (e *UnsavedError) Error() string {
 // HiLoError reports that a HiLo range cannot be issued or returned, because the HiLo document is
 // invalid or has no numbers left.
 type HiLoError struct {
-	ID  string // the ID of the HiLo document
-	Why string
+	ID     string // the ID of the HiLo document
+	Reason string
 }
 
 func (e *HiLoError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *HiLoError) Error() string { return fmt.Sprintf("hilo document %s: %s", e.ID, e.Why) }
+func (e *HiLoError) Error() string { return fmt.Sprintf("hilo document %s: %s", e.ID, e.Reason) }
 
 // CorruptDocumentError reports a stored row or count that this package cannot have written.
 type CorruptDocumentError struct {
-	Where string // the table or tree
-	Key   string // the key of the damaged entry
-	Why   string
+	Where  string // the table or tree
+	Key    string // the key of the damaged entry
+	Reason string
 }
 
 func (e *CorruptDocumentError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *CorruptDocumentError) Error() string {
-	return fmt.Sprintf("%s, key %q: %s", e.Where, e.Key, e.Why)
+	return fmt.Sprintf("%s, key %q: %s", e.Where, e.Key, e.Reason)
 }

@@ -60,7 +60,7 @@ func (w *write) requireDocument(reason string) {
 		w.err = w.store.checkConflict(w.tx, w.id)
 	}
 	if w.err == nil && !w.exists {
-		w.err = &MissingDocumentError{ID: w.id, Why: reason}
+		w.err = &MissingDocumentError{ID: w.id, Reason: reason}
 	}
 }
 

@@ -72,7 +72,7 @@ func (a HiLoAllocator) Next(tx *storage.WriteTx, r HiLoRequest) (HiLoRange, erro
 	now := ticksToTime(timeToTicks(a.store.now()))
 	used, size := max(h.max, floor, r.LastMax, 0), nextHiLoSize(r, now)
 	if used > math.MaxInt64-size {
-		return HiLoRange{}, &HiLoError{ID: h.id, Why: "there are no numbers left"}
+		return HiLoRange{}, &HiLoError{ID: h.id, Reason: "there are no numbers left"}
 	}
 	if err := a.putIssued(tx, h, used+1, used+size); err != nil {
 		return HiLoRange{}, err
@@ -167,7 +167,7 @@ func loadIssued(tx storage.Tx, id string) (issuedRange, error) {
 	}
 	if len(value) != issuedRangeBytes {
 		reason := fmt.Sprintf("it has %d bytes", len(value))
-		return issuedRange{}, &CorruptDocumentError{Where: storeTree, Key: string(key), Why: reason}
+		return issuedRange{}, &CorruptDocumentError{Where: storeTree, Key: string(key), Reason: reason}
 	}
 	return issuedRange{
 		low:  int64(binary.BigEndian.Uint64(value)),
@@ -225,7 +225,7 @@ type hiLoDocument struct {
 func (a HiLoAllocator) load(tx storage.Tx, tag string) (hiLoDocument, error) {
 	h := hiLoDocument{id: hiLoPrefix + tag}
 	if tag == "" {
-		return h, &InvalidIDError{ID: h.id, Why: "the tag is empty"}
+		return h, &InvalidIDError{ID: h.id, Reason: "the tag is empty"}
 	}
 	d, ok, err := a.store.Get(tx, h.id)
 	if err != nil || !ok {
@@ -234,7 +234,7 @@ func (a HiLoAllocator) load(tx storage.Tx, tag string) (hiLoDocument, error) {
 	h.exists, h.etag, h.data = true, d.Etag, d.Data
 	value, _ := d.Data.Root().Field(hiLoMaxProperty)
 	if h.max, ok = value.Int64(); !ok {
-		return h, &HiLoError{ID: h.id, Why: "its property Max must be an integer; without it, IDs could be issued twice"}
+		return h, &HiLoError{ID: h.id, Reason: "its property Max must be an integer; without it, IDs could be issued twice"}
 	}
 	return h, nil
 }

@@ -45,10 +45,10 @@ func planID(id string, separator byte) (idPlan, error) {
 // checkID returns an *InvalidIDError if id is not a valid document ID.
 func checkID(id string) error {
 	if len(id) > IDBytesMax {
-		return &InvalidIDError{ID: strings.ToValidUTF8(id[:64], "") + "…", Why: "longer than 512 bytes", TooLong: true}
+		return &InvalidIDError{ID: strings.ToValidUTF8(id[:64], "") + "…", Reason: "longer than 512 bytes", TooLong: true}
 	}
 	if reason := docrow.IDProblem(id); reason != "" {
-		return &InvalidIDError{ID: strings.ToValidUTF8(id, "\uFFFD"), Why: reason}
+		return &InvalidIDError{ID: strings.ToValidUTF8(id, "\uFFFD"), Reason: reason}
 	}
 	return nil
 }

@@ -68,7 +68,7 @@ func (q PrefixQuery) startKey(prefix []byte) []byte {
 // returns their number. An empty prefix, which would match every document, is an *InvalidIDError.
 func (s *Store) DeletePrefix(tx *storage.WriteTx, prefix string) (n int, err error) {
 	if prefix == "" {
-		return 0, &InvalidIDError{Why: "the ID prefix to delete must not be empty"}
+		return 0, &InvalidIDError{Reason: "the ID prefix to delete must not be empty"}
 	}
 	for {
 		id, ok, err := s.firstByPrefix(tx, prefix)

@@ -218,7 +218,7 @@ func purgeableDepartures(tx storage.Tx, upto int64, limit int) (list []deletionM
 	for ok := c.First(); ok && len(list) < limit; ok = c.Next() {
 		k := c.Key()
 		if len(k) <= 8 {
-			return nil, &CorruptDocumentError{Where: departuresTree, Key: string(k), Why: "it is too short"}
+			return nil, &CorruptDocumentError{Where: departuresTree, Key: string(k), Reason: "it is too short"}
 		}
 		if etag := int64(binary.BigEndian.Uint64(k[len(k)-8:])); etag <= upto {
 			list = append(list, deletionMarker{key: bytes.Clone(c.Value()), collectionKey: bytes.Clone(k[:len(k)-8]), etag: etag})

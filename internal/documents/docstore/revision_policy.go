@@ -86,17 +86,17 @@ func (p *RevisionPolicy) ifEnabled() *RevisionPolicy {
 
 // PolicyError reports an invalid revisions configuration.
 type PolicyError struct {
-	Where string // "Default", a collection, or empty for the whole configuration
-	Why   string
+	Where  string // "Default", a collection, or empty for the whole configuration
+	Reason string
 }
 
 func (e *PolicyError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *PolicyError) Error() string {
 	if e.Where == "" {
-		return "configuration of revisions: " + e.Why
+		return "configuration of revisions: " + e.Reason
 	}
-	return fmt.Sprintf("configuration of revisions, %s: %s", e.Where, e.Why)
+	return fmt.Sprintf("configuration of revisions, %s: %s", e.Where, e.Reason)
 }
 
 // policyJSON is a policy in the client JSON format.
@@ -133,7 +133,7 @@ func parseRevisionPolicies(text []byte, parseSpan spanParser) (*RevisionPolicies
 		return nil, nil
 	}
 	if err := json.Unmarshal(text, &in); err != nil {
-		return nil, &PolicyError{Why: DescribeJSONError(err)}
+		return nil, &PolicyError{Reason: DescribeJSONError(err)}
 	}
 	if in == nil {
 		return nil, nil
@@ -149,7 +149,7 @@ func parseRevisionPolicies(text []byte, parseSpan spanParser) (*RevisionPolicies
 	for name, config := range in.Collections {
 		key := string(appendFolded(nil, name))
 		if _, duplicate := out.Collections[key]; duplicate {
-			return nil, &PolicyError{Where: name, Why: "the collection is listed twice, with different capitalization"}
+			return nil, &PolicyError{Where: name, Reason: "the collection is listed twice, with different capitalization"}
 		}
 		if config == nil {
 			continue
@@ -182,7 +182,7 @@ func parseConflictPolicy(text []byte, parseSpan spanParser) (*RevisionPolicy, er
 		return nil, nil
 	}
 	if err := json.Unmarshal(text, &in); err != nil {
-		return nil, &PolicyError{Where: "conflicts", Why: err.Error()}
+		return nil, &PolicyError{Where: "conflicts", Reason: err.Error()}
 	}
 	if in == nil {
 		return nil, nil
@@ -198,13 +198,13 @@ func (in *policyJSON) policy(section string, parseSpan spanParser) (RevisionPoli
 		"MaximumRevisionsToDeleteUponDocumentUpdate": in.MaximumRevisionsToDeleteUponDocumentUpdate,
 	} {
 		if n != nil && *n < 0 {
-			return p, &PolicyError{Where: section, Why: fmt.Sprintf("%s is %d, but must not be negative", name, *n)}
+			return p, &PolicyError{Where: section, Reason: fmt.Sprintf("%s is %d, but must not be negative", name, *n)}
 		}
 	}
 	if in.MinimumRevisionAgeToKeep != nil {
 		if p.KeepAge, _ = parseSpan(*in.MinimumRevisionAgeToKeep); p.KeepAge <= 0 {
 			return p, &PolicyError{
-				Where: section, Why: fmt.Sprintf("MinimumRevisionAgeToKeep is %q, expected a time span such as 14.00:00:00",
+				Where: section, Reason: fmt.Sprintf("MinimumRevisionAgeToKeep is %q, expected a time span such as 14.00:00:00",
 					*in.MinimumRevisionAgeToKeep),
 			}
 		}

@@ -47,7 +47,7 @@ func (s *removalScope) append(dst []byte) []byte {
 func decodeRemovalScope(field []byte) (scope removalScope, err error) {
 	revision, rest, ok := bytes.Cut(field, []byte{0})
 	if !ok || len(revision) == 0 || len(rest) < 8 {
-		return scope, &CorruptDocumentError{Where: removedTable, Why: "it does not say which revision was removed"}
+		return scope, &CorruptDocumentError{Where: removedTable, Reason: "it does not say which revision was removed"}
 	}
 	scope.revision, scope.before = revision, int64(binary.BigEndian.Uint64(rest))
 	scope.known, err = changevector.Parse(string(rest[8:]))

@@ -26,7 +26,7 @@ func readState(tx storage.Tx) (state, error) {
 		return state{}, err
 	}
 	if len(value) < offVector || value[0] != stateVersion {
-		return state{}, &CorruptDocumentError{Where: storeTree, Key: stateKey, Why: "unknown version or too short"}
+		return state{}, &CorruptDocumentError{Where: storeTree, Key: stateKey, Reason: "unknown version or too short"}
 	}
 	return state{etag: int64(binary.BigEndian.Uint64(value[offLastEtag:])), vector: value[offVector:]}, nil
 }

@@ -50,14 +50,14 @@ func parseInput(id string, data jsondoc.Doc) (inputDocument, error) {
 	input := inputDocument{data: data}
 	root := data.Root()
 	if root.Kind() != jsondoc.Object {
-		return input, &InvalidDocumentError{ID: id, Why: "a document must be a JSON object, this is a JSON " + root.Kind().String()}
+		return input, &InvalidDocumentError{ID: id, Reason: "a document must be a JSON object, this is a JSON " + root.Kind().String()}
 	}
 	meta, ok := root.Field(metadataName)
 	if !ok {
 		return input, nil
 	}
 	if meta.Kind() != jsondoc.Object {
-		return input, &InvalidDocumentError{ID: id, Why: "@metadata must be an object, this is a " + meta.Kind().String()}
+		return input, &InvalidDocumentError{ID: id, Reason: "@metadata must be an object, this is a " + meta.Kind().String()}
 	}
 	input.meta, input.needsStrip = meta, meta.Len() == 0
 	for i := range meta.Len() {
@@ -90,7 +90,7 @@ func (d *inputDocument) readCollection(id string, value jsondoc.Value) error {
 		return nil
 	}
 	if value.Kind() != jsondoc.String {
-		return &InvalidDocumentError{ID: id, Why: "@collection must be a string, this is a " + value.Kind().String()}
+		return &InvalidDocumentError{ID: id, Reason: "@collection must be a string, this is a " + value.Kind().String()}
 	}
 	name := value.Bytes(nil)
 	if len(name) == 0 || bytes.EqualFold(name, emptyName) {
@@ -105,15 +105,15 @@ func (d *inputDocument) readCollection(id string, value jsondoc.Value) error {
 // could terminate the name early in that key.
 func checkCollection(id string, name []byte) error {
 	if len(name) > CollectionBytesMax {
-		return &InvalidDocumentError{ID: id, Why: "the name in @collection is longer than 512 bytes", TooLong: true}
+		return &InvalidDocumentError{ID: id, Reason: "the name in @collection is longer than 512 bytes", TooLong: true}
 	}
 	for _, c := range name {
 		if c < ' ' || c == 0x7f {
-			return &InvalidDocumentError{ID: id, Why: "the name in @collection has a control character"}
+			return &InvalidDocumentError{ID: id, Reason: "the name in @collection has a control character"}
 		}
 	}
 	if !utf8.Valid(name) {
-		return &InvalidDocumentError{ID: id, Why: "the name in @collection has half of a surrogate pair"}
+		return &InvalidDocumentError{ID: id, Reason: "the name in @collection has half of a surrogate pair"}
 	}
 	return nil
 }

@@ -27,13 +27,13 @@ func (e *BusyError) Error() string {
 
 // OutputError reports an output directory that salvage refuses to write to.
 type OutputError struct {
-	Dir string
-	Why string
+	Dir    string
+	Reason string
 }
 
 func (*OutputError) Kind() fault.Kind { return fault.Invalid }
 
-func (e *OutputError) Error() string { return fmt.Sprintf("output directory %s: %s", e.Dir, e.Why) }
+func (e *OutputError) Error() string { return fmt.Sprintf("output directory %s: %s", e.Dir, e.Reason) }
 
 // ChangedError reports that the source files changed between two reads.
 type ChangedError struct{ Dir string }
@@ -47,11 +47,11 @@ func (e *ChangedError) Error() string {
 // KeyError reports a missing key for an encrypted environment, a key for an unencrypted one, or a
 // key that decrypts none of the pages.
 type KeyError struct {
-	Dir   string
-	Why   string
-	Plain bool // the environment is not encrypted, and can be salvaged without the key
+	Dir    string
+	Reason string
+	Plain  bool // the environment is not encrypted, and can be salvaged without the key
 }
 
 func (*KeyError) Kind() fault.Kind { return fault.Forbidden }
 
-func (e *KeyError) Error() string { return fmt.Sprintf("%s: %s", e.Dir, e.Why) }
+func (e *KeyError) Error() string { return fmt.Sprintf("%s: %s", e.Dir, e.Reason) }

@@ -145,7 +145,7 @@ func IsEnvironment(names []string) bool {
 func (sa *salvager) prepareOutput() error {
 	out, dir := path.Clean(sa.opts.Out), path.Clean(sa.opts.Dir)
 	if !sa.dataFileOnly && (out == dir || strings.HasPrefix(out, dir+"/")) {
-		return &OutputError{Dir: sa.opts.Out, Why: "it is inside the input directory, which salvage never changes"}
+		return &OutputError{Dir: sa.opts.Out, Reason: "it is inside the input directory, which salvage never changes"}
 	}
 	if err := sa.opts.FS.MkdirAll(out); err != nil {
 		return fmt.Errorf("make output directory: %w", err)
@@ -155,7 +155,7 @@ func (sa *salvager) prepareOutput() error {
 		return fmt.Errorf("list output directory: %w", err)
 	}
 	if len(names) > 0 && !sa.opts.Force {
-		return &OutputError{Dir: sa.opts.Out, Why: "it is not empty; use --force to write to it anyway"}
+		return &OutputError{Dir: sa.opts.Out, Reason: "it is not empty; use --force to write to it anyway"}
 	}
 	return nil
 }
@@ -179,9 +179,9 @@ func (sa *salvager) initDecryption() (err error) {
 	encrypted := sa.opts.Encryption != nil
 	if sa.header != nil && sa.header.encrypted != encrypted {
 		if encrypted {
-			return &KeyError{Dir: sa.opts.Dir, Why: "the database is not encrypted: remove the key", Plain: true}
+			return &KeyError{Dir: sa.opts.Dir, Reason: "the database is not encrypted: remove the key", Plain: true}
 		}
-		return &KeyError{Dir: sa.opts.Dir, Why: "the database is encrypted: provide its key"}
+		return &KeyError{Dir: sa.opts.Dir, Reason: "the database is encrypted: provide its key"}
 	}
 	if !encrypted {
 		return nil
@@ -232,7 +232,7 @@ func (sa *salvager) firstPass() error {
 	s.overflows.reportMissing(sa.report)
 	if sa.opener != nil && sa.data != nil && len(sa.report.Pages.Sound) == 0 {
 		return &KeyError{
-			Dir: sa.opts.Dir, Why: "the key does not decrypt any page: it is the wrong key, or the ID of the environment is lost",
+			Dir: sa.opts.Dir, Reason: "the key does not decrypt any page: it is the wrong key, or the ID of the environment is lost",
 		}
 	}
 	sa.reportGaps(s.fileTx)

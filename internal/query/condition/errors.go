@@ -24,8 +24,8 @@ func (e *InvalidError) Error() string {
 	return e.LineColumn() + ": " + e.What + instead
 }
 
-// Told returns the problem and the suggested fix, for callers that display them separately.
-func (e *InvalidError) Told() (what, instead string) { return e.What, e.Instead }
+// MessageAndHint returns the problem and the suggested fix, for callers that display them separately.
+func (e *InvalidError) MessageAndHint() (what, instead string) { return e.What, e.Instead }
 
 // NotStringError returns the error for an argument v of a function that requires a string.
 func NotStringError(v rql.Value, function string) error {
@@ -51,11 +51,11 @@ func CheckLength(v rql.Value, text, function string, limit int) error {
 type ParameterError struct {
 	rql.Pos        // position of the parameter in the query
 	Name    string // without the leading $
-	Why     string
+	Reason  string
 }
 
 func (e *ParameterError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ParameterError) Error() string {
-	return fmt.Sprintf("%s: parameter $%s %s", e.LineColumn(), e.Name, e.Why)
+	return fmt.Sprintf("%s: parameter $%s %s", e.LineColumn(), e.Name, e.Reason)
 }

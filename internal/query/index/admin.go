@@ -87,13 +87,13 @@ func (s *Set) resolveSpec(d *Definition) spec {
 func (d *Definition) assemblyError() error {
 	var assembly struct{ AssemblyName, PackageName, PackageVersion string }
 	if err := json.Unmarshal(d.AdditionalAssemblies[0], &assembly); err != nil {
-		return &DefinitionError{Name: d.Name, Why: "AdditionalAssemblies: " + err.Error()}
+		return &DefinitionError{Name: d.Name, Reason: "AdditionalAssemblies: " + err.Error()}
 	}
 	reason := fmt.Sprintf("Cannot load assembly '%s'", assembly.AssemblyName)
 	if assembly.PackageName != "" {
 		reason = fmt.Sprintf("Cannot load NuGet package '%s' version '%s'", assembly.PackageName, assembly.PackageVersion)
 	}
-	return &DefinitionError{Name: d.Name, Why: reason + ": this server does not run .NET code"}
+	return &DefinitionError{Name: d.Name, Reason: reason + ": this server does not run .NET code"}
 }
 
 // FilterChanged returns the definitions in list that must be written to the database record. It

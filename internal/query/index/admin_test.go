@@ -88,7 +88,7 @@ func TestIndex_ErrorsWhenReducesFail(t *testing.T) {
 	db.put("Orders", map[string]string{"o/1": `{"N":0}`, "o/2": `{"N":1}`})
 	x := db.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N, V = 1 }"],"Reduce":"from r in results group r by r.N into g select new { N = g.Key, V = 1 / g.Key }"}`)
 	err := x.Wait(t.Context())
-	if failing, ok := errors.AsType[*index.TooManyFailuresError](err); !ok || failing.Of != "groups" || failing.Attempts != 2 || failing.Failures != 1 {
+	if failing, ok := errors.AsType[*index.TooManyFailuresError](err); !ok || failing.Unit != "groups" || failing.Attempts != 2 || failing.Failures != 1 {
 		t.Errorf("Wait() = %v, want a TooManyFailuresError for 1 of 2 groups", err)
 	}
 	st, err := x.Stats()

@@ -125,7 +125,7 @@ func (f *autoFieldJSON) addIndexing(mode string) {
 func ParseAutoDefinition(text []byte) (*AutoDefinition, error) {
 	var in autoDefinitionJSON
 	if err := json.Unmarshal(text, &in); err != nil {
-		return nil, &DefinitionError{Name: in.Name, Why: "it is no definition: " + err.Error()}
+		return nil, &DefinitionError{Name: in.Name, Reason: "it is no definition: " + err.Error()}
 	}
 	req := Requirements{Collection: in.Collection}
 	for path, f := range in.MapFields {
@@ -134,7 +134,7 @@ func ParseAutoDefinition(text []byte) (*AutoDefinition, error) {
 		}
 		fields, reason := f.fields(path)
 		if reason != "" {
-			return nil, &DefinitionError{Name: in.Name, Why: "field " + path + ": " + reason}
+			return nil, &DefinitionError{Name: in.Name, Reason: "field " + path + ": " + reason}
 		}
 		req.Fields = append(req.Fields, fields...)
 	}
@@ -146,10 +146,10 @@ func ParseAutoDefinition(text []byte) (*AutoDefinition, error) {
 	setDefault(&a.State, StateNormal)
 	setDefault(&a.LockMode, LockNone)
 	if !strings.HasPrefix(foldName(a.Name), foldName(AutoPrefix)) {
-		return nil, &DefinitionError{Name: in.Name, Why: "names of automatic indexes begin with " + AutoPrefix}
+		return nil, &DefinitionError{Name: in.Name, Reason: "names of automatic indexes begin with " + AutoPrefix}
 	}
 	if len(a.Requirements.Fields) == 0 {
-		return nil, &DefinitionError{Name: in.Name, Why: "it has no field"}
+		return nil, &DefinitionError{Name: in.Name, Reason: "it has no field"}
 	}
 	return a, nil
 }

@@ -50,9 +50,9 @@ func (x *Index) publishBatch(b *batch) {
 func (x *Index) checkErrorRate(p *progress, complete bool) error {
 	switch {
 	case p.maps.exceedsErrorRate(complete):
-		return &TooManyFailuresError{Name: x.Name(), Of: "documents", Attempts: p.maps.attempts, Failures: p.maps.failures}
+		return &TooManyFailuresError{Name: x.Name(), Unit: "documents", Attempts: p.maps.attempts, Failures: p.maps.failures}
 	case p.groups.exceedsErrorRate(complete):
-		return &TooManyFailuresError{Name: x.Name(), Of: "groups", Attempts: p.groups.attempts, Failures: p.groups.failures}
+		return &TooManyFailuresError{Name: x.Name(), Unit: "groups", Attempts: p.groups.attempts, Failures: p.groups.failures}
 	}
 	return nil
 }

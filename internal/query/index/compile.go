@@ -34,7 +34,7 @@ func (s *Set) compile(sp spec) (*program, error) {
 func (s *Set) compileDefinition(p *program, sp spec) error {
 	d := sp.static
 	if p.readsCompareExchange = d.readsCompareExchange(); p.readsCompareExchange && s.opts.Values == nil {
-		return &DefinitionError{Name: d.Name, Why: "there are no compare-exchange values here"}
+		return &DefinitionError{Name: d.Name, Reason: "there are no compare-exchange values here"}
 	}
 	comp, err := s.selectCompiler(d)
 	if err != nil {
@@ -64,7 +64,7 @@ func (s *Set) compileDefinition(p *program, sp spec) error {
 			kind := m.Source().Kind
 			if p.add(m); kind != p.kind {
 				return &DefinitionError{
-					Name: d.Name, Why: "its maps read " + kindNames[p.kind] + " and " + kindNames[kind] +
+					Name: d.Name, Reason: "its maps read " + kindNames[p.kind] + " and " + kindNames[kind] +
 						"; an index reads one of them, so make two indexes",
 				}
 			}
@@ -110,14 +110,14 @@ func (s *Set) selectCompiler(d *Definition) (compiler, error) {
 			reduce: func(text string, p *program) (reduce.Function, error) { return linq.CompileReduce(text, p.fields) },
 		}, nil
 	case s.opts.Scripts == nil:
-		return compiler{}, &DefinitionError{Name: d.Name, Why: "there is nothing that runs JavaScript"}
+		return compiler{}, &DefinitionError{Name: d.Name, Reason: "there is nothing that runs JavaScript"}
 	}
 	options := jsmap.Options{}
 	if text, ok := d.Configuration["Indexing.MaxStepsForScript"]; ok {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 {
 			return compiler{}, &DefinitionError{
-				Name: d.Name, Why: "Indexing.MaxStepsForScript is " + strconv.Quote(text) + ", not a number of steps",
+				Name: d.Name, Reason: "Indexing.MaxStepsForScript is " + strconv.Quote(text) + ", not a number of steps",
 			}
 		}
 		options.Limits.Steps = n
@@ -144,7 +144,7 @@ func (p *program) resolveFieldOptions(sp spec) (err error) {
 	d := sp.static
 	for name, f := range d.Fields {
 		if _, known := sp.analyzer(f.Analyzer); !known {
-			return &DefinitionError{Name: d.Name, Why: fmt.Sprintf("Cannot find analyzer type '%s' for field: %s", f.Analyzer, name)}
+			return &DefinitionError{Name: d.Name, Reason: fmt.Sprintf("Cannot find analyzer type '%s' for field: %s", f.Analyzer, name)}
 		}
 	}
 	p.options = map[string]entry.Options{}
@@ -161,7 +161,7 @@ func (p *program) resolveFieldOptions(sp spec) (err error) {
 		}
 		options, reason := f.entryOptions()
 		if reason != "" {
-			return &DefinitionError{Name: d.Name, Why: "field " + name + ": " + reason}
+			return &DefinitionError{Name: d.Name, Reason: "field " + name + ": " + reason}
 		}
 		p.options[name] = options
 	}
@@ -184,7 +184,7 @@ func (d *Definition) ngramAnalyzer() (string, error) {
 		}
 		n, err := strconv.Atoi(value)
 		if err != nil || n < 1 {
-			return "", &DefinitionError{Name: d.Name, Why: setting + " is " + strconv.Quote(value) + ", not a number of characters"}
+			return "", &DefinitionError{Name: d.Name, Reason: setting + " is " + strconv.Quote(value) + ", not a number of characters"}
 		}
 		bounds[i] = n
 	}

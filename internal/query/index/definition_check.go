@@ -10,7 +10,7 @@ import (
 // *DefinitionError.
 func (d *Definition) check() error {
 	reject := func(format string, args ...any) error {
-		return &DefinitionError{Name: d.Name, Why: fmt.Sprintf(format, args...)}
+		return &DefinitionError{Name: d.Name, Reason: fmt.Sprintf(format, args...)}
 	}
 	if reason := checkName(d.Name); reason != "" {
 		return reject("%s", reason)

@@ -9,14 +9,14 @@ import (
 
 // DefinitionError reports an invalid index definition. Nothing was changed.
 type DefinitionError struct {
-	Name string // name of the index
-	Why  string
+	Name   string // name of the index
+	Reason string
 }
 
 func (e *DefinitionError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *DefinitionError) Error() string {
-	return fmt.Sprintf("cannot create index %q: %s", e.Name, e.Why)
+	return fmt.Sprintf("cannot create index %q: %s", e.Name, e.Reason)
 }
 
 // CorruptError reports invalid data in an index. The index must be rebuilt.
@@ -65,7 +65,7 @@ func (e *PointInTimeError) Error() string {
 // results would be misleading.
 type TooManyFailuresError struct {
 	Name               string
-	Of                 string // "documents" or "groups"
+	Unit               string // "documents" or "groups"
 	Attempts, Failures int64
 }
 
@@ -73,7 +73,7 @@ func (e *TooManyFailuresError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *TooManyFailuresError) Error() string {
 	return fmt.Sprintf("index %q is in the Error state: %d of %d %s could not be indexed (%.2f%%, the limit is %d%%); check its errors, then fix the definition or reset the index",
-		e.Name, e.Failures, e.Attempts, e.Of, 100*float64(e.Failures)/float64(e.Attempts), failurePercentMax)
+		e.Name, e.Failures, e.Attempts, e.Unit, 100*float64(e.Failures)/float64(e.Attempts), failurePercentMax)
 }
 
 // FaultyError reports an index whose files cannot be used or whose definition cannot be run. Other

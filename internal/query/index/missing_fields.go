@@ -24,7 +24,7 @@ func (d *Definition) boolSetting(name string) (bool, error) {
 	}
 	value, err := strconv.ParseBool(text)
 	if err != nil {
-		return false, &DefinitionError{Name: d.Name, Why: name + " is " + strconv.Quote(text) + ", not true or false"}
+		return false, &DefinitionError{Name: d.Name, Reason: name + " is " + strconv.Quote(text) + ", not true or false"}
 	}
 	return value, nil
 }

@@ -232,11 +232,11 @@ func (x *Index) findStaleOutput(collection string, isOwn func(id string) (bool, 
 // own output, directly or through other indexes.
 func (s *Set) checkOutput(p *program, d *Definition) error {
 	reject := func(reason string, args ...any) error {
-		return &DefinitionError{Name: d.Name, Why: fmt.Sprintf("OutputReduceToCollection: "+reason, args...)}
+		return &DefinitionError{Name: d.Name, Reason: fmt.Sprintf("OutputReduceToCollection: "+reason, args...)}
 	}
 	switch {
 	case d.OutputReduceToCollection == "" && d.PatternForOutputReduceToCollectionReferences != "":
-		return &DefinitionError{Name: d.Name, Why: "PatternForOutputReduceToCollectionReferences: it requires OutputReduceToCollection"}
+		return &DefinitionError{Name: d.Name, Reason: "PatternForOutputReduceToCollectionReferences: it requires OutputReduceToCollection"}
 	case d.OutputReduceToCollection == "":
 		return nil
 	case d.Reduce == "":
@@ -249,7 +249,7 @@ func (s *Set) checkOutput(p *program, d *Definition) error {
 	}
 	var reason string
 	if p.outputRefs, reason = d.parseOutputRefPattern(p.fields); reason != "" {
-		return &DefinitionError{Name: d.Name, Why: "PatternForOutputReduceToCollectionReferences: " + reason}
+		return &DefinitionError{Name: d.Name, Reason: "PatternForOutputReduceToCollectionReferences: " + reason}
 	}
 	if p.outputRefs != nil {
 		if cycle := s.findDependencyPath(p, d, p.outputRefs.collection, nil); cycle != nil {
@@ -272,7 +272,7 @@ func (s *Set) checkOutputCollectionEmpty(d *Definition) error {
 	}
 	return s.opts.Documents.View(func(tx *storage.ReadTx) error {
 		for _, err := range s.store.InCollection(tx, d.OutputReduceToCollection, 0) {
-			return firstError(err, &DefinitionError{Name: d.Name, Why: "OutputReduceToCollection: there are documents in " +
+			return firstError(err, &DefinitionError{Name: d.Name, Reason: "OutputReduceToCollection: there are documents in " +
 				d.OutputReduceToCollection +
 				" already; delete them, or name another collection"})
 		}

@@ -53,9 +53,9 @@ func (e *PositionError) Error() string {
 	message, hint := e.Err.Error(), ""
 	if parts, ok := errors.AsType[interface {
 		error
-		Told() (what, instead string)
+		MessageAndHint() (what, instead string)
 	}](e.Err); ok {
-		message, hint = parts.Told()
+		message, hint = parts.MessageAndHint()
 		message = e.LineColumn() + ": " + message
 	}
 	return formatWithExcerpt(message, e.Query, e.Pos, hint)

@@ -64,7 +64,7 @@ func (s *Service) Put(ctx context.Context, database string, task backupdef.Task,
 }
 
 func serverWideError(b state.Backup) error {
-	return &state.BackupConflictError{Name: b.Name, Why: state.ReasonServerWide}
+	return &state.BackupConflictError{Name: b.Name, Reason: state.ReasonServerWide}
 }
 
 func taskAssignment(task backupdef.Task) state.Assignment {

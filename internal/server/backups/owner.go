@@ -101,9 +101,9 @@ func (s *Service) taskOwner(d *state.Database, b state.Backup) (string, error) {
 	t := d.Task(b.Task())
 	switch owner := s.cluster.State().TaskOwner(d, t); {
 	case t.Paused:
-		return "", &state.BackupConflictError{Name: b.Name, Why: "is disabled: enable it first"}
+		return "", &state.BackupConflictError{Name: b.Name, Reason: "is disabled: enable it first"}
 	case owner.Tag == "":
-		return "", &state.BackupConflictError{Name: b.Name, Why: "runs nowhere: " + owner.Why}
+		return "", &state.BackupConflictError{Name: b.Name, Reason: "runs nowhere: " + owner.Why}
 	default:
 		return owner.Tag, nil
 	}

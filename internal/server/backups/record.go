@@ -84,8 +84,8 @@ func filterInactiveTasks(d *state.Database, tasks jsondoc.Value) ([]byte, error)
 			inactive = append(inactive, item.Raw())
 		case !isSameTask(task, RedactedBackup(d, b)):
 			return nil, &state.BackupConflictError{
-				Name: b.Name,
-				Why:  "differs from the one in this record: read the record again, and change backup tasks with POST /databases/{db}/admin/periodic-backup",
+				Name:   b.Name,
+				Reason: "differs from the one in this record: read the record again, and change backup tasks with POST /databases/{db}/admin/periodic-backup",
 			}
 		}
 	}

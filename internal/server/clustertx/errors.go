@@ -9,15 +9,15 @@ import (
 // StaleDocumentError reports a cluster-wide transaction that wrote nothing, because an ordinary
 // write changed a document after the caller read it.
 type StaleDocumentError struct {
-	ID           string
-	Seen, Actual string // expected and current change vectors
+	ID               string
+	Expected, Actual string // expected and current change vectors
 }
 
 func (e *StaleDocumentError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *StaleDocumentError) Error() string {
 	return fmt.Sprintf("document %q has change vector %q, but the cluster-wide transaction expected %q: nothing was written; reload the document and retry",
-		e.ID, e.Actual, e.Seen)
+		e.ID, e.Actual, e.Expected)
 }
 
 // PendingError reports a cluster-wide transaction that is committed, but whose documents this node

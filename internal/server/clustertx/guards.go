@@ -212,7 +212,7 @@ func (g *Guards) isInherited(v changevector.Vector) bool {
 // the caller loaded a document. It returns a *StaleDocumentError if the document has changed in a
 // way that the guard would not reveal.
 func (g *Guards) expectedGuard(id, loadedVector string, stored storedVersion) (uint64, error) {
-	stale := &StaleDocumentError{ID: id, Seen: loadedVector}
+	stale := &StaleDocumentError{ID: id, Expected: loadedVector}
 	loaded, err := changevector.Parse(loadedVector)
 	if stored.exists {
 		stale.Actual = stored.vector.String()

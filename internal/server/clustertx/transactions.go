@@ -58,7 +58,7 @@ func (s *Service) Transact(
 		return result, nil, err
 	}
 	if result.Transaction == nil {
-		return result, nil, &state.InvalidCommandError{Field: "raft-request-id", Why: "was used for a request of another kind before"}
+		return result, nil, &state.InvalidCommandError{Field: "raft-request-id", Reason: "was used for a request of another kind before"}
 	}
 	db, err := s.DatabaseAt(ctx, cmd.Name, result.Index)
 	if err == nil {

@@ -116,7 +116,7 @@ func (c *checker) checkProperty(name string, text json.RawMessage) error {
 		if isEmpty(value) || c.clientView[name] != nil {
 			return nil
 		}
-		return &state.InvalidCommandError{Field: "Record." + name, Why: "would be ignored: spell it " + canonical}
+		return &state.InvalidCommandError{Field: "Record." + name, Reason: "would be ignored: spell it " + canonical}
 	case name == "Settings":
 		return c.checkSettings(text)
 	case name == "Topology":
@@ -134,7 +134,7 @@ func (c *checker) checkProperty(name string, text json.RawMessage) error {
 		return nil
 	}
 	if err := c.CheckPolicy(name, text); err != nil {
-		return &state.InvalidCommandError{Field: "Record." + name, Why: "is not valid: " + err.Error()}
+		return &state.InvalidCommandError{Field: "Record." + name, Reason: "is not valid: " + err.Error()}
 	}
 	return nil
 }
@@ -143,7 +143,7 @@ func (c *checker) checkProperty(name string, text json.RawMessage) error {
 func (c *checker) checkDefinitions(property string, text json.RawMessage, stored any) error {
 	var entries map[string]json.RawMessage
 	if json.Unmarshal(text, &entries) != nil && !isSubset(decode(text), stored) {
-		return &state.InvalidCommandError{Field: "Record." + property, Why: "is not an object of definitions by name"}
+		return &state.InvalidCommandError{Field: "Record." + property, Reason: "is not an object of definitions by name"}
 	}
 	storedEntries, _ := stored.(map[string]any)
 	for _, name := range slices.Sorted(maps.Keys(entries)) {
@@ -159,7 +159,7 @@ func (c *checker) checkDefinitions(property string, text json.RawMessage, stored
 		case old != nil && isSubset(value, old) && c.CheckDefinition(property, name, state.MustMarshal(old)) != nil:
 			// The stored definition is invalid too, and the client has only encoded it differently.
 		default:
-			return &state.InvalidCommandError{Field: "Record." + property + "." + name, Why: "is not valid: " + err.Error()}
+			return &state.InvalidCommandError{Field: "Record." + property + "." + name, Reason: "is not valid: " + err.Error()}
 		}
 	}
 	return nil

@@ -108,20 +108,20 @@ func (e *KeyExistsError) Error() string { return fmt.Sprintf("database %q alread
 
 // WrongMasterError reports that a key was wrapped under a different master key.
 type WrongMasterError struct {
-	Name string
-	Have [crypt.MasterIDBytes]byte   // ID of the configured master key
-	Want [][crypt.MasterIDBytes]byte // IDs of the master keys that can unwrap the key
+	Name       string
+	Configured [crypt.MasterIDBytes]byte   // ID of the configured master key
+	Required   [][crypt.MasterIDBytes]byte // IDs of the master keys that can unwrap the key
 }
 
 func (*WrongMasterError) Kind() fault.Kind { return fault.Forbidden }
 
 func (e *WrongMasterError) Error() string {
-	want := make([]string, len(e.Want))
-	for i, id := range e.Want {
+	want := make([]string, len(e.Required))
+	for i, id := range e.Required {
 		want[i] = hex.EncodeToString(id[:])
 	}
 	return fmt.Sprintf("the key of database %q is wrapped under master key %s, not under %s, which the settings give",
-		e.Name, strings.Join(want, " and "), hex.EncodeToString(e.Have[:]))
+		e.Name, strings.Join(want, " and "), hex.EncodeToString(e.Configured[:]))
 }
 
 // OtherDatabaseError reports a key file that belongs to a different database: an earlier one with

@@ -167,9 +167,9 @@ func (k *Keyring) read(db Database) (*keyFile, error) {
 func (f *keyFile) unwrap(key *[crypt.KeyBytes]byte, m *masterKey, db Database) error {
 	i := slices.IndexFunc(f.slots, func(s slot) bool { return s.masterID == m.id })
 	if i < 0 {
-		wrongMaster := &WrongMasterError{Name: db.Name, Have: m.id}
+		wrongMaster := &WrongMasterError{Name: db.Name, Configured: m.id}
 		for _, s := range f.slots {
-			wrongMaster.Want = append(wrongMaster.Want, s.masterID)
+			wrongMaster.Required = append(wrongMaster.Required, s.masterID)
 		}
 		return wrongMaster
 	}

@@ -88,7 +88,7 @@ func TestLoad_RejectsWrongMasterKey(t *testing.T) {
 	_, err := loadKey(t, k, database("a", idA))
 	wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)
 	wrongMaster, _ := errors.AsType[*keyring.WrongMasterError](err)
-	if len(wrongMaster.Want) != 1 || wrongMaster.Have == wrongMaster.Want[0] || !strings.Contains(err.Error(), `"a"`) {
+	if len(wrongMaster.Required) != 1 || wrongMaster.Configured == wrongMaster.Required[0] || !strings.Contains(err.Error(), `"a"`) {
 		t.Errorf("error = %v, want it to name database a and one other master key", err)
 	}
 	createKey(t, k, database("b", idB)) // other databases are not affected

@@ -79,7 +79,7 @@ func (s *Service) addNode(ctx context.Context, requestID string, n cluster.NewNo
 	// same command with a different result.
 	if tag := strings.ToUpper(n.Tag); changevector.IsExternalTag(tag) || tag == changevector.RaftTag || tag == changevector.TransactionTag {
 		return cluster.MemberResult{}, &state.InvalidCommandError{
-			Field: "Tag", Why: tag + " has a meaning of its own in change vectors: choose another",
+			Field: "Tag", Reason: tag + " has a meaning of its own in change vectors: choose another",
 		}
 	}
 	if err := s.checkReachableFrom(n.Address); err != nil {
@@ -101,7 +101,7 @@ func (s *Service) MoveNode(ctx context.Context, requestID, tag, nodeURL string) 
 	}
 	if node, ok := s.cluster.State().Node(tag); ok && (info.NodeTag != tag || node.Instance != "" && info.ServerID != node.Instance) {
 		return cluster.MemberResult{}, &state.InvalidCommandError{
-			Field: "URL", Why: fmt.Sprintf("%s belongs to a node other than %s", nodeURL, tag),
+			Field: "URL", Reason: fmt.Sprintf("%s belongs to a node other than %s", nodeURL, tag),
 		}
 	}
 	result, err := s.cluster.SetAddress(ctx, requestID, tag, nodeURL, info.NodeAddress)

@@ -28,7 +28,7 @@ func (s *Service) MoveDatabase(ctx context.Context, requestID, name string, node
 		return 0, err
 	}
 	if len(nodes) == 0 {
-		return 0, &state.InvalidCommandError{Field: "Members", Why: "is empty: delete the database instead"}
+		return 0, &state.InvalidCommandError{Field: "Members", Reason: "is empty: delete the database instead"}
 	}
 	index = d.Topology.Stamp.Index
 	for _, tag := range nodes {

@@ -115,13 +115,13 @@ func (s *Service) preparePut(d *state.Database, change Change) (cmd state.PutOng
 		Key: old.Key, ID: old.ID, Etag: cmp.Or(change.Etag, old.Etag), Kind: change.Kind,
 		Name: cmp.Or(change.Name, old.Name, change.defaultName(d, kind)), Definition: change.Definition,
 	}
-	if kind.Connection != "" {
-		task.ConnectionString = state.ConnectionName{Type: kind.Connection, Name: change.ConnectionString}
+	if kind.ConnectionType != "" {
+		task.ConnectionString = state.ConnectionName{Type: kind.ConnectionType, Name: change.ConnectionString}
 	}
 	if err := task.Check(); err != nil {
 		return cmd, err
 	}
-	if _, ok := d.ConnectionString(task.ConnectionString); !ok && kind.Connection != "" {
+	if _, ok := d.ConnectionString(task.ConnectionString); !ok && kind.ConnectionType != "" {
 		return cmd, d.MissingConnectionError(task.ConnectionString)
 	}
 	oldSecrets, secretsErr := s.taskSecrets(d, old)
@@ -147,14 +147,14 @@ func (c *Change) findReplaced(d *state.Database, kind state.OngoingKind) (old st
 	switch {
 	case c.ID != 0:
 		if old, err = (taskconfig.Ref{Kind: c.Kind, ID: c.ID}).FindOngoing(d); err != nil &&
-			slices.ContainsFunc(taskconfig.InactiveTasks(d, kind.Member), func(inactive taskconfig.InactiveTask) bool { return inactive.TaskID == c.ID }) {
+			slices.ContainsFunc(taskconfig.InactiveTasks(d, kind.RecordProperty), func(inactive taskconfig.InactiveTask) bool { return inactive.TaskID == c.ID }) {
 			err = nil // the new task replaces an inactive task in the database record
 		}
 	case c.Replace || c.Kind == state.HubKind:
 		old, _ = taskconfig.Ref{Kind: c.Kind, Name: c.Name}.FindOngoing(d)
 	}
 	if old.ServerWide {
-		return old, &state.OngoingConflictError{Name: old.Name, Why: state.ReasonServerWide}
+		return old, &state.OngoingConflictError{Name: old.Name, Reason: state.ReasonServerWide}
 	}
 	return old, asUnknownTask(err)
 }
@@ -195,7 +195,7 @@ func withStoredSecrets(sent, stored map[string]string) (map[string]string, error
 		}
 		if secrets[name] = stored[name]; stored[name] == "" {
 			return nil, &state.InvalidCommandError{
-				Field: name, Why: fmt.Sprintf("is %s, which only stands for a stored secret: send the secret itself", redact.Mask),
+				Field: name, Reason: fmt.Sprintf("is %s, which only stands for a stored secret: send the secret itself", redact.Mask),
 			}
 		}
 	}

@@ -58,7 +58,7 @@ func (s *Service) completeConnection(
 	d *state.Database, old state.ConnectionString, c connection.String, byOperator bool,
 ) (_ connection.String, approved bool, err error) {
 	if old.ServerWide && d != nil {
-		return c, false, &state.ConnectionConflictError{Name: old.Name, Why: state.ReasonServerWide}
+		return c, false, &state.ConnectionConflictError{Name: old.Name, Reason: state.ReasonServerWide}
 	}
 	if err := c.Validate(); err != nil {
 		return c, false, err

@@ -54,7 +54,7 @@ func checkCredentials(d *state.Database, t state.OngoingTask) error {
 	}
 	if len(t.Secrets) == 0 && t.Kind == state.SinkKind && parseProperties(t.Definition)["CertificateWithPrivateKey"] != nil {
 		return &state.OngoingConflictError{
-			Name: t.Name, Why: "lacks its certificate, because backups and exports do not contain secrets: put the task again with it",
+			Name: t.Name, Reason: "lacks its certificate, because backups and exports do not contain secrets: put the task again with it",
 		}
 	}
 	return nil

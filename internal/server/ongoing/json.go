@@ -47,8 +47,8 @@ func ETLKind(d *state.Database, text []byte) (string, error) {
 		return "", err
 	}
 	for _, kind := range state.OngoingKinds {
-		_, connectionExists := d.ConnectionString(state.ConnectionName{Type: kind.Connection, Name: name})
-		if kind.IsEtl && (strings.EqualFold(etlType, kind.Connection) || etlType == "" && connectionExists) {
+		_, connectionExists := d.ConnectionString(state.ConnectionName{Type: kind.ConnectionType, Name: name})
+		if kind.IsEtl && (strings.EqualFold(etlType, kind.ConnectionType) || etlType == "" && connectionExists) {
 			return kind.Name, nil
 		}
 	}
@@ -59,7 +59,7 @@ func ETLKind(d *state.Database, text []byte) (string, error) {
 		return state.RavenEtlKind, nil // older clients omit EtlType only for this kind
 	}
 	return "", &state.InvalidCommandError{
-		Field: "EtlType", Why: fmt.Sprintf("is %q: use Raven, Sql, Olap, ElasticSearch or Queue", etlType),
+		Field: "EtlType", Reason: fmt.Sprintf("is %q: use Raven, Sql, Olap, ElasticSearch or Queue", etlType),
 	}
 }
 
@@ -72,7 +72,7 @@ func (s *Service) StoredJSON(d *state.Database, change Change) json.RawMessage {
 		kind, _ := state.FindOngoingKind(change.Kind)
 		cmd.Task = state.OngoingTask{
 			Kind: change.Kind, Name: change.Name, Definition: change.Definition,
-			ConnectionString: state.ConnectionName{Type: kind.Connection, Name: change.ConnectionString},
+			ConnectionString: state.ConnectionName{Type: kind.ConnectionType, Name: change.ConnectionString},
 		}
 	}
 	return TaskJSON(d, cmd.Task)

@@ -34,8 +34,8 @@ func AddToRecord(d *state.Database) *state.Database {
 		}
 		if list != nil {
 			// a value that is not a list cannot be merged, and is left out
-			_ = json.Unmarshal(d.Field(kind.Member), &inactive)
-			view = view.WithField(kind.Member, state.MustMarshal(append(list, inactive...)))
+			_ = json.Unmarshal(d.Field(kind.RecordProperty), &inactive)
+			view = view.WithField(kind.RecordProperty, state.MustMarshal(append(list, inactive...)))
 		}
 	}
 	for _, typ := range state.ConnectionTypes {
@@ -69,7 +69,7 @@ func (s *Service) PutRecord(
 ) (result cluster.Result, err error) {
 	var toStore []connection.String
 	record, err = taskconfig.MapProperties(record, func(name string, value jsondoc.Value) ([]byte, error) {
-		if i := slices.IndexFunc(state.OngoingKinds, func(k state.OngoingKind) bool { return k.Member == name }); i >= 0 && value.Kind() == jsondoc.Array {
+		if i := slices.IndexFunc(state.OngoingKinds, func(k state.OngoingKind) bool { return k.RecordProperty == name }); i >= 0 && value.Kind() == jsondoc.Array {
 			return stripOngoingTasks(d, state.OngoingKinds[i], value)
 		}
 		if typ, ok := strings.CutSuffix(name, state.ConnectionStringsProperty("")); ok &&
@@ -96,7 +96,7 @@ func (s *Service) PutRecord(
 // if the client has modified one of them, because ignoring the modification would look like a
 // success.
 func stripOngoingTasks(d *state.Database, kind state.OngoingKind, list jsondoc.Value) ([]byte, error) {
-	kept, inactive := []json.RawMessage{}, taskconfig.InactiveTasks(d, kind.Member)
+	kept, inactive := []json.RawMessage{}, taskconfig.InactiveTasks(d, kind.RecordProperty)
 	for item := range list.Items() {
 		var sent taskconfig.InactiveTask
 		_ = json.Unmarshal(item.Raw(), &sent) // the item may be any JSON value
@@ -109,8 +109,8 @@ func stripOngoingTasks(d *state.Database, kind state.OngoingKind, list jsondoc.V
 			kept = append(kept, item.Raw())
 		case !equivalentJSON(item.Raw(), TaskJSON(d, t)):
 			return nil, &state.OngoingConflictError{
-				Name: t.Name,
-				Why:  "differs from the one in this record: read the record again, and change tasks with their own routes",
+				Name:   t.Name,
+				Reason: "differs from the one in this record: read the record again, and change tasks with their own routes",
 			}
 		}
 	}

@@ -235,7 +235,7 @@ func (e *editAttempt) assignment(prev state.Assignment, change Change) (state.As
 	case next != prev && next.Mentor != "" && !e.record.Topology.Has(next.Mentor):
 		return prev, &state.NodeMissingError{Tag: next.Mentor, Database: e.record.Name}
 	case next.Pinned && next.Mentor == "":
-		return prev, &state.InvalidCommandError{Field: "PinToMentorNode", Why: "needs a MentorNode"}
+		return prev, &state.InvalidCommandError{Field: "PinToMentorNode", Reason: "needs a MentorNode"}
 	}
 	return next, nil
 }
@@ -253,7 +253,7 @@ func (e *editAttempt) propose(ctx context.Context, id uint64, cmd state.Command)
 		return Result{}, err
 	case len(result.Outcomes) != 1:
 		return Result{}, &state.InvalidCommandError{
-			Field: "raft-request-id", Why: fmt.Sprintf("%q was used for another request", e.requestID),
+			Field: "raft-request-id", Reason: fmt.Sprintf("%q was used for another request", e.requestID),
 		}
 	case id == 0:
 		id = result.Index

@@ -82,7 +82,7 @@ func (r *backupRun) resumableDraft(up *targetUpload) *draft {
 // isListedIn reports whether c lists all files of the draft with their expected sizes.
 func (d *draft) isListedIn(c *archive.Catalog) bool {
 	sizes := map[string]int64{}
-	for _, group := range c.Loose {
+	for _, group := range c.Unclaimed {
 		if group.ID == d.Manifest.ID {
 			for _, f := range group.Files {
 				sizes[f.Name] = f.Size

@@ -32,7 +32,7 @@ func (p Properties) Take(name string, value any) error {
 		}
 		if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](json.Unmarshal(p[key], value)); ok {
 			got, _, _ := strings.Cut(typeErr.Value, " ") // keep only the JSON type; the rest would reveal the value
-			return &state.InvalidCommandError{Field: name, Why: "cannot be this " + got}
+			return &state.InvalidCommandError{Field: name, Reason: "cannot be this " + got}
 		}
 		delete(p, key)
 	}
@@ -48,10 +48,10 @@ func ParseProperties(text []byte) (Properties, error) {
 	var props Properties
 	err := json.Unmarshal(text, &props)
 	if syntaxErr, ok := errors.AsType[*json.SyntaxError](err); ok {
-		return nil, &state.InvalidCommandError{Field: "Definition", Why: fmt.Sprintf("is not valid JSON at byte %d", syntaxErr.Offset)}
+		return nil, &state.InvalidCommandError{Field: "Definition", Reason: fmt.Sprintf("is not valid JSON at byte %d", syntaxErr.Offset)}
 	}
 	if err != nil || props == nil {
-		return nil, &state.InvalidCommandError{Field: "Definition", Why: "must be a JSON object"}
+		return nil, &state.InvalidCommandError{Field: "Definition", Reason: "must be a JSON object"}
 	}
 	return props, nil
 }

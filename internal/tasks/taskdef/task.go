@@ -32,7 +32,7 @@ type Task struct {
 func Parse(kind string, text []byte) (Task, error) {
 	kindInfo, ok := state.FindOngoingKind(kind)
 	if !ok {
-		return Task{}, &state.InvalidCommandError{Field: "Kind", Why: fmt.Sprintf("%q is no kind of ongoing task", kind)}
+		return Task{}, &state.InvalidCommandError{Field: "Kind", Reason: fmt.Sprintf("%q is no kind of ongoing task", kind)}
 	}
 	props, err := ParseProperties(text)
 	if err != nil {
@@ -51,12 +51,12 @@ func Parse(kind string, text []byte) (Task, error) {
 	}
 	if kindInfo.IsEtl {
 		var etlType string
-		if err = errors.Join(err, props.Take("EtlType", &etlType)); etlType != "" && !strings.EqualFold(etlType, kindInfo.Connection) {
+		if err = errors.Join(err, props.Take("EtlType", &etlType)); etlType != "" && !strings.EqualFold(etlType, kindInfo.ConnectionType) {
 			err = errors.Join(err, &state.InvalidCommandError{
-				Field: "EtlType", Why: fmt.Sprintf("is %q in a task of the type %s", etlType, kindInfo.Name),
+				Field: "EtlType", Reason: fmt.Sprintf("is %q in a task of the type %s", etlType, kindInfo.Name),
 			})
 		}
-		props.Set("EtlType", kindInfo.Connection)
+		props.Set("EtlType", kindInfo.ConnectionType)
 	}
 	task.Definition = state.MustMarshal(props)
 	return task, err

@@ -72,7 +72,7 @@ func (imp *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err e
 	// a real import detects this in the database
 	if e.isDuplicate, otherCase = imp.ids.isDuplicate(e.id); otherCase && item.ForeignID && opts.DryRun {
 		return nil, &docstore.InvalidIDError{
-			ID: e.id, Why: "IDs are case-insensitive, and an earlier one in the file differs only in case; take the IDs from another field",
+			ID: e.id, Reason: "IDs are case-insensitive, and an earlier one in the file differs only in case; take the IDs from another field",
 		}
 	}
 	return doc, nil

@@ -20,8 +20,8 @@ import (
 func selectedKind(property string, parts []string) (state.OngoingKind, bool) {
 	for _, kind := range state.OngoingKinds {
 		// Clients call this part QueueEtl, and older clients have no name for queue sinks.
-		isQueue := kind.Connection == "Queue"
-		if kind.Member == property && (slices.Contains(parts, property) || isQueue && slices.Contains(parts, "QueueEtl")) {
+		isQueue := kind.ConnectionType == "Queue"
+		if kind.RecordProperty == property && (slices.Contains(parts, property) || isQueue && slices.Contains(parts, "QueueEtl")) {
 			return kind, true
 		}
 	}
@@ -39,8 +39,8 @@ func appendOngoing(text []byte, d *state.Database, parts []string) []byte {
 				list = append(list, taskdef.JSON(d, t))
 			}
 		}
-		if _, selected := selectedKind(kind.Member, parts); selected && list != nil {
-			text = append(append(text, `,"`+kind.Member+`":`...), state.MustMarshal(list)...)
+		if _, selected := selectedKind(kind.RecordProperty, parts); selected && list != nil {
+			text = append(append(text, `,"`+kind.RecordProperty+`":`...), state.MustMarshal(list)...)
 		}
 	}
 	return text
@@ -52,7 +52,7 @@ func (imp *importer) importOngoing(
 	ctx context.Context, kind state.OngoingKind, list jsondoc.Value, note func(format string, args ...any),
 ) error {
 	if list.Kind() != jsondoc.Array {
-		return &dump.ShapeError{Msg: kind.Member + " of the database record are no array"}
+		return &dump.ShapeError{Msg: kind.RecordProperty + " of the database record are no array"}
 	}
 	for item := range list.Items() {
 		t, err := imp.putOngoing(ctx, kind, item)
@@ -76,8 +76,8 @@ func (imp *importer) putOngoing(ctx context.Context, kind state.OngoingKind, ite
 		return t, err
 	}
 	t = state.OngoingTask{Kind: kind.Name, Name: parsed.Name, Definition: parsed.Definition}
-	if kind.Connection != "" {
-		t.ConnectionString = state.ConnectionName{Type: kind.Connection, Name: parsed.ConnectionString}
+	if kind.ConnectionType != "" {
+		t.ConnectionString = state.ConnectionName{Type: kind.ConnectionType, Name: parsed.ConnectionString}
 	}
 	record, err := imp.cluster.Record()
 	if err == nil {

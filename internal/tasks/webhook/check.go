@@ -21,16 +21,16 @@ func Check(w *state.Webhook) error {
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
 		return &state.InvalidCommandError{
-			Field: "Webhook.Url", Why: "is not an http or https URL: give one such as \"https://example.com/hooks/orders\"",
+			Field: "Webhook.Url", Reason: "is not an http or https URL: give one such as \"https://example.com/hooks/orders\"",
 		}
 	case u.User != nil:
 		return &state.InvalidCommandError{
-			Field: "Webhook.Url", Why: "contains a user name or password, which would be stored unencrypted: set SecretName and verify the signature instead",
+			Field: "Webhook.Url", Reason: "contains a user name or password, which would be stored unencrypted: set SecretName and verify the signature instead",
 		}
 	case strings.HasPrefix(w.SecretName, secretPrefix):
-		return &state.InvalidCommandError{Field: "Webhook.SecretName", Why: isSecretValue}
+		return &state.InvalidCommandError{Field: "Webhook.SecretName", Reason: isSecretValue}
 	case strings.HasPrefix(w.PreviousSecretName, secretPrefix):
-		return &state.InvalidCommandError{Field: "Webhook.PreviousSecretName", Why: isSecretValue}
+		return &state.InvalidCommandError{Field: "Webhook.PreviousSecretName", Reason: isSecretValue}
 	}
 	return nil
 }

@@ -48,15 +48,15 @@ func (e *BudgetError) Error() string {
 
 // QueryError reports a query that the index cannot evaluate.
 type QueryError struct {
-	Field string
-	Why   string
+	Field  string
+	Reason string
 }
 
 func (*QueryError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *QueryError) Error() string {
 	if e.Field == "" {
-		return e.Why
+		return e.Reason
 	}
-	return fmt.Sprintf("field %q: %s", e.Field, e.Why)
+	return fmt.Sprintf("field %q: %s", e.Field, e.Reason)
 }

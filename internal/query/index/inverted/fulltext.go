@@ -34,7 +34,7 @@ func (s *searcher) searchWords(f *Field, q *Search) (rowSet, error) {
 }
 
 func newNotFullTextError(f *Field) error {
-	return &QueryError{Field: f.Name, Why: "it is not indexed for full text: give it the option Indexing: Search"}
+	return &QueryError{Field: f.Name, Reason: "it is not indexed for full text: give it the option Indexing: Search"}
 }
 
 // searchWord returns the rows that contain a word, a wildcard match or a phrase.
@@ -154,7 +154,7 @@ func (s *searcher) searchProximity(f *Field, q *Proximity) (rowSet, error) {
 	var terms [][]byte
 	for _, word := range f.analyzer.Search(q.Search.Text) {
 		if word.Prefix || word.Suffix {
-			return rowSet{}, &QueryError{Field: f.Name, Why: "nearness is told of whole words: leave out the *"}
+			return rowSet{}, &QueryError{Field: f.Name, Reason: "nearness is told of whole words: leave out the *"}
 		}
 		for _, t := range word.Terms {
 			term := appendPlainTerm(nil, t.Text, true)

@@ -52,14 +52,14 @@ func newFuzzyPattern(f *Field, q *Fuzzy) *pattern {
 
 func compileRegex(f *Field, pattern string) (*regexp.Regexp, error) {
 	if len(pattern) > PatternBytesMax {
-		return nil, &QueryError{Field: f.Name, Why: "the pattern is too long"}
+		return nil, &QueryError{Field: f.Name, Reason: "the pattern is too long"}
 	}
 	if !f.exact {
 		pattern = "(?i)" + pattern
 	}
 	re, err := regexp.Compile(pattern)
 	if err != nil {
-		return nil, &QueryError{Field: f.Name, Why: "invalid pattern: " + err.Error()}
+		return nil, &QueryError{Field: f.Name, Reason: "invalid pattern: " + err.Error()}
 	}
 	return re, nil
 }

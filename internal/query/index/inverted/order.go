@@ -45,7 +45,7 @@ func (s *searcher) newOrdering(orders []Order) (ordering, error) {
 			keys[i].field = f
 		case ByRandom, ByID, ByScore:
 		default:
-			return nil, &QueryError{Field: o.Field, Why: "the index cannot order by that"}
+			return nil, &QueryError{Field: o.Field, Reason: "the index cannot order by that"}
 		}
 	}
 	return keys, nil

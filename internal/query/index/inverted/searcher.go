@@ -69,7 +69,7 @@ func (s *searcher) field(name string) (*Field, error) {
 		return nil, err
 	}
 	if f != nil && f.Options.Indexing == entry.No {
-		return nil, &QueryError{Field: name, Why: "it is not indexed, only stored: it can be read, but not searched or ordered by"}
+		return nil, &QueryError{Field: name, Reason: "it is not indexed, only stored: it can be read, but not searched or ordered by"}
 	}
 	if s.fields == nil {
 		s.fields = map[string]*Field{}
@@ -119,7 +119,7 @@ func (s *searcher) evalQuery(q Query) (rowSet, error) {
 		err = matcher.collect(s, builder)
 		return builder.build(), err
 	}
-	return rowSet{}, &QueryError{Why: fmt.Sprintf("an index cannot answer %T", q)}
+	return rowSet{}, &QueryError{Reason: fmt.Sprintf("an index cannot answer %T", q)}
 }
 
 // evalOnField calls find with the named field. If no row has the field, it returns the empty set.

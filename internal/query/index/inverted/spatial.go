@@ -23,14 +23,14 @@ func newSpatialFilter(f *Field, q *Spatial) (*spatialFilter, error) {
 	if q.WKT != "" {
 		var err error
 		if shape, err = geo.Parse(q.WKT); err != nil {
-			return nil, &QueryError{Field: f.Name, Why: err.Error()}
+			return nil, &QueryError{Field: f.Name, Reason: err.Error()}
 		}
 	}
 	return &spatialFilter{field: f, relation: q.Relation, shape: f.normalizeShape(shape, q.Unit), space: f.space()}, nil
 }
 
 func notSpatialError(f *Field) error {
-	return &QueryError{Field: f.Name, Why: "it has no places: make them with CreateSpatialField or spatial.point"}
+	return &QueryError{Field: f.Name, Reason: "it has no places: make them with CreateSpatialField or spatial.point"}
 }
 
 // matchesShape reports whether an indexed shape has the requested relation. For Disjoint it tests

@@ -213,7 +213,7 @@ func (h *handler) definitionChecker(ctx context.Context, record []byte) func(pro
 				return err
 			}
 			if !strings.EqualFold(d.Name, name) {
-				return &index.DefinitionError{Name: d.Name, Why: "its key in Indexes must be its name"}
+				return &index.DefinitionError{Name: d.Name, Reason: "its key in Indexes must be its name"}
 			}
 			return index.CheckDefinition(d, state.MustMarshal(analyzers), h.server.Scripts())
 		}

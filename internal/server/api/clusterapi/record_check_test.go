@@ -27,7 +27,7 @@ func TestPutDatabase_RejectsUnsupportedAndInvalidProperties(t *testing.T) {
 	wantRejected(`{"Studio":{"Environment":"None","DisableAutoIndexCreation":true}}`, http.StatusNotImplemented, "Studio")
 	wantRejected(`{"PeriodicBackups":[{"FullBackupFrequency":"0 2 * * *"}]}`, http.StatusNotImplemented, "admin/periodic-backup")
 	for _, kind := range state.OngoingKinds {
-		wantRejected(fmt.Sprintf(`{%q:[{"Name":"task"}]}`, kind.Member), http.StatusNotImplemented, "create the task with")
+		wantRejected(fmt.Sprintf(`{%q:[{"Name":"task"}]}`, kind.RecordProperty), http.StatusNotImplemented, "create the task with")
 	}
 	wantRejected(`{"encrypted":true}`, http.StatusBadRequest, "spell it Encrypted")
 	wantRejected(`{"Revisions":{"Default":{"MinimumRevisionsToKeep":"many"}}}`, http.StatusBadRequest, "Revisions")

@@ -74,7 +74,7 @@ func (d deployment) parseSubscription(name string, text []byte) (state.Subscript
 	if address, _ := doc.Root().Path("Webhook.Url"); strings.HasSuffix(address.Str(), redactedPath) {
 		if old.Webhook == nil || web.WebhookOrigin(old.Webhook.URL)+redactedPath != address.Str() {
 			return old, &state.InvalidCommandError{
-				Field: "Webhook.Url", Why: "has *** in the place of its path, which may be a credential: create the subscription here once, with the whole address",
+				Field: "Webhook.Url", Reason: "has *** in the place of its path, which may be a credential: create the subscription here once, with the whole address",
 			}
 		}
 		if doc, err = jsondoc.Set(doc, []string{"Webhook", "Url"}, jsondoc.AppendString(nil, old.Webhook.URL)); err != nil {
@@ -215,7 +215,7 @@ func (d deployment) ongoingKind(name, folder string, types ...string) *deploy.Ki
 			}
 			if other, taken := d.record.OngoingByName(c.Name); taken && c.Old == nil {
 				return &state.OngoingConflictError{
-					Name: other.Name, Why: "exists with the type " + other.Kind + ": delete it first, or choose another name",
+					Name: other.Name, Reason: "exists with the type " + other.Kind + ": delete it first, or choose another name",
 				}
 			}
 			change, _ := parse(c.Text()) // Normalize has already parsed this text

@@ -165,7 +165,7 @@ func mergeSubscription(body jsondoc.Value, def state.Subscription) (state.Subscr
 // readWebhook reads a complete webhook definition. It returns nil for an empty object.
 func readWebhook(v jsondoc.Value) (*state.Webhook, error) {
 	if v.Kind() != jsondoc.Object { // a string is probably the URL, which errors must not quote
-		return nil, &state.InvalidCommandError{Field: "Webhook", Why: `is not an object such as {"Url": "https://example.com/hook"}`}
+		return nil, &state.InvalidCommandError{Field: "Webhook", Reason: `is not an object such as {"Url": "https://example.com/hook"}`}
 	}
 	var w state.Webhook
 	props, fieldCount := propertyReader{object: v, prefix: "Webhook."}, 0
@@ -182,7 +182,7 @@ func readWebhook(v jsondoc.Value) (*state.Webhook, error) {
 		return nil, props.err
 	case strings.HasSuffix(w.URL, redactedPath):
 		return nil, &state.InvalidCommandError{
-			Field: "Webhook.Url", Why: "has *** in the place of its path: only database administrators see and export the whole address",
+			Field: "Webhook.Url", Reason: "has *** in the place of its path: only database administrators see and export the whole address",
 		}
 	}
 	return &w, nil

@@ -292,13 +292,13 @@ func TestList_FindsAllAndFetchesOnlyManifests(t *testing.T) {
 			t.Error(diff)
 		}
 		log := c.Log(s.timeline.Name())
-		if len(c.Unreadable)+len(c.Loose)+len(log.Faults) > 0 || len(log.Files) != 51 || len(c.Other) != 3 || !cmp.Equal(*log.Timeline, s.timeline) {
+		if len(c.Unreadable)+len(c.Unclaimed)+len(log.Faults) > 0 || len(log.Files) != 51 || len(c.Other) != 3 || !cmp.Equal(*log.Timeline, s.timeline) {
 			t.Errorf("List = %+v, want exactly the stored backups and files, with nothing unreadable or unclaimed", c)
 		}
 		if data := must(ReadClusterFile(t.Context(), s, packing.Key, log.Cluster[0])); string(data) != secretText {
 			t.Errorf("ReadClusterFile = %q, want secretText", data)
 		}
-		if own := must(ListOwn(t.Context(), s, nil, Owner{DatabaseID: "shop-id", Task: 8})); len(own.Backups)+len(own.Logs)+len(own.Unreadable)+len(own.Loose) > 0 {
+		if own := must(ListOwn(t.Context(), s, nil, Owner{DatabaseID: "shop-id", Task: 8})); len(own.Backups)+len(own.Logs)+len(own.Unreadable)+len(own.Unclaimed) > 0 {
 			t.Errorf("ListOwn of another task = %+v, want an empty catalog", own)
 		}
 		documents, indexes, err := Merge(c.Backups[:2])
@@ -321,7 +321,7 @@ func TestList_AcceptsMovedChain(t *testing.T) {
 			}
 		}
 		c := must(List(t.Context(), moved, goodKey))
-		if len(c.Backups) != 2 || len(c.Loose) > 0 {
+		if len(c.Backups) != 2 || len(c.Unclaimed) > 0 {
 			t.Fatalf("List = %+v, want exactly the stored backups and files, with nothing unreadable or unclaimed", c)
 		}
 		for _, o := range c.Backups[0].Objects() {

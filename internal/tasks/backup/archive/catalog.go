@@ -19,7 +19,7 @@ type Catalog struct {
 	Backups    []*Backup    // oldest first
 	Logs       []*LogFolder // oldest first
 	Unreadable []Unreadable
-	Loose      []UnclaimedFiles
+	Unclaimed  []UnclaimedFiles
 	Other      []objstore.Object // all other files: each chain's README.txt, and files that Rookery did not write
 }
 
@@ -295,10 +295,10 @@ func Exists(ctx context.Context, t objstore.Target, name string) (bool, error) {
 func (l *lister) sort() {
 	for _, group := range l.unclaimed {
 		if len(group.Files) > 0 {
-			l.Loose = append(l.Loose, *group)
+			l.Unclaimed = append(l.Unclaimed, *group)
 		}
 	}
-	slices.SortFunc(l.Loose, func(a, b UnclaimedFiles) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Folder, b.Folder)) })
+	slices.SortFunc(l.Unclaimed, func(a, b UnclaimedFiles) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Folder, b.Folder)) })
 	slices.SortFunc(l.Backups, func(a, b *Backup) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Folder, b.Folder)) })
 	slices.SortFunc(l.Unreadable, func(a, b Unreadable) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Name, b.Name)) })
 	slices.SortFunc(l.Logs, func(a, b *LogFolder) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Folder, b.Folder)) })

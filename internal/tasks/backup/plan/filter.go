@@ -46,9 +46,9 @@ func filterCatalog(c *archive.Catalog, request Request) (*archive.Catalog, error
 	}
 	chosen.Backups = slices.DeleteFunc(chosen.Backups, func(b *archive.Backup) bool { return b.DatabaseID != ids[0] })
 	chosen.Unreadable = slices.DeleteFunc(chosen.Unreadable, func(u archive.Unreadable) bool { return !u.ID.BelongsToDatabase(ids[0]) })
-	for _, unfinished := range c.Loose {
+	for _, unfinished := range c.Unclaimed {
 		if unfinished.ID.BelongsToDatabase(ids[0]) && request.matchesFolder(unfinished.Folder) {
-			chosen.Loose = append(chosen.Loose, unfinished)
+			chosen.Unclaimed = append(chosen.Unclaimed, unfinished)
 		}
 	}
 	return chosen, nil
@@ -89,10 +89,10 @@ func notFoundError(all, chosen *archive.Catalog, request Request) error {
 			Reason: fmt.Sprintf("this location has no backup with %s; its newest is %s, of database %q",
 				request.describeFilter(), newest, all.Backups[len(all.Backups)-1].Database),
 		}
-	case len(all.Loose) > 0:
+	case len(all.Unclaimed) > 0:
 		return &UnrestorableError{
 			Reason: fmt.Sprintf("backup %s has no manifest: it is not finished, or its manifest was deleted",
-				all.Loose[len(all.Loose)-1].ID),
+				all.Unclaimed[len(all.Unclaimed)-1].ID),
 		}
 	case len(all.Logs) > 0:
 		return &UnrestorableError{Reason: "this location has a log, but no snapshot to apply it to"}

@@ -402,7 +402,7 @@ func (t *timeline) canRestore(tx storage.TxID) bool {
 // noteUnfinished adds notes about files that are later than the newest point, but apparently never
 // formed a restore point.
 func (f *finder) noteUnfinished(r route) {
-	for _, unfinished := range f.catalog.Loose {
+	for _, unfinished := range f.catalog.Unclaimed {
 		if unfinished.ID > r.link.ID && !slices.ContainsFunc(f.links, func(l *chainLink) bool { return l.ID == unfinished.ID }) {
 			f.notes = append(f.notes,
 				fmt.Sprintf("A later backup, %s, has no manifest: it is not finished, or its manifest was deleted.", unfinished.ID))

@@ -234,7 +234,7 @@ func fileNames(c *archive.Catalog) []string {
 			all = append(all, f.Name)
 		}
 	}
-	for _, unfinished := range c.Loose {
+	for _, unfinished := range c.Unclaimed {
 		for _, o := range unfinished.Files {
 			all = append(all, o.Name)
 		}
@@ -258,7 +258,7 @@ func existingFiles(b *archive.Backup) (files []objstore.Object) {
 func catalogWithout(c *archive.Catalog, names []string) *archive.Catalog {
 	isDeleted := func(o objstore.Object) bool { return slices.Contains(names, o.Name) }
 	remaining := &archive.Catalog{Unreadable: slices.Clone(c.Unreadable), Other: slices.DeleteFunc(slices.Clone(c.Other), isDeleted)}
-	all := slices.Clone(c.Loose)
+	all := slices.Clone(c.Unclaimed)
 	for _, b := range c.Backups {
 		if slices.Contains(names, b.Name()) {
 			all = append(all, archive.UnclaimedFiles{ID: b.ID, Folder: b.Folder, Files: existingFiles(b)})
@@ -274,7 +274,7 @@ func catalogWithout(c *archive.Catalog, names []string) *archive.Catalog {
 	}
 	for _, unfinished := range all {
 		if unfinished.Files = slices.DeleteFunc(slices.Clone(unfinished.Files), isDeleted); len(unfinished.Files) > 0 {
-			remaining.Loose = append(remaining.Loose, unfinished)
+			remaining.Unclaimed = append(remaining.Unclaimed, unfinished)
 		}
 	}
 	for _, log := range c.Logs {

@@ -115,7 +115,7 @@ func filterByOwner(c *archive.Catalog, o archive.Owner) *archive.Catalog {
 			return !l.ID.BelongsTo(o) || l.Timeline != nil && l.Timeline.Owner != o
 		}),
 		Unreadable: slices.DeleteFunc(slices.Clone(c.Unreadable), func(u archive.Unreadable) bool { return !u.ID.BelongsTo(o) }),
-		Loose:      slices.DeleteFunc(slices.Clone(c.Loose), func(l archive.UnclaimedFiles) bool { return !l.ID.BelongsTo(o) }),
+		Unclaimed:  slices.DeleteFunc(slices.Clone(c.Unclaimed), func(l archive.UnclaimedFiles) bool { return !l.ID.BelongsTo(o) }),
 		Other:      c.Other,
 	}
 }
@@ -155,7 +155,7 @@ func (r *retainer) keepByRule(chains []*chain) {
 			stillNeeded--
 		}
 	}
-	for _, unfinished := range r.catalog.Loose {
+	for _, unfinished := range r.catalog.Unclaimed {
 		if ch := r.chains[unfinished.Folder]; ch != nil && slices.Contains(r.task.Keep, unfinished.ID) {
 			ch.kept = true
 		}
@@ -215,7 +215,7 @@ func (r *retainer) removeChain(ch *chain) {
 // deletions.
 func (r *retainer) removeUnfinished() {
 	keptFolders := map[string]bool{}
-	for _, unfinished := range r.catalog.Loose {
+	for _, unfinished := range r.catalog.Unclaimed {
 		ch := r.chains[unfinished.Folder]
 		// Keep the files of a backup that has lost its manifest if a later backup builds on it: an
 		// operator may put the manifest back.

@@ -41,7 +41,7 @@ func (b *Backup) Exports() []Export {
 	var all []Export
 	files := slices.Clone(b.Catalog.Other)
 	if len(b.Catalog.Backups)+len(b.Catalog.Unreadable) == 0 {
-		for _, unfinished := range b.Catalog.Loose {
+		for _, unfinished := range b.Catalog.Unclaimed {
 			files = append(files, unfinished.Files...)
 		}
 	}

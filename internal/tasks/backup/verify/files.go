@@ -202,7 +202,7 @@ func (r *Report) addWarnings(c *archive.Catalog) error {
 		}
 		r.Warnings = append(r.Warnings, fmt.Sprintf("Not verified: %v.", u.Err))
 	}
-	for _, unfinished := range c.Loose {
+	for _, unfinished := range c.Unclaimed {
 		if !unreadable[unfinished.ID] && !slices.ContainsFunc(c.Backups, func(b *archive.Backup) bool { return b.ID == unfinished.ID }) {
 			r.Warnings = append(r.Warnings,
 				fmt.Sprintf("Backup %s has no manifest: it is not finished, or its manifest was deleted.", unfinished.ID))
