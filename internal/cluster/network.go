@@ -98,7 +98,7 @@ func (c *Cluster) SetAddress(ctx context.Context, requestID, tag, url, address s
 func (c *Cluster) Dial(ctx context.Context, tag, service string) (*transport.Conn, error) {
 	node, ok := c.State().Node(tag)
 	if !ok || c.endpoint == nil {
-		return nil, &transport.UnknownNodeError{RaftID: node.ID()}
+		return nil, transport.UnknownNode(node.ID())
 	}
 	return c.endpoint.Dial(ctx, node.ID(), service)
 }

@@ -73,17 +73,3 @@ func (e *RecordingStoppedError) Error() string {
 }
 
 func (e *RecordingStoppedError) Unwrap() error { return e.Err }
-
-// ReplayError reports a replay that was stopped by an error.
-type ReplayError struct {
-	Done ReplayResult // the progress before the error
-	Err  error
-}
-
-func (e *ReplayError) Kind() fault.Kind { return fault.Of(e.Err) }
-
-func (e *ReplayError) Error() string {
-	return fmt.Sprintf("replay stopped after %d commands: %v", e.Done.Commands, e.Err)
-}
-
-func (e *ReplayError) Unwrap() error { return e.Err }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/database/recording"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
@@ -26,8 +27,8 @@ type ReplayResult struct {
 // made, and its change vectors belong to another database. IDs that the recorded database generated
 // are reused, so an empty database ends up with equal documents.
 //
-// A *ReplayError reports how far the replay got. The commands that ran before the error remain
-// committed.
+// The message of an error says how far the replay got. The commands that ran before the error
+// remain committed.
 func (db *DB) Replay(ctx context.Context, from io.Reader) (ReplayResult, error) {
 	r := replayer{db: db}
 	reader, err := recording.NewReader(from)
@@ -47,7 +48,7 @@ func (db *DB) Replay(ctx context.Context, from io.Reader) (ReplayResult, error) 
 		err = r.flush(ctx)
 	}
 	if err != nil {
-		err = &ReplayError{Done: r.result, Err: err}
+		err = fault.Errorf(fault.Of(err), "replay stopped after %d commands: %w", r.result.Commands, err)
 	}
 	return r.result, err
 }

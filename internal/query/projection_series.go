@@ -1,7 +1,6 @@
 package query
 
 import (
-	"fmt"
 	"iter"
 	"math"
 	"strconv"
@@ -20,17 +19,11 @@ type seriesReader struct {
 	keys       map[string]string     // cached group keys, by tag
 }
 
-// SeriesTooLongError reports more time series entries or buckets than one row can hold.
-type SeriesTooLongError struct {
-	Document, Name string
-	Max            int
-}
-
-func (e *SeriesTooLongError) Kind() fault.Kind { return fault.TooLarge }
-
-func (e *SeriesTooLongError) Error() string {
-	return fmt.Sprintf("time series %q of %s has more than %d entries for one row: use a shorter range, or group by a time interval",
-		e.Name, e.Document, e.Max)
+// seriesTooLong returns the error for a time series with too many entries for one row.
+func seriesTooLong(document, name string, limit int) error {
+	return fault.Errorf(fault.TooLarge,
+		"time series %q of %s has more than %d entries for one row: use a shorter range, or group by a time interval",
+		name, document, limit)
 }
 
 // appendSeries appends the result of a time series query for the current row. args holds the
@@ -175,7 +168,7 @@ func (sr *seriesReader) appendRaw(dst []byte, id string, entries iter.Seq2[times
 	n, rollup := 0, timeseries.IsRollup(sr.plan.name)
 	for e, err := range entries {
 		if err == nil && n == seriesRowsMax {
-			err = &SeriesTooLongError{id, sr.plan.name, seriesRowsMax}
+			err = seriesTooLong(id, sr.plan.name, seriesRowsMax)
 		}
 		if err != nil {
 			return dst, err
@@ -196,7 +189,7 @@ func (sr *seriesReader) appendBuckets(dst []byte, id string, buckets iter.Seq2[t
 	n, entries := 0, 0
 	for b, err := range buckets {
 		if err == nil && n == seriesRowsMax {
-			err = &SeriesTooLongError{id, sr.plan.name, seriesRowsMax}
+			err = seriesTooLong(id, sr.plan.name, seriesRowsMax)
 		}
 		if err != nil {
 			return dst, err

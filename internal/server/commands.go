@@ -113,8 +113,8 @@ func (s *Server) UpdateDatabase(ctx context.Context, requestID string, cmd state
 // their replicas. It waits for at most wait; 0 means Cluster.OperationTimeoutInSec. pending lists
 // the tags of the nodes that still have a replica, which they will remove later.
 //
-// A *DatabaseEraseError means that some files on this node could not be removed. A
-// *membership.LastMemberError means that nothing was deleted.
+// A *DatabaseEraseError means that some files on this node could not be removed. An error from
+// membership.CheckLastMember means that nothing was deleted.
 func (s *Server) DeleteDatabases(
 	ctx context.Context, requestID string, cmd state.DeleteDatabases, wait time.Duration,
 ) (result cluster.Result, pending []string, err error) {

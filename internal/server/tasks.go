@@ -68,8 +68,8 @@ func (s *Server) Tasks(st *state.State, d *state.Database) []job.TaskStatus {
 	return list
 }
 
-// Task returns the status of one task. It returns a *state.DatabaseMissingError or a
-// *job.TaskMissingError if the database or the task does not exist.
+// Task returns the status of one task. It returns a *state.DatabaseMissingError or an error of kind
+// fault.NotFound if the database or the task does not exist.
 func (s *Server) Task(database, name string) (job.TaskStatus, error) {
 	st := s.cluster.State()
 	d, err := st.Find(database)

@@ -124,13 +124,9 @@ func (e *NewerFormatError) Error() string {
 		e.Dir, part, e.Found, e.Readable)
 }
 
-// NameError reports a name that is empty or longer than NameBytesMax.
-type NameError struct{ Bytes int }
-
-func (*NameError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *NameError) Error() string {
-	return fmt.Sprintf("name of %d bytes: must have 1 to %d", e.Bytes, NameBytesMax)
+// invalidName returns the error for a name that is empty or too long.
+func invalidName(size int) error {
+	return fault.Errorf(fault.Invalid, "name of %d bytes: must have 1 to %d", size, NameBytesMax)
 }
 
 // SwapPendingError reports a read-only Open of an environment whose compaction was interrupted

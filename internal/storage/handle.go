@@ -24,8 +24,8 @@ func (h *handle) isMissing() bool { return h.kind == 0 }
 // WriteTree opens the named tree for writing, creating it if necessary. The tree is valid until the
 // transaction ends.
 //
-// It returns a *NameError if the name is invalid, an error of kind fault.Conflict if the name
-// belongs to another kind of structure, or a *CorruptError.
+// It returns an error of kind fault.Invalid if the name is invalid, an error of kind fault.Conflict
+// if the name belongs to another kind of structure, or a *CorruptError.
 func (tx *WriteTx) WriteTree(name string) (*btree.Tree, error) {
 	h, err := tx.w.open(name, structureState{kind: kindTree})
 	if err != nil {
@@ -98,7 +98,7 @@ func (w *writer) dropStructure(name string, s structureState) (err error) {
 // catalog has no such structure.
 func (w *writer) open(name string, initial structureState) (*handle, error) {
 	if len(name) == 0 || len(name) > NameBytesMax {
-		return nil, &NameError{Bytes: len(name)}
+		return nil, invalidName(len(name))
 	}
 	h := w.findHandle(name)
 	if h != nil && h.isMissing() {

@@ -28,11 +28,11 @@ type LogHold struct {
 // point.
 //
 // HoldLog returns a *LogGoneError if the log after that point was removed or belongs to another
-// history. It may also return a *NameError, an error of CanWrite, or an error from writing the
-// holds file.
+// history. It may also return an error of kind fault.Invalid, an error of CanWrite, or an error
+// from writing the holds file.
 func (e *Env) HoldLog(name string, after LogPoint) (*LogHold, error) {
 	if len(name) == 0 || len(name) > NameBytesMax {
-		return nil, &NameError{Bytes: len(name)}
+		return nil, invalidName(len(name))
 	}
 	if err := e.runIfWritable(e.Failed); err != nil {
 		return nil, err

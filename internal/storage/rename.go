@@ -3,10 +3,11 @@ package storage
 import "fmt"
 
 // Rename renames the structure oldName to newName. It does nothing if oldName does not exist. It
-// returns a *NameError if newName is invalid, and a *NameTakenError if newName already exists.
+// returns an error of kind fault.Invalid if newName is invalid, and a *NameTakenError if newName
+// already exists.
 func (tx *WriteTx) Rename(oldName, newName string) error {
 	if len(newName) == 0 || len(newName) > NameBytesMax {
-		return &NameError{Bytes: len(newName)}
+		return invalidName(len(newName))
 	}
 	if err := tx.updateCatalog(); err != nil {
 		return err

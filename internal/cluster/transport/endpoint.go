@@ -290,7 +290,7 @@ func (e *Endpoint) untrackConn(c *Conn) {
 }
 
 // Dial connects to a service of a member of the cluster. The caller must close the connection.
-// Errors: *UnknownNodeError, *RefusedError, *ClosedError, and network errors.
+// Errors: fault.Unavailable, *RefusedError, *ClosedError, and network errors.
 func (e *Endpoint) Dial(ctx context.Context, to uint64, service string) (*Conn, error) {
 	return e.dialMember(ctx, to, service, e.options.IdleTimeout)
 }
@@ -334,7 +334,7 @@ func (e *Endpoint) NextHandshake(id uint64) <-chan struct{} {
 func (e *Endpoint) dialMemberOnce(ctx context.Context, to uint64, service string, idleTimeout time.Duration) (*Conn, error) {
 	addresses := e.candidateAddresses(to)
 	if len(addresses) == 0 {
-		return nil, &UnknownNodeError{RaftID: to}
+		return nil, UnknownNode(to)
 	}
 	self := e.options.Self().RaftID
 	var errs error

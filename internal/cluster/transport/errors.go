@@ -6,12 +6,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// FrameError reports bytes that violate the protocol. The connection is closed.
-type FrameError struct{ Reason string }
-
-func (e *FrameError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *FrameError) Error() string { return "received an invalid frame: " + e.Reason }
+// invalidFrame returns the error for a frame that violates the protocol.
+func invalidFrame(format string, args ...any) error {
+	return fault.Errorf(fault.Invalid, "received an invalid frame: %s", fmt.Sprintf(format, args...))
+}
 
 // MessageTooLargeError reports a message that exceeds the size limit of the sender or the receiver.
 type MessageTooLargeError struct{ Bytes int }
@@ -57,13 +55,9 @@ func (e *RefusedError) Error() string {
 	return text
 }
 
-// UnknownNodeError reports a node for which no address is known.
-type UnknownNodeError struct{ RaftID uint64 }
-
-func (e *UnknownNodeError) Kind() fault.Kind { return fault.Unavailable }
-
-func (e *UnknownNodeError) Error() string {
-	return fmt.Sprintf("no address is known of the node with the Raft id %x", e.RaftID)
+// UnknownNode returns the error for a node whose address is not known.
+func UnknownNode(raftID uint64) error {
+	return fault.Errorf(fault.Unavailable, "no address is known of the node with the Raft id %x", raftID)
 }
 
 // ClosedError reports a call after Close.

@@ -2,7 +2,6 @@ package transport
 
 import (
 	"encoding/binary"
-	"fmt"
 	"hash/crc32"
 	"io"
 )
@@ -61,7 +60,8 @@ func writeMessage(w io.Writer, kind byte, body []byte) error {
 
 // readMessage appends the next message to dst. dst grows one frame at a time, so a peer cannot
 // cause a large allocation by announcing a large message. The error is io.EOF if the sender closed
-// between two messages. Otherwise it is a *FrameError, a *MessageTooLargeError or the error of r.
+// between two messages. Otherwise it is an error of kind fault.Invalid, a *MessageTooLargeError or
+// the error of r.
 func readMessage(r io.Reader, dst []byte, bytesMax int) (kind byte, body []byte, err error) {
 	for first := true; ; first = false {
 		var header [frameHeaderBytes]byte
@@ -75,11 +75,11 @@ func readMessage(r io.Reader, dst []byte, bytesMax int) (kind byte, body []byte,
 		more := header[frameFlagsOff] == flagMore
 		switch {
 		case size > frameBodyMax || header[frameFlagsOff] > flagMore || header[frameZeroOff] != 0 || header[frameZeroOff+1] != 0:
-			return 0, dst, &FrameError{Reason: fmt.Sprintf("its head is % x", header[:frameChecksumOff])}
+			return 0, dst, invalidFrame("its head is % x", header[:frameChecksumOff])
 		case more && size == 0:
-			return 0, dst, &FrameError{Reason: "it is empty, and says that more follows"}
+			return 0, dst, invalidFrame("it is empty, and says that more follows")
 		case !first && header[frameKindOff] != kind:
-			return 0, dst, &FrameError{Reason: "another message began in the middle of one"}
+			return 0, dst, invalidFrame("another message began in the middle of one")
 		case len(dst)+size > bytesMax:
 			return 0, dst, &MessageTooLargeError{Bytes: len(dst) + size}
 		}
@@ -94,7 +94,7 @@ func readMessage(r io.Reader, dst []byte, bytesMax int) (kind byte, body []byte,
 		}
 		sum := crc32.Update(crc32.Checksum(header[:frameChecksumOff], castagnoli), castagnoli, dst[start:])
 		if sum != binary.BigEndian.Uint32(header[frameChecksumOff:]) {
-			return 0, dst, &FrameError{Reason: "its checksum does not match"}
+			return 0, dst, invalidFrame("its checksum does not match")
 		}
 		if !more {
 			return kind, dst, nil

@@ -111,10 +111,10 @@ func readHandshake(r io.Reader, v any) error {
 		return err
 	}
 	if kind != kindHandshake {
-		return &FrameError{Reason: "it is no greeting"}
+		return invalidFrame("it is no greeting")
 	}
 	if err := json.Unmarshal(encoded, v); err != nil {
-		return &FrameError{Reason: "its greeting cannot be read: " + err.Error()}
+		return invalidFrame("its greeting cannot be read: %v", err)
 	}
 	return nil
 }

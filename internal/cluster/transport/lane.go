@@ -295,7 +295,7 @@ func (e *Endpoint) readKeepalives(l *lane, c *Conn) error {
 			return err
 		}
 		if kind != kindPing {
-			return &FrameError{Reason: "nothing was asked for"}
+			return invalidFrame("nothing was asked for")
 		}
 		l.updateState(func(s *PeerState) { s.LastReply = e.options.Now() })
 		l.peer.recordKeepalive(e.options.Now())

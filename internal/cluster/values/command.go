@@ -35,7 +35,7 @@ func Check(cmd Command) error { return cmd.check() }
 // PutCompareExchange stores a value under a key. If Index is 0, the key must not exist; otherwise
 // the current value must have that index. If this condition is not met, nothing changes, and the
 // outcome is not Successful. Errors: *state.DatabaseMissingError, *state.InvalidCommandError,
-// *CompareExchangeKeyTooLongError, *CompareExchangeTooLargeError.
+// *CompareExchangeKeyTooLongError, fault.TooLarge.
 type PutCompareExchange struct {
 	Name  string // database name
 	Key   string
@@ -148,7 +148,7 @@ func parseExpires(text string) (time.Time, error) {
 
 func (c PutCompareExchange) check() error {
 	if len(c.Value) > CompareExchangeBytesMax {
-		return &CompareExchangeTooLargeError{Key: c.Key, Bytes: len(c.Value)}
+		return valueTooLarge(c.Key, len(c.Value))
 	}
 	return checkExchangeKey(c.Key)
 }

@@ -16,17 +16,11 @@ func (e *CompareExchangeKeyTooLongError) Error() string {
 	return fmt.Sprintf("the compare-exchange key %q… has %d bytes, the limit is %d", e.Key[:64], len(e.Key), CompareExchangeKeyBytesMax)
 }
 
-// CompareExchangeTooLargeError reports a value that is larger than CompareExchangeBytesMax. Nothing
-// was changed.
-type CompareExchangeTooLargeError struct {
-	Key   string
-	Bytes int
-}
-
-func (e *CompareExchangeTooLargeError) Kind() fault.Kind { return fault.TooLarge }
-
-func (e *CompareExchangeTooLargeError) Error() string {
-	return fmt.Sprintf("the compare-exchange value of %q has %d bytes, the limit is %d", e.Key, e.Bytes, CompareExchangeBytesMax)
+// valueTooLarge returns the error for a value that exceeds CompareExchangeBytesMax.
+func valueTooLarge(key string, size int) error {
+	return fault.Errorf(fault.TooLarge,
+		"the compare-exchange value of %q has %d bytes, the limit is %d",
+		key, size, CompareExchangeBytesMax)
 }
 
 // TransactionConflictError reports a cluster-wide transaction that had no effect, because a value

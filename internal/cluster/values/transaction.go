@@ -26,8 +26,7 @@ func IsGuardKey(key string) bool {
 // documents of one database, provided that none of them has changed since the caller read it. The
 // documents are stored in a row, from which each replica applies them (see
 // Reader.PendingTransactions). Errors: *state.DatabaseMissingError, *state.InvalidCommandError,
-// *TransactionConflictError, *GuardWriteError, *CompareExchangeKeyTooLongError,
-// *CompareExchangeTooLargeError.
+// *TransactionConflictError, *GuardWriteError, *CompareExchangeKeyTooLongError, fault.TooLarge.
 type Transaction struct {
 	Name      string // database name
 	Exchanges []ExchangeWrite
@@ -116,7 +115,7 @@ func (x *ExchangeWrite) check() error {
 		return &GuardWriteError{Key: x.Key}
 	}
 	if len(x.Value) > CompareExchangeBytesMax {
-		return &CompareExchangeTooLargeError{Key: x.Key, Bytes: len(x.Value)}
+		return valueTooLarge(x.Key, len(x.Value))
 	}
 	return checkExchangeKey(x.Key)
 }

@@ -6,47 +6,21 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// NameError reports an invalid attachment name or content type. Nothing was written.
-type NameError struct {
-	What   string // "name" or "content type"
-	Text   string // the invalid value, truncated if it is too long
-	Reason string
-	// TooLong is true if the value exceeds a length limit, and false if it is malformed.
-	TooLong bool
-}
-
-func (e *NameError) Kind() fault.Kind {
-	if e.TooLong {
-		return fault.TooLarge
+// VectorMismatch returns the error for an attachment that does not have the expected change vector.
+// An empty vector means that the attachment does not exist.
+func VectorMismatch(document, name, expected, actual string) error {
+	found := "has change vector " + actual
+	if actual == "" {
+		found = "does not exist"
 	}
-	return fault.Invalid
-}
-
-func (e *NameError) Error() string {
-	return fmt.Sprintf("%s of an attachment %q: %s", e.What, e.Text, e.Reason)
-}
-
-// ConflictError reports a write that was refused because the attachment does not have the expected
-// change vector. Nothing was written.
-type ConflictError struct {
-	Document, Name string
-	Expected       string // the change vector that the caller last saw; empty if it expected no attachment
-	Actual         string // the stored change vector; empty if the attachment does not exist
-}
-
-func (e *ConflictError) Kind() fault.Kind { return fault.Conflict }
-
-func (e *ConflictError) Error() string {
-	actual := "has change vector " + e.Actual
-	if e.Actual == "" {
-		actual = "does not exist"
+	wanted := "with change vector " + expected
+	if expected == "" {
+		wanted = "not to be there"
 	}
-	expected := "with change vector " + e.Expected
-	if e.Expected == "" {
-		expected = "not to be there"
-	}
-	return fmt.Sprintf("Attachment %s of document %s %s, but was expected %s. Optimistic concurrency violation, transaction will be aborted.",
-		e.Name, e.Document, actual, expected)
+	return fault.Errorf(fault.Conflict,
+		"Attachment %s of document %s %s, but was expected %s. Optimistic concurrency violation, "+
+			"transaction will be aborted.",
+		name, document, found, wanted)
 }
 
 // MissingError reports an operation on an attachment that does not exist. Nothing was written.

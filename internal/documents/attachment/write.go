@@ -5,15 +5,16 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// CheckNames returns a *NameError if the name or the content type cannot be stored or returned in
-// an HTTP header.
+// CheckNames returns an error of kind fault.Invalid or fault.TooLarge if the name or the content
+// type cannot be stored or returned in an HTTP header.
 func CheckNames(name, contentType string) error {
 	if name == "" {
-		return &NameError{What: "name", Reason: "it is empty"}
+		return fault.Errorf(fault.Invalid, `name of an attachment "": it is empty`)
 	}
 	if err := checkString("name", name, NameBytesMax); err != nil {
 		return err
@@ -25,13 +26,15 @@ func checkString(field, text string, bytesMax int) error {
 	const shownBytesMax = 64
 	switch {
 	case len(text) > bytesMax:
-		return &NameError{What: field, Text: strings.ToValidUTF8(text[:shownBytesMax], "") + "…", Reason: "it is longer than 512 bytes", TooLong: true}
+		return fault.Errorf(fault.TooLarge,
+			"%s of an attachment %q: it is longer than 512 bytes",
+			field, strings.ToValidUTF8(text[:shownBytesMax], "")+"…")
 	case !utf8.ValidString(text):
-		return &NameError{What: field, Text: text, Reason: "it is not UTF-8"}
+		return fault.Errorf(fault.Invalid, "%s of an attachment %q: it is not UTF-8", field, text)
 	}
 	for i := range len(text) {
 		if text[i] < ' ' || text[i] == 0x7f {
-			return &NameError{What: field, Text: text, Reason: "it has a control character"}
+			return fault.Errorf(fault.Invalid, "%s of an attachment %q: it has a control character", field, text)
 		}
 	}
 	return nil

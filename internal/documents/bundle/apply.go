@@ -71,12 +71,12 @@ func (s *Store) adoptSeriesNames(tx *storage.WriteTx, id string, names []byte) e
 	}
 	list, err := jsondoc.Parse(names)
 	if err != nil {
-		return &ItemError{Reason: "its time series: " + err.Error()}
+		return InvalidItem("its time series: %v", err)
 	}
 	collection := string(foldedID(doc.Collection))
 	for name := range list.Root().Items() {
 		if err := timeseries.CheckWritable(name.Str()); err != nil {
-			return &ItemError{Reason: "its time series: " + err.Error()}
+			return InvalidItem("its time series: %v", err)
 		}
 		if _, err := s.series.MergeName(tx, foldedID(id), collection, name.Str()); err != nil {
 			return err

@@ -24,7 +24,7 @@ func (s *Store) applyExtensionRow(tx *storage.WriteTx, item *Item) (err error) {
 // adoptSeriesName adopts the casing that another replica uses for the name of one time series.
 func (s *Store) adoptSeriesName(tx *storage.WriteTx, id, name string) error {
 	if err := timeseries.CheckWritable(name); err != nil {
-		return &ItemError{Reason: "its time series: " + err.Error()}
+		return InvalidItem("its time series: %v", err)
 	}
 	doc, _, err := s.getUnconflicted(tx, id)
 	if err != nil {

@@ -29,8 +29,8 @@ type AttachResult struct {
 // PutAttachment attaches a content to a document, replacing any attachment with the same name. The
 // attachment gets the next etag, and the document gets the one after it.
 //
-// These errors are returned before anything is written: *attachment.NameError,
-// *docstore.MissingDocumentError, *attachment.ConflictError and *blob.UploadError. After any other
+// These errors are returned before anything is written: those of attachment.CheckNames,
+// *docstore.MissingDocumentError, attachment.VectorMismatch and *blob.UploadError. After any other
 // error, the caller must roll back tx.
 func (s *Store) PutAttachment(tx *storage.WriteTx, in PutAttachment) (AttachResult, error) {
 	if err := attachment.CheckNames(in.Name, in.ContentType); err != nil {
@@ -51,7 +51,8 @@ func (s *Store) PutAttachment(tx *storage.WriteTx, in PutAttachment) (AttachResu
 
 // DeleteAttachment removes an attachment and returns the document's new change vector. If the
 // attachment or the document does not exist, it changes nothing and returns an empty vector. If the
-// attachment does not match expected, it returns an *attachment.ConflictError and writes nothing.
+// attachment does not match expected, it returns an error of kind fault.Conflict and writes
+// nothing.
 func (s *Store) DeleteAttachment(tx *storage.WriteTx, documentID, name string, expected docstore.Expected) (documentVector string, err error) {
 	if _, exists, err := s.getExpected(tx, documentID, name, expected); err != nil || !exists {
 		return "", err
@@ -75,8 +76,8 @@ type AttachmentTransfer struct {
 
 // CopyAttachment copies an attachment to another document, or to another name in the same document.
 //
-// These errors are returned before anything is written: *attachment.NameError,
-// *docstore.MissingDocumentError, *attachment.MissingError and *attachment.ConflictError. After any
+// These errors are returned before anything is written: those of attachment.CheckNames,
+// *docstore.MissingDocumentError, *attachment.MissingError and attachment.VectorMismatch. After any
 // other error, the caller must roll back tx.
 func (s *Store) CopyAttachment(tx *storage.WriteTx, in AttachmentTransfer) (AttachResult, error) {
 	a, toID, err := s.prepareTransfer(tx, in)
@@ -184,18 +185,18 @@ func (s *Store) requireDocument(tx storage.Tx, id string) (string, error) {
 	return doc.ID, err
 }
 
-// getExpected returns the named attachment of a document, or an *attachment.ConflictError if it
+// getExpected returns the named attachment of a document, or an error of kind fault.Conflict if it
 // does not match expected.
 func (s *Store) getExpected(tx storage.Tx, documentID, name string, expected docstore.Expected) (a Attachment, exists bool, err error) {
 	a, exists, err = s.attachments.Get(tx, foldID(documentID), name)
 	if err == nil && !expected.Matches(a.ChangeVector) {
-		err = &attachment.ConflictError{Document: documentID, Name: name, Expected: expected.Vector(), Actual: a.ChangeVector}
+		err = attachment.VectorMismatch(documentID, name, expected.Vector(), a.ChangeVector)
 	}
 	return a, exists, err
 }
 
-// requireNoAttachment returns an *attachment.ConflictError if the document has an attachment with
-// the given name.
+// requireNoAttachment returns an error of kind fault.Conflict if the document has an attachment
+// with the given name.
 func (s *Store) requireNoAttachment(tx storage.Tx, documentID, name string) error {
 	_, _, err := s.getExpected(tx, documentID, name, docstore.Missing())
 	return err

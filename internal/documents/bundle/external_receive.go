@@ -34,8 +34,8 @@ type ExternalBatch struct {
 // entry to replicate and track the row. The sender's own entries never become part of this
 // replica's known vector.
 //
-// It returns an *AheadError if the batch names an unknown write of this group, and a
-// *VectorSizeError if a row would name too many replicas. After an error, the caller must roll back
+// It returns an *AheadError if the batch names an unknown write of this group, and an error of kind
+// fault.TooLarge if a row would name too many replicas. After an error, the caller must roll back
 // tx.
 func (s *Store) Receive(tx *storage.WriteTx, batch *ExternalBatch) error {
 	startEtag, err := s.LastEtag(tx)
@@ -110,7 +110,7 @@ func (s *Store) receiveItem(tx *storage.WriteTx, validated *ValidatedItem, start
 	}
 	item.ChangeVector, item.external = vector.String(), true
 	if validated.Kind == Revisions && len(item.ChangeVector) > ExternalVectorBytesMax && vector.Etag(changevector.ReceivedTag, writerID) >= nextEtag {
-		return &VectorSizeError{ID: validated.DocumentID}
+		return vectorTooLarge(validated.DocumentID)
 	}
 	if validated.Kind.isExtensionRow() {
 		r, _, err := row.Decode(item.Row)
@@ -122,8 +122,8 @@ func (s *Store) receiveItem(tx *storage.WriteTx, validated *ValidatedItem, start
 	return s.Apply(tx, &item, nil)
 }
 
-// checkVectorSizes returns a *VectorSizeError if a row written after the given etag has an
-// oversized change vector.
+// checkVectorSizes returns an error of kind fault.TooLarge if a row written after the given etag
+// has an oversized change vector.
 func (s *Store) checkVectorSizes(tx storage.Tx, after int64) error {
 	for c, err := range s.Feed(tx, after, NewKinds(Documents, Tombstones, Conflicts, Counters, TimeSeries, DeletedRanges)) {
 		if err != nil {
@@ -131,18 +131,18 @@ func (s *Store) checkVectorSizes(tx storage.Tx, after int64) error {
 		}
 		if text := c.VectorText(); !c.Kind.isExtensionRow() && len(text) > ExternalVectorBytesMax ||
 			bytes.Count(text, []byte{','}) >= ExternalEntriesMax {
-			return &VectorSizeError{ID: c.DocumentID()}
+			return vectorTooLarge(c.DocumentID())
 		}
 	}
 	return nil
 }
 
-// VectorSizeError reports a document that has been written by too many replicas.
-type VectorSizeError struct{ ID string }
-
-func (e *VectorSizeError) Kind() fault.Kind { return fault.TooLarge }
-
-func (e *VectorSizeError) Error() string {
-	return fmt.Sprintf("too many replicas have written %q: the change vector of a document may have %d bytes, that of counters or time series %d entries. "+
-		"Give each database documents of its own, and leave this one out by a path", e.ID, ExternalVectorBytesMax, ExternalEntriesMax)
+// vectorTooLarge returns the error for a document whose change vectors would name too many
+// replicas.
+func vectorTooLarge(id string) error {
+	return fault.Errorf(fault.TooLarge,
+		"too many replicas have written %q: the change vector of a document may have %d bytes, that of "+
+			"counters or time series %d entries. Give each database documents of its own, and leave this one "+
+			"out by a path",
+		id, ExternalVectorBytesMax, ExternalEntriesMax)
 }

@@ -44,7 +44,7 @@ func Validate(item Item, ignoreDeletes bool) (vi ValidatedItem, ok bool, err err
 	vi = ValidatedItem{Item: item, DocumentID: item.ID}
 	vi.isCleanup = item.Flags&docrow.Cleanup != 0
 	if External&(1<<item.Kind) == 0 {
-		return vi, false, &ItemError{Reason: "its kind does not leave a cluster"}
+		return vi, false, InvalidItem("its kind does not leave a cluster")
 	}
 	if vi.vector, err = vi.parseVector(item.ChangeVector); err != nil {
 		return vi, false, err
@@ -64,11 +64,11 @@ func Validate(item Item, ignoreDeletes bool) (vi ValidatedItem, ok bool, err err
 func (vi *ValidatedItem) parseVector(text string) (changevector.Vector, error) {
 	v, err := changevector.Parse(text)
 	if err != nil || len(v) > ExternalEntriesMax || slices.ContainsFunc(v, changevector.Entry.IsLocal) {
-		return nil, &ItemError{Reason: "it has no change vector that may come from another cluster"}
+		return nil, InvalidItem("it has no change vector that may come from another cluster")
 	}
 	version := v.Version()
 	if slices.ContainsFunc(version, func(e changevector.Entry) bool { return e.Etag >= externalEtagMax }) {
-		return nil, &ItemError{Reason: "its change vector has an etag that no database reaches"}
+		return nil, InvalidItem("its change vector has an etag that no database reaches")
 	}
 	vi.writes = changevector.Merge(vi.writes, version)
 	return v, nil
@@ -79,7 +79,7 @@ func (vi *ValidatedItem) parseVector(text string) (changevector.Vector, error) {
 func (vi *ValidatedItem) normalizeVector(r *row.Row) error {
 	version := vi.vector.Version()
 	if len(version) == 0 {
-		return &ItemError{Reason: "its change vector has no write"}
+		return InvalidItem("its change vector has no write")
 	}
 	vi.vector = changevector.Merge(version, matchingHolders(vi.vector, versionFingerprint(version, vi.Kind, r)))
 	return nil
@@ -103,11 +103,11 @@ func (vi *ValidatedItem) validateDocument(ignoreDeletes bool) (ok bool, err erro
 	hasBody := vi.Kind == Documents || vi.Kind == Revisions
 	switch {
 	case hasBody != (vi.Data != nil):
-		return false, &ItemError{Reason: "its body does not go with its kind"}
+		return false, InvalidItem("its body does not go with its kind")
 	case vi.Ticks < 0 || vi.Ticks > ticksMax:
-		return false, &ItemError{Reason: "its time is out of range"}
+		return false, InvalidItem("its time is out of range")
 	case len(vi.Collection) > docstore.CollectionBytesMax || strings.ContainsRune(vi.Collection, 0) || !utf8.ValidString(vi.Collection):
-		return false, &ItemError{Reason: "its collection has no valid name"}
+		return false, InvalidItem("its collection has no valid name")
 	}
 	if err := errors.Join(vi.normalizeVector(nil), vi.validateOrigin(), vi.validateAttachments(), vi.validateRow()); err != nil {
 		return false, err
@@ -146,11 +146,11 @@ func (vi *ValidatedItem) validateOrigin() error {
 	order := changevector.Compare(origin, vi.vector.Version())
 	switch {
 	case origin.Sum() == 0 || order == changevector.After || order == changevector.Conflict:
-		return &ItemError{Reason: "its origin is not part of its change vector"}
+		return InvalidItem("its origin is not part of its change vector")
 	case vi.Origin.Ticks < 0 || vi.Origin.Ticks > ticksMax:
-		return &ItemError{Reason: "the time of its origin is out of range"}
+		return InvalidItem("the time of its origin is out of range")
 	case vi.Kind != Tombstones && (vi.Kind != Documents || vi.Origin.Tentative):
-		return &ItemError{Reason: "its origin does not match its kind"}
+		return InvalidItem("its origin does not match its kind")
 	}
 	vi.Origin.Vector = origin.String()
 	return nil
@@ -166,7 +166,7 @@ func (vi *ValidatedItem) validateAttachments() error {
 		vi.Attachments[i].ChangeVector = v.Version().String()
 		name := string(foldID(vi.Attachments[i].Name))
 		if names[name] {
-			return &ItemError{Reason: "two of its attachments have one name"}
+			return InvalidItem("two of its attachments have one name")
 		}
 		names[name] = true
 	}
@@ -178,19 +178,19 @@ func (vi *ValidatedItem) validateRow() (err error) {
 	switch vi.Kind {
 	case Documents:
 		if !isJSONKind(vi.Row, jsondoc.Array, jsondoc.String) {
-			return &ItemError{Reason: "its time series are no list of names"}
+			return InvalidItem("its time series are no list of names")
 		}
 	case Revisions:
 		_, lists, ok := docrow.DecodeFlags(vi.Row)
 		if !ok || !isJSONKind(lists.Counters, jsondoc.Object, jsondoc.Number) && !isJSONKind(lists.Counters, jsondoc.Array, jsondoc.String) ||
 			!isJSON(lists.TimeSeries) {
-			return &ItemError{Reason: "a revision whose lists cannot be read"}
+			return InvalidItem("a revision whose lists cannot be read")
 		}
 		vi.Flags = docrow.AllFlags(vi.Row) & externalFlags &^ docrow.HasExtensions
 		vi.Row = docrow.AppendFlags(nil, vi.Flags, lists)
 	case RemovedRevisions:
 		if vi.Row, err = docstore.ExternalRemovalScope(vi.Row); err != nil || len(vi.Row) > 4*ExternalVectorBytesMax || vi.Row[0] == 0 {
-			return &ItemError{Reason: "it does not say which revision was removed"}
+			return InvalidItem("it does not say which revision was removed")
 		}
 	default:
 	}
@@ -225,15 +225,15 @@ func (vi *ValidatedItem) validateExtensionRow(ignoreDeletes bool) (ok bool, err 
 	}[vi.Kind]
 	r, err := decodeRemoteRow("counters or time series", vi.Row, problem)
 	if err != nil {
-		return false, &ItemError{Reason: err.Error()}
+		return false, InvalidItem("%v", err)
 	}
 	vi.DocumentID, vi.Attachments, vi.Data = rowDocumentID(vi.Kind, &r), nil, nil
 	if !bytes.Equal(foldID(vi.DocumentID), []byte(vi.DocumentID)) {
-		return false, &ItemError{Reason: "the id of its document is not in lower case"}
+		return false, InvalidItem("the id of its document is not in lower case")
 	}
 	if vi.Kind == TimeSeries && vi.ID != "" {
 		if _, name, _ := seriesrow.SplitSeriesKey(r.Field(seriesrow.FieldSeriesKey)); vi.ID != vi.DocumentID || string(foldID(vi.Collection)) != name {
-			return false, &ItemError{Reason: "it names another time series than its row"}
+			return false, InvalidItem("it names another time series than its row")
 		}
 	}
 	if err := vi.normalizeVector(&r); err != nil || vi.Kind != Counters {
@@ -259,7 +259,7 @@ func (vi *ValidatedItem) validateCounters(r *row.Row, ignoreDeletes bool) (ok bo
 			}
 		}
 		if len(vi.writes) > ExternalEntriesMax {
-			return false, &ItemError{Reason: "its counters were written by too many replicas"}
+			return false, InvalidItem("its counters were written by too many replicas")
 		}
 		if parts.Live() {
 			live.Entries = live.AppendEntry(live.Entries, string(e.Name), parts)

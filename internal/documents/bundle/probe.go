@@ -74,7 +74,7 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, missing Probe) error {
 	stamp := func() (int64, []byte, error) { return s.AllocateEtag(tx) }
 	for _, ref := range missing.Counters {
 		if reason := (counter.Parts{ref.Part}).Problem(); reason != "" {
-			return &ItemError{Reason: "the answer to a probe has " + reason}
+			return InvalidItem("the answer to a probe has %s", reason)
 		}
 		if err := s.counters.RemovePart(tx, ref, stamp); err != nil {
 			return err
@@ -132,7 +132,7 @@ func openProbeSegment(probe seriesstore.SegmentProbe) (timeseries.Segment, error
 		err = segment.Check()
 	}
 	if err != nil {
-		return timeseries.Segment{}, &ItemError{Reason: "a probe has an invalid segment: " + err.Error()}
+		return timeseries.Segment{}, InvalidItem("a probe has an invalid segment: %v", err)
 	}
 	return segment, nil
 }

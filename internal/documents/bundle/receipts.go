@@ -24,7 +24,7 @@ func (s *Store) PutReceipt(tx *storage.WriteTx, id receipt.ID, response []byte) 
 func (s *Store) applyReceipt(tx *storage.WriteTx, item *Item) error {
 	r, ok := receipt.Decode(item.ID, item.ChangeVector, item.Row)
 	if !ok {
-		return &ItemError{Reason: "a receipt without its writer, number or position"}
+		return InvalidItem("a receipt without its writer, number or position")
 	}
 	if stored, ok, err := s.receipts.Get(tx, r.Writer); err != nil || ok && stored.Number >= r.Number {
 		return err

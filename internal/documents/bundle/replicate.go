@@ -142,45 +142,41 @@ func AppendItem(dst []byte, item *Item) []byte {
 	return dst
 }
 
-// ItemError reports an invalid item.
-type ItemError struct{ Reason string }
-
-func (e *ItemError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *ItemError) Error() string {
-	return "received an invalid change of another replica: " + e.Reason
+// InvalidItem returns the error for a malformed change received from another replica.
+func InvalidItem(format string, args ...any) error {
+	return fault.Errorf(fault.Invalid, "received an invalid change of another replica: %s", fmt.Sprintf(format, args...))
 }
 
 // DecodeItem decodes an item written by AppendItem. The result points into src.
 func DecodeItem(src []byte) (item Item, rest []byte, err error) {
 	if len(src) == 0 {
-		return item, nil, &ItemError{Reason: "it is empty"}
+		return item, nil, InvalidItem("it is empty")
 	}
 	item.Kind, src = Kind(src[0]), src[1:]
 	if item.Kind >= kindCount || Replicated&(1<<item.Kind) == 0 {
-		return item, nil, &ItemError{Reason: fmt.Sprintf("its kind is %d", item.Kind)}
+		return item, nil, InvalidItem("its kind is %d", item.Kind)
 	}
 	var fields [7][]byte
 	for i := range fields {
 		n, prefixBytes := binary.Uvarint(src)
 		if prefixBytes <= 0 || n > uint64(len(src)-prefixBytes) {
-			return item, nil, &ItemError{Reason: "it is cut off"}
+			return item, nil, InvalidItem("it is cut off")
 		}
 		fields[i], src = src[prefixBytes:prefixBytes+int(n):prefixBytes+int(n)], src[prefixBytes+int(n):]
 	}
 	const timeAndFlagsBytes = 12
 	if len(fields[2]) < timeAndFlagsBytes {
-		return item, nil, &ItemError{Reason: "it has no time"}
+		return item, nil, InvalidItem("it has no time")
 	}
 	var ok bool
 	if item.Origin, ok = docrow.DecodeOrigin(fields[2][timeAndFlagsBytes:]); !ok {
-		return item, nil, &ItemError{Reason: "its origin is invalid"}
+		return item, nil, InvalidItem("its origin is invalid")
 	}
 	item.ID, item.ChangeVector, item.Collection = string(fields[0]), string(fields[1]), string(fields[3])
 	item.Ticks, item.Flags = int64(binary.BigEndian.Uint64(fields[2])), docstore.Flags(binary.BigEndian.Uint32(fields[2][8:]))
 	if len(fields[4]) > 0 {
 		if _, err := jsondoc.Check(fields[4]); err != nil {
-			return item, nil, &ItemError{Reason: "its body: " + err.Error()}
+			return item, nil, InvalidItem("its body: %v", err)
 		}
 		item.Data = jsondoc.Doc(fields[4])
 	}
@@ -197,13 +193,13 @@ func decodeAttachments(text []byte) ([]Attachment, error) {
 	}
 	var list []itemAttachment
 	if err := json.Unmarshal(text, &list); err != nil {
-		return nil, &ItemError{Reason: "its attachments: " + err.Error()}
+		return nil, InvalidItem("its attachments: %v", err)
 	}
 	out := make([]Attachment, len(list))
 	for i, a := range list {
 		hash, ok := blob.ParseHash(a.Hash)
 		if !ok || a.Length < 0 {
-			return nil, &ItemError{Reason: "an attachment without a hash"}
+			return nil, InvalidItem("an attachment without a hash")
 		}
 		out[i] = Attachment{Name: a.Name, ContentType: a.ContentType, Hash: hash, Length: a.Length, ChangeVector: a.ChangeVector}
 	}
@@ -366,7 +362,7 @@ func (s *Store) retainEach(tx *storage.WriteTx, list []Attachment) error {
 func (s *Store) applyRevision(tx *storage.WriteTx, item *Item) error {
 	_, lists, ok := docrow.DecodeFlags(item.Row)
 	if !ok || item.Data == nil {
-		return &ItemError{Reason: "a revision without its lists or its body"}
+		return InvalidItem("a revision without its lists or its body")
 	}
 	lists.Attachments = attachment.AppendList(nil, item.Attachments)
 	if len(item.Attachments) == 0 {

@@ -26,7 +26,7 @@ type RestoredDocument struct {
 // nothing if the stored document is already identical. Attachments whose content is unavailable are
 // omitted and returned in missing.
 //
-// It returns the errors of docstore.Store.Put and *attachment.NameError. After any error, the
+// It returns the errors of docstore.Store.Put and attachment.CheckNames. After any error, the
 // caller must roll back tx.
 func (s *Store) Restore(tx *storage.WriteTx, in RestoredDocument) (missing []Attachment, err error) {
 	if err := docstore.CheckPut(in.Put.ID, in.Put.Data); err != nil && in.Put.ID != "" {

@@ -18,19 +18,3 @@ func (e *OverflowError) Error() string {
 	return fmt.Sprintf("counter %q has the value %d and cannot be changed by %d: it would pass the bounds of 64 bits",
 		e.Name, e.Value, e.Delta)
 }
-
-// NameError reports an invalid counter name. Nothing was written.
-type NameError struct {
-	Name    string // truncated if it is too long
-	Reason  string
-	TooLong bool // the name exceeds the length limit, as opposed to being malformed
-}
-
-func (e *NameError) Kind() fault.Kind {
-	if e.TooLong {
-		return fault.TooLarge
-	}
-	return fault.Invalid
-}
-
-func (e *NameError) Error() string { return fmt.Sprintf("counter name %q: %s", e.Name, e.Reason) }

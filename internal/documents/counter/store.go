@@ -78,8 +78,8 @@ type Stamp func() (etag int64, vector []byte, err error)
 // Do applies op to a counter of the document with the given lower-case ID. If op changes the
 // counter, Do calls stamp once, after all checks have passed. Otherwise it does not call stamp.
 //
-// After a *NameError or an *OverflowError, nothing was written. After any other error, the caller
-// must roll back tx.
+// After an error about the name or an *OverflowError, nothing was written. After any other error,
+// the caller must roll back tx.
 func (s *Store) Do(tx *storage.WriteTx, document []byte, op Op, stamp Stamp) (Outcome, error) {
 	if err := op.check(); err != nil {
 		return Outcome{}, err
@@ -112,13 +112,13 @@ func (op *Op) check() error {
 	case op.Kind == Get || op.Kind == Delete: // no counter has an invalid name, so these find nothing
 		return nil
 	case op.Name == "":
-		return &NameError{Reason: "it is empty"}
+		return fault.Errorf(fault.Invalid, `counter name "": it is empty`)
 	case len(op.Name) > NameBytesMax:
-		return &NameError{
-			Name: truncate(op.Name), Reason: fmt.Sprintf("it has %d bytes, the limit is %d", len(op.Name), NameBytesMax), TooLong: true,
-		}
+		return fault.Errorf(fault.TooLarge,
+			"counter name %q: it has %d bytes, the limit is %d",
+			truncate(op.Name), len(op.Name), NameBytesMax)
 	case !utf8.ValidString(op.Name):
-		return &NameError{Name: op.Name, Reason: "it is not UTF-8"}
+		return fault.Errorf(fault.Invalid, "counter name %q: it is not UTF-8", op.Name)
 	}
 	if reason := op.Parts.Problem(); op.Kind == Merge && reason != "" {
 		return fault.Errorf(fault.Invalid, "counter %q cannot be merged: %s", op.Name, reason)

@@ -117,7 +117,7 @@ const verbRestore = "RestoreRevision"
 // stored. If the revision matches the document's current version, it gets the document's change
 // vector, like any revision of that version.
 //
-// After an *InvalidIDError, *InvalidDocumentError or *VectorError, nothing was written.
+// After an *InvalidIDError, *InvalidDocumentError or InvalidRevisionVector, nothing was written.
 func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (stored bool, err error) {
 	if in.Verbatim {
 		err := s.putRevisionVerbatim(tx, &in)
@@ -198,7 +198,7 @@ func (w *write) checkRestored(in RestoredRevision) {
 		return
 	}
 	if v, err := changevector.Parse(in.ChangeVector); err != nil || in.ChangeVector == "" || v.String() != in.ChangeVector {
-		w.err = &VectorError{ID: in.ID, ChangeVector: in.ChangeVector}
+		w.err = InvalidRevisionVector(in.ID, in.ChangeVector)
 	}
 }
 
@@ -218,11 +218,7 @@ func (w *write) resolveCollection() {
 	}
 }
 
-// VectorError reports an imported revision without a valid change vector. Nothing was written.
-type VectorError struct{ ID, ChangeVector string }
-
-func (e *VectorError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *VectorError) Error() string {
-	return "revision of \"" + e.ID + "\": \"" + e.ChangeVector + "\" is no change vector"
+// InvalidRevisionVector returns the error for a revision whose change vector is malformed.
+func InvalidRevisionVector(id, changeVector string) error {
+	return fault.Errorf(fault.Invalid, "revision of \"%s\": \"%s\" is no change vector", id, changeVector)
 }

@@ -21,8 +21,8 @@ const verbVerbatim = "Restore"
 // revisions. Of d.Extensions it uses only the attachment list, and derives the other lists from the
 // stored extensions.
 //
-// It returns an *InvalidIDError, *InvalidDocumentError or *VectorError for invalid input. After any
-// error, the caller must roll back tx.
+// It returns an *InvalidIDError, *InvalidDocumentError or InvalidRevisionVector for invalid input.
+// After any error, the caller must roll back tx.
 func (s *Store) PutVerbatim(tx *storage.WriteTx, d *Document) error {
 	w := s.startVerbatim(tx, d)
 	w.parseInput(Put{ID: d.ID, Data: d.Data})

@@ -43,8 +43,8 @@ type Put struct {
 // the store's next write.
 //
 // These errors reject the document before anything is written: *InvalidIDError, *IdentityIDError,
-// *InvalidDocumentError, *ConflictError, *UnsavedError, *CollectionMismatchError and
-// *table.TooLargeError. After any other error, the caller must roll back tx.
+// *InvalidDocumentError, *ConflictError, *UnsavedError, *CollectionMismatchError and the size error
+// of a table. After any other error, the caller must roll back tx.
 func (s *Store) Put(tx *storage.WriteTx, in Put) (Document, error) {
 	w := s.startWrite(tx, "Put", in.Expected)
 	w.clusterTx, w.automatic = in.ClusterTx, in.Automatic

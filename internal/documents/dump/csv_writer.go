@@ -62,7 +62,7 @@ func NewCSVWriter(w io.Writer, opts CSVOptions) (*CSVWriter, error) {
 }
 
 // Add writes a document, given in the form that clients load. Write errors are sticky. After Close,
-// Add returns a *ClosedError.
+// Add returns an error of kind fault.Unavailable.
 func (c *CSVWriter) Add(doc jsondoc.Doc) error {
 	if c.out.err != nil {
 		return c.out.err

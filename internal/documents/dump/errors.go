@@ -138,13 +138,6 @@ func (e *OptionError) Error() string { return fmt.Sprintf("option %s: %s", e.Opt
 
 func (e *OptionError) Kind() fault.Kind { return fault.Invalid }
 
-// ClosedError reports the use of a reader or writer after Close.
-type ClosedError struct{}
-
-func (e *ClosedError) Error() string { return "the file is closed" }
-
-func (e *ClosedError) Kind() fault.Kind { return fault.Unavailable }
-
 func withHint(msg, hint string) string {
 	if hint == "" {
 		return msg

@@ -23,7 +23,7 @@ func NewLinesWriter(w io.Writer, c Compression) *LinesWriter {
 }
 
 // Add writes a document. appendJSON must append a JSON object on a single line, as jsondoc prints
-// it. Write errors are sticky. After Close, Add returns a *ClosedError.
+// it. Write errors are sticky. After Close, Add returns an error of kind fault.Unavailable.
 func (l *LinesWriter) Add(appendJSON func(dst []byte) []byte) error {
 	if l.out.err != nil {
 		return l.out.err

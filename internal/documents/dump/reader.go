@@ -293,7 +293,7 @@ func (r *Reader) Close() error {
 	r.input.close()
 	r.input.close = func() {}
 	if r.err == nil {
-		r.err = &ClosedError{}
+		r.err = errClosed
 	}
 	return nil
 }

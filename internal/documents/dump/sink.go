@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
@@ -71,7 +72,7 @@ func (s *sink) flush() error {
 	return s.err
 }
 
-// close finishes the compressed stream. Afterwards, the sticky error is a *ClosedError.
+// close finishes the compressed stream. Afterwards, the sticky error has kind fault.Unavailable.
 func (s *sink) close() error {
 	if errors.Is(s.err, errClosed) {
 		return nil
@@ -85,7 +86,7 @@ func (s *sink) close() error {
 	return err
 }
 
-var errClosed error = &ClosedError{}
+var errClosed = fault.Errorf(fault.Unavailable, "the file is closed")
 
 func wrapWriteError(err error) error {
 	if err == nil {

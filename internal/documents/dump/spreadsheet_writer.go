@@ -71,7 +71,7 @@ func withoutQuotes(column string) string {
 }
 
 // Add writes a document, given in the form that clients load. Write errors are sticky. After Close,
-// Add returns a *ClosedError.
+// Add returns an error of kind fault.Unavailable.
 func (s *SpreadsheetWriter) Add(doc jsondoc.Doc) error {
 	if s.out.err != nil {
 		return s.out.err

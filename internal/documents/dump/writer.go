@@ -45,7 +45,7 @@ func NewWriter(out io.Writer, opts WriteOptions) *Writer {
 
 // Add writes an item. appendJSON must append a JSON object. Add panics unless all items of one kind
 // are added consecutively and there is at most one DatabaseRecord. Write errors are sticky. After
-// Close, Add returns a *ClosedError.
+// Close, Add returns an error of kind fault.Unavailable.
 func (w *Writer) Add(kind Kind, appendJSON func(dst []byte) []byte) error {
 	if w.out.err != nil {
 		return w.out.err

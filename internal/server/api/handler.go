@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/server"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/clusterapi"
@@ -164,7 +165,8 @@ func (h *Handler) dispatch(r *web.Request) error {
 		r.HTTP = r.HTTP.WithContext(server.WithTLS(r.HTTP.Context()))
 	}
 	if h.env.Silenced.Load() && rt.Path != clusterapi.ConsolePath {
-		return &clusterapi.SilencedError{}
+		return fault.Errorf(fault.Unavailable,
+			"a script for the console has told this node to answer no requests: restart it")
 	}
 	if err := checkExclusion(r, h.server.Cluster().Excluded(), dbName); err != nil {
 		return err

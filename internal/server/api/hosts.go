@@ -1,7 +1,6 @@
 package api
 
 import (
-	"fmt"
 	"net"
 	"net/http"
 	"net/netip"
@@ -41,7 +40,7 @@ func newHostGuard(c config.Config) *hostGuard {
 	return g
 }
 
-// check returns a *hostError if the Host header of r does not name this node.
+// check returns an error of kind fault.Forbidden if the Host header of r does not name this node.
 func (g *hostGuard) check(r *http.Request) error {
 	// Browsers always send Host, and reject a certificate issued for another name.
 	if g.allowAll || r.Host == "" || r.TLS != nil && !g.embedded {
@@ -57,7 +56,11 @@ func (g *hostGuard) check(r *http.Request) error {
 	if name := canonicalHost(host); g.names[name] || strings.HasSuffix(name, ".localhost") || g.allowsUnlisted(r, name) {
 		return nil
 	}
-	return &hostError{host: host}
+	return fault.Errorf(fault.Forbidden,
+		"this server does not answer to the host name %q: to allow it, for example for a proxy, a "+
+			"container or a DNS name, add it to the setting Security.AllowedHosts "+
+			"(ROOKERY_Security_AllowedHosts=%s), or use an IP address",
+		host, host)
 }
 
 // allowsUnlisted reports whether to accept a host name that is not in the list. It does so in three
@@ -73,13 +76,3 @@ func (g *hostGuard) allowsUnlisted(r *http.Request, name string) bool {
 }
 
 func canonicalHost(name string) string { return strings.TrimSuffix(strings.ToLower(name), ".") }
-
-// hostError reports a request whose Host header is not a known name of this node.
-type hostError struct{ host string }
-
-func (e *hostError) Kind() fault.Kind { return fault.Forbidden }
-
-func (e *hostError) Error() string {
-	return fmt.Sprintf("this server does not answer to the host name %q: to allow it, for example for a proxy, a container or a DNS name, "+
-		"add it to the setting Security.AllowedHosts (ROOKERY_Security_AllowedHosts=%s), or use an IP address", e.host, e.host)
-}

@@ -48,15 +48,18 @@ func (l *Log) Record(e Entry) {
 // Begin records that an action is starting, and returns the value for Entry.Start of the entry with
 // its outcome.
 //
-// If the disk has been unwritable for so long that the backlog is full, Begin returns a
-// *StalledError, and the action must not start. A critical action is allowed regardless, because it
-// may be needed to free disk space.
+// If the disk has been unwritable for so long that the backlog is full, Begin returns an error of
+// kind fault.Unavailable, and the action must not start. A critical action is allowed regardless,
+// because it may be needed to free disk space.
 func (l *Log) Begin(e Entry, critical bool) (start uint64, err error) {
 	e.Time, e.Outcome = l.opts.Now().UTC(), Started
 	l.writeMu.Lock()
 	defer l.writeMu.Unlock()
 	if l.flushLocked(); len(l.backlog) >= BacklogMax && !critical {
-		return 0, &StalledError{Cause: l.writeErr}
+		return 0, fault.Errorf(fault.Unavailable,
+			"the audit log cannot be written, and %d entries are waiting (%v): free disk space or repair its "+
+				"directory; operators can still delete databases and credentials",
+			BacklogMax, l.writeErr)
 	}
 	return l.addLocked(e.sanitized(), criticalBacklogMax), nil
 }
@@ -165,14 +168,4 @@ func (l *Log) flush(all bool) {
 	l.writeMu.Lock()
 	defer l.writeMu.Unlock()
 	l.flushLocked()
-}
-
-// StalledError reports that an action was not started because the audit log cannot record it.
-type StalledError struct{ Cause error }
-
-func (*StalledError) Kind() fault.Kind { return fault.Unavailable }
-
-func (e *StalledError) Error() string {
-	return fmt.Sprintf("the audit log cannot be written, and %d entries are waiting (%v): free disk space or repair its directory; "+
-		"operators can still delete databases and credentials", BacklogMax, e.Cause)
 }

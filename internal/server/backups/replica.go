@@ -5,6 +5,7 @@ import (
 	"context"
 	"iter"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/operation"
@@ -127,9 +128,10 @@ func (s *Service) backupKey(d *state.Database, def backupdef.Definition) (*archi
 	return archive.NewKey(provided), nil
 }
 
-var errNoDatabaseKey = &backupdef.InvalidError{
-	Reason: "the EncryptionMode UseDatabaseKey needs one encrypted database. Use UseProvidedKey with a Key, or leave out BackupEncryptionSettings: then each encrypted database uses its own key",
-}
+var errNoDatabaseKey = fault.Errorf(fault.Invalid,
+	"invalid backup definition: the EncryptionMode UseDatabaseKey needs one encrypted database. Use "+
+		"UseProvidedKey with a Key, or leave out BackupEncryptionSettings: then each encrypted database "+
+		"uses its own key")
 
 // StartOnce starts a one-time full backup on this node, which belongs to no task. id is a reserved
 // operation ID, or 0. StartOnce returns the errors of replica.Source.Await, or an error if the
@@ -142,7 +144,8 @@ func (s *Service) StartOnce(
 		return 0, err
 	}
 	if def.Continuous {
-		return 0, &backupdef.InvalidError{Reason: "a one-time backup cannot be Continuous: create a backup task"}
+		return 0, fault.Errorf(fault.Invalid,
+			"invalid backup definition: a one-time backup cannot be Continuous: create a backup task")
 	}
 	if def, err = def.WithSecretsOf(backupdef.Definition{}, nil); err != nil {
 		return 0, err
@@ -153,7 +156,7 @@ func (s *Service) StartOnce(
 	}
 	operations := backupOperations{s, rep.Record.Name}
 	if id != 0 && !operations.IsReserved(int64(id)) {
-		return 0, &operation.IDTakenError{ID: id}
+		return 0, operation.IDTaken(id)
 	}
 	def.FullBackupFrequency, def.IncrementalBackupFrequency, def.RetentionPolicy = nil, nil, nil
 	runner, err := rep.newRunner(s, state.Backup{}, def, backup.Options{})

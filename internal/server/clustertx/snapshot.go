@@ -27,8 +27,8 @@ type Snapshot struct {
 // documents show each transaction either completely or not at all. hold has the same meaning as in
 // database.DB.ViewHeld.
 //
-// View returns the errors of cluster.Cluster.Barrier, Node.Database and read, or an
-// *IncompleteReplicaError.
+// View returns the errors of cluster.Cluster.Barrier, Node.Database and read, or an error of kind
+// fault.Unavailable.
 func (s *Service) View(ctx context.Context, name string, ids []string, hold *database.SnapshotHold, read func(Snapshot) error) error {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
@@ -118,7 +118,10 @@ func (g *Guards) lastWriteIndex(tx *storage.ReadTx, store *docstore.Store, id st
 // having read them.
 func (s *Service) checkComplete(d *state.Database) error {
 	if tag := s.cluster.Tag(); slices.Contains(d.Topology.Promotables, tag) {
-		return &IncompleteReplicaError{Name: d.Name, Tag: tag}
+		return fault.Errorf(fault.Unavailable,
+			"the replica of database %q on node %s is still being filled, and cannot serve cluster-wide "+
+				"sessions: ask another node",
+			d.Name, tag)
 	}
 	// A leaving replica stays open briefly, and may never have been filled completely.
 	if _, leaving := d.Topology.LeavingReplica(s.cluster.Tag()); leaving {

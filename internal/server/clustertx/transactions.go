@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
@@ -29,8 +30,8 @@ import (
 // returns the database. If loadedVectors[i] is not empty, it is the change vector with which the
 // caller loaded cmd.Documents[i].
 //
-// It returns *StaleDocumentError, *LogBehindError, *PendingError, or an error from
-// values.Transaction or Node.Database.
+// It returns *StaleDocumentError, *LogBehindError, an error saying that the transaction is
+// committed but not applied here yet, or an error from values.Transaction or Node.Database.
 func (s *Service) Transact(
 	ctx context.Context, requestID string, cmd values.Transaction, loadedVectors []string,
 ) (cluster.Result, *database.DB, error) {
@@ -65,7 +66,9 @@ func (s *Service) Transact(
 		err = db.TrackCommitted(ctx) // another goroutine may have written the documents
 	}
 	if err != nil {
-		err = &PendingError{Name: cmd.Name, Index: result.Index, Cause: err}
+		err = fault.Errorf(fault.Of(err),
+			"cluster-wide transaction %d is committed but not applied to database %q on this node yet: %w",
+			result.Index, cmd.Name, err)
 	}
 	return result, db, err
 }

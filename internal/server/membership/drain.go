@@ -18,13 +18,13 @@ import (
 
 // Drain takes a node out of service. If moveReplicas is set, it also moves the node's replicas to
 // other nodes. It returns when the drain has begun. The error is a *state.NodeMissingError, a
-// *state.VersionError or a *MaintenanceError, or comes from Node.Propose.
+// *state.VersionError or an error of kind fault.Conflict, or comes from Node.Propose.
 func (s *Service) Drain(ctx context.Context, requestID, tag string, moveReplicas bool) error {
 	st := s.cluster.State()
 	if _, ok := st.Node(tag); ok && !slices.ContainsFunc(st.Nodes, func(n state.Node) bool { return n.Tag != tag && !n.Draining }) {
-		return &MaintenanceError{
-			Tag: tag, Action: "drained", Reason: "no other node is in service", Remedy: "add a node, or resume one that is draining",
-		}
+		return fault.Errorf(fault.Conflict,
+			"node %s cannot be drained because no other node is in service: add a node, or resume one that is draining",
+			tag)
 	}
 	_, err := s.node.Propose(ctx, requestID, state.SetDraining{Tag: tag, Draining: true, MoveReplicas: moveReplicas})
 	return err
@@ -170,14 +170,4 @@ func replicaCount(st *state.State, tag string) (n int) {
 		}
 	}
 	return n
-}
-
-// MaintenanceError reports a node that cannot be drained or replaced in the cluster's current
-// state.
-type MaintenanceError struct{ Tag, Action, Reason, Remedy string }
-
-func (e *MaintenanceError) Kind() fault.Kind { return fault.Conflict }
-
-func (e *MaintenanceError) Error() string {
-	return fmt.Sprintf("node %s cannot be %s because %s: %s", e.Tag, e.Action, e.Reason, e.Remedy)
 }

@@ -11,9 +11,9 @@ import (
 // of its last command. It does not wait until new replicas have caught up, or until old ones have
 // handed over their writes and are deleted.
 //
-// Calling it again with the same nodes performs the remaining steps. A *LastMemberError means that
-// the new replicas were added, and that the old ones can be removed once a new one is a member.
-// Other errors come from state.AddReplica, state.DeleteDatabases and state.ReorderMembers.
+// Calling it again with the same nodes performs the remaining steps. An error from CheckLastMember
+// means that the new replicas were added, and that the old ones can be removed once a new one is a
+// member. Other errors come from state.AddReplica, state.DeleteDatabases and state.ReorderMembers.
 func (s *Service) MoveDatabase(ctx context.Context, requestID, name string, nodes []string) (index uint64, err error) {
 	proposeStep := func(stepID string, cmd state.Command) error {
 		if requestID != "" {

@@ -23,7 +23,7 @@ type Removal struct {
 // other node has. An unreachable node is removed at once, and warnings describes what may be lost.
 // If ReplaceNode has reserved the tag, the reservation is canceled.
 //
-// The error is a *DrainError or a *LastMemberError, or comes from ChangeMembers.
+// The error is a *DrainError or an error of kind fault.Conflict, or comes from ChangeMembers.
 func (s *Service) RemoveNode(ctx context.Context, removal Removal) (result cluster.MemberResult, warnings []string, err error) {
 	tag := removal.Tag
 	if err := s.checkRemoval(ctx, removal); err != nil {
@@ -163,8 +163,8 @@ func (e *DrainError) Error() string {
 		e.Tag, e.Reason, e.Remedy)
 }
 
-// CheckLastMember returns a *LastMemberError if deleting a database from these nodes would leave
-// only replicas that are not members.
+// CheckLastMember returns an error of kind fault.Conflict if deleting a database from these nodes
+// would leave only replicas that are not members.
 func (s *Service) CheckLastMember(name string, from []string) error {
 	d, ok := s.cluster.State().Database(name)
 	if !ok {
@@ -173,20 +173,9 @@ func (s *Service) CheckLastMember(name string, from []string) error {
 	isRemoved := func(tag string) bool { return slices.Contains(from, tag) }
 	catchingUp := slices.DeleteFunc(slices.Concat(d.Topology.Promotables, d.Topology.Rehabs), isRemoved)
 	if len(from) > 0 && len(catchingUp) > 0 && !slices.ContainsFunc(d.Topology.Members, func(tag string) bool { return !isRemoved(tag) }) {
-		return &LastMemberError{Name: d.Name, CatchingUp: catchingUp}
+		return fault.Errorf(fault.Conflict,
+			"database %q would have no complete replica: wait until node %s is a member",
+			d.Name, strings.Join(catchingUp, ", "))
 	}
 	return nil
-}
-
-// LastMemberError reports that a database would be left only with replicas that are still catching
-// up.
-type LastMemberError struct {
-	Name       string
-	CatchingUp []string // tags of the nodes whose replicas are catching up
-}
-
-func (e *LastMemberError) Kind() fault.Kind { return fault.Conflict }
-
-func (e *LastMemberError) Error() string {
-	return fmt.Sprintf("database %q would have no complete replica: wait until node %s is a member", e.Name, strings.Join(e.CatchingUp, ", "))
 }

@@ -6,6 +6,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/eventlog"
@@ -15,7 +16,7 @@ import (
 // nodeURL, or from the old URL if nodeURL is empty. The new node gets new Raft and replica IDs,
 // because it knows neither the votes nor the writes of the old one. The call is idempotent.
 //
-// It returns *AddressError, *MaintenanceError, *state.NodeMissingError, *state.VersionError, or any
+// It returns *AddressError, fault.Conflict, *state.NodeMissingError, *state.VersionError, or any
 // error that RemoveNode returns.
 func (s *Service) ReplaceNode(ctx context.Context, removal Removal, nodeURL string) (result cluster.MemberResult, warnings []string, err error) {
 	tag := removal.Tag
@@ -52,9 +53,9 @@ func (s *Service) scheme() string {
 	return "http"
 }
 
-// awaitDown waits until a node is unreachable or no longer in the cluster, and returns a
-// *MaintenanceError if it keeps responding. It waits because a node that has just stopped may still
-// appear to be reachable.
+// awaitDown waits until a node is unreachable or no longer in the cluster, and returns an error of
+// kind fault.Conflict if it keeps responding. It waits because a node that has just stopped may
+// still appear to be reachable.
 func (s *Service) awaitDown(ctx context.Context, tag string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.heartbeatIdleTimeout+2*s.config.Cluster.ElectionTimeout+downDetectionDelay)
 	defer cancel()
@@ -66,5 +67,7 @@ func (s *Service) awaitDown(ctx context.Context, tag string) error {
 			break
 		}
 	}
-	return &MaintenanceError{Tag: tag, Action: "replaced", Reason: "it is running", Remedy: "drain it and stop it first"}
+	return fault.Errorf(fault.Conflict,
+		"node %s cannot be replaced because it is running: drain it and stop it first",
+		tag)
 }

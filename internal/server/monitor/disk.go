@@ -2,7 +2,6 @@ package monitor
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
@@ -20,16 +19,6 @@ const (
 	// a slow disk stalls again on the next write.
 	stallCooldown = 5 * time.Second
 )
-
-// DiskStalledError reports that a durable write on this node is overdue, or was overdue within the
-// last stallCooldown.
-type DiskStalledError struct{ After time.Duration }
-
-func (e *DiskStalledError) Kind() fault.Kind { return fault.Unavailable }
-
-func (e *DiskStalledError) Error() string {
-	return fmt.Sprintf("the disk of this node takes more than %v for a write: use another node, and check the disk", e.After)
-}
 
 // Disk watches the file system of the data directory for durable writes that take too long.
 type Disk struct {
@@ -58,13 +47,15 @@ func (d *Disk) StalledRecently() bool { return d.fs.StalledWithin(stallCooldown)
 // DiskStalled reports whether a durable write is overdue right now.
 func (s *Service) DiskStalled() bool { return s.disk.fs.Stalled() }
 
-// DiskProblem returns a *DiskStalledError while clients and tasks should prefer another node. It
-// always returns nil in a cluster of one node.
+// DiskProblem returns an error of kind fault.Unavailable while clients and tasks should prefer
+// another node. It always returns nil in a cluster of one node.
 func (s *Service) DiskProblem() error {
 	if !s.disk.StalledRecently() || s.cluster.IsAlone() {
 		return nil
 	}
-	return &DiskStalledError{After: s.disk.stallAfter}
+	return fault.Errorf(fault.Unavailable,
+		"the disk of this node takes more than %v for a write: use another node, and check the disk",
+		s.disk.stallAfter)
 }
 
 // RunDiskProbe periodically writes a block to the probe file until ctx ends, if the cluster has

@@ -14,7 +14,7 @@ import (
 )
 
 // Connection returns a connection string of d with its secrets, if this node may use it. Errors:
-// *state.ConnectionMissingError, fault.Invalid, *taskconfig.PrivilegeError.
+// *state.ConnectionMissingError, fault.Invalid, fault.Forbidden.
 func (s *Service) Connection(d *state.Database, name state.ConnectionName) (connection.String, error) {
 	stored, ok := d.ConnectionString(name)
 	if !ok {

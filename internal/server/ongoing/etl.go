@@ -182,8 +182,8 @@ func (s *Service) parseETL(ctx context.Context, database string, text []byte) (*
 }
 
 // ResetETL restarts a transform of a task at from, which is a job.FeedPoint. The empty transform
-// name means all transforms. It returns the errors of FindETL and Node.Propose,
-// *etldef.TransformMissingError and *feed.StartError.
+// name means all transforms. It returns the errors of FindETL and Node.Propose, fault.NotFound and
+// *feed.StartError.
 func (s *Service) ResetETL(ctx context.Context, requestID, database, name, transform, from string) (cluster.Result, error) {
 	bound, err := s.bindETL(ctx, database, name)
 	if err != nil {

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 	"github.com/rookerydb/rookery/internal/tasks/deadletter"
@@ -40,7 +40,7 @@ func checkQueueSink(bound boundTask, _ state.OngoingTask, change *Change) error 
 	}
 	broker := bound.queueSinkDefinition().BrokerType
 	if def.BrokerType != "" && def.BrokerType != "None" && !strings.EqualFold(string(def.BrokerType), string(broker)) {
-		return &queuesink.DefinitionError{Field: "BrokerType", Reason: "the connection string is for " + string(broker)}
+		return fault.Errorf(fault.Invalid, "BrokerType: the connection string is for %s", string(broker))
 	}
 	_ = properties.take("BrokerType", &def.BrokerType) // cannot fail, because Parse has read the property
 	properties.set("BrokerType", broker)
@@ -54,7 +54,7 @@ func checkQueueSink(bound boundTask, _ state.OngoingTask, change *Change) error 
 	}
 	for i, s := range def.Scripts {
 		if _, err := bound.newConsumer(source, node, s.Queues); err != nil {
-			return &queuesink.DefinitionError{Field: fmt.Sprintf("Scripts[%d].Queues", i), Reason: source.RedactText(err.Error())}
+			return fault.Errorf(fault.Invalid, "Scripts[%d].Queues: %s", i, source.RedactText(err.Error()))
 		}
 	}
 	return nil
@@ -161,9 +161,7 @@ func (s *Service) TestQueueSink(
 	i := max(0, slices.IndexFunc(scripts, func(sc queuesink.Script) bool { return slices.Contains(sc.Queues, message.Queue) }))
 	if script != "" {
 		if i = slices.IndexFunc(scripts, func(sc queuesink.Script) bool { return strings.EqualFold(sc.Name, script) }); i < 0 {
-			return queuesink.DryRun{}, &queuesink.DefinitionError{
-				Field: "Script", Reason: "the sink has none of that name; its first is " + scripts[0].Name,
-			}
+			return queuesink.DryRun{}, fault.Errorf(fault.Invalid, "Script: the sink has none of that name; its first is %s", scripts[0].Name)
 		}
 	}
 	message.Queue = cmp.Or(message.Queue, scripts[i].Queues[0])

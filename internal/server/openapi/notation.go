@@ -21,16 +21,6 @@ var builtinTypes = map[string]schema{
 	"span":   {"type": "string", "pattern": `^-?(\d+\.)?\d{2}:\d{2}:\d{2}(\.\d{1,7})?$`},
 }
 
-// typeError reports a syntax error in the type of a description.
-type typeError struct {
-	text, want string
-	offset     int
-}
-
-func (e *typeError) Error() string {
-	return fmt.Sprintf("type %q: expected %s at byte %d", e.text, e.want, e.offset)
-}
-
 // parseType parses a type in the notation described in the package comment.
 func parseType(text string) (schema, error) {
 	p := typeParser{text: text}
@@ -50,7 +40,7 @@ type typeParser struct {
 
 func (p *typeParser) fail(want string) {
 	if p.err == nil {
-		p.err = &typeError{text: p.text, want: want, offset: p.pos}
+		p.err = fmt.Errorf("type %q: expected %s at byte %d", p.text, want, p.pos)
 	}
 	p.pos = len(p.text)
 }

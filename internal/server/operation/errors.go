@@ -13,14 +13,11 @@ func (*MissingError) Kind() fault.Kind { return fault.NotFound }
 
 func (e *MissingError) Error() string { return fmt.Sprintf("operation %d does not exist", e.ID) }
 
-// IDTakenError reports an attempt to start an operation with an ID that was not reserved or is
-// already used.
-type IDTakenError struct{ ID ID }
-
-func (*IDTakenError) Kind() fault.Kind { return fault.Conflict }
-
-func (e *IDTakenError) Error() string {
-	return fmt.Sprintf("operation ID %d is already in use, or was not issued for this request", e.ID)
+// IDTaken returns the error for an operation ID that is in use or was not reserved.
+func IDTaken(id ID) error {
+	return fault.Errorf(fault.Conflict,
+		"operation ID %d is already in use, or was not issued for this request",
+		id)
 }
 
 // BusyError reports that an operation was not started because too many are running.

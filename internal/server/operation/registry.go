@@ -97,7 +97,7 @@ func (r *Registry) start(spec Spec, work Work) (ID, error) {
 }
 
 // StartAs is like Start, but uses an ID that Reserve issued for the same database. It returns an
-// *IDTakenError if the ID was not reserved or is already used.
+// error of kind fault.Conflict if the ID was not reserved or is already used.
 func (r *Registry) StartAs(id ID, spec Spec, work Work) error {
 	err := r.startAs(id, spec, work)
 	if err == nil {
@@ -123,7 +123,7 @@ func (r *Registry) claimLocked(id ID, database string) error {
 	}
 	i := slices.Index(r.reserved, reservation{id: id, database: database})
 	if i < 0 {
-		return &IDTakenError{ID: id}
+		return IDTaken(id)
 	}
 	r.reserved = slices.Delete(r.reserved, i, i+1)
 	return nil

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/cert"
 	"github.com/rookerydb/rookery/internal/server/errcode"
@@ -61,9 +62,9 @@ func (s *Service) PutHubAccess(ctx context.Context, requestID string, hubAccess 
 	hubAccess.Thumbprint, hubAccess.Certificate = cert.Thumbprint(certificate), certificate.Raw
 	put := s.sinks.put(record, hubAccess)
 	if len(put.Value) > hubAccessBytesMax {
-		return &RequestError{
-			fmt.Sprintf("the certificate and the paths take more than %d KiB: use prefixes such as orders/*", hubAccessBytesMax>>10),
-		}
+		return fault.Errorf(fault.Invalid,
+			"the certificate and the paths take more than %d KiB: use prefixes such as orders/*",
+			hubAccessBytesMax>>10)
 	}
 	var changes []state.SecurityChange
 	hubs, countInDatabase := existingHubs(st), 0
@@ -76,7 +77,9 @@ func (s *Service) PutHubAccess(ctx context.Context, requestID string, hubAccess 
 		}
 	}
 	if countInDatabase >= hubAccessesMax {
-		return &RequestError{fmt.Sprintf("the hubs of a database take up to %d certificates: revoke unused ones", hubAccessesMax)}
+		return fault.Errorf(fault.Invalid,
+			"the hubs of a database take up to %d certificates: revoke unused ones",
+			hubAccessesMax)
 	}
 	return s.applyChanges(ctx, requestID, append(changes, put)...)
 }
@@ -101,7 +104,7 @@ func (s *Service) DeleteHubAccess(ctx context.Context, requestID string, h Hub, 
 			return s.applyChanges(ctx, requestID, s.sinks.remove(name))
 		}
 	}
-	return &RequestError{fmt.Sprintf("no access of the hub has the thumbprint %.64q", thumbprint)}
+	return fault.Errorf(fault.Invalid, "no access of the hub has the thumbprint %.64q", thumbprint)
 }
 
 // IdentifySink returns the registration for hub h of the certificate that a sink presented in a TLS

@@ -5,13 +5,13 @@ import (
 	"context"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/join"
@@ -34,11 +34,13 @@ type JoinToken struct {
 func (s *Service) NewJoinToken(ctx context.Context, t JoinToken, validFor time.Duration) (JoinToken, string, error) {
 	switch {
 	case utf8.RuneCountInString(t.Name) > nameLengthMax || strings.ContainsFunc(t.Name, unicode.IsControl):
-		return t, "", &RequestError{fmt.Sprintf("the name of a join token can have up to %d printable characters", nameLengthMax)}
+		return t, "", fault.Errorf(fault.Invalid,
+			"the name of a join token can have up to %d printable characters",
+			nameLengthMax)
 	case validFor < time.Second || validFor > tokenLifetimeMax:
-		return t, "", &RequestError{"a join token can be valid for a second to a year"}
+		return t, "", fault.Errorf(fault.Invalid, "a join token can be valid for a second to a year")
 	case t.MaxUses < 0 || t.MaxUses > tokenUsesMax:
-		return t, "", &RequestError{fmt.Sprintf("a join token can be limited to 1 to %d uses", tokenUsesMax)}
+		return t, "", fault.Errorf(fault.Invalid, "a join token can be limited to 1 to %d uses", tokenUsesMax)
 	}
 	_, signer, ok := s.signingRecord(s.state())
 	if !ok {
@@ -80,7 +82,7 @@ func (s *Service) RevokeJoinToken(ctx context.Context, id string) error {
 	}
 	changes := s.tokenRemovals(func(t JoinToken) bool { return t.ID == id })
 	if len(changes) == 0 {
-		return &RequestError{fmt.Sprintf("no join token has the ID %.16q", id)}
+		return fault.Errorf(fault.Invalid, "no join token has the ID %.16q", id)
 	}
 	return s.applyChanges(ctx, "", changes...)
 }

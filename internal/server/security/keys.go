@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/errcode"
 	"github.com/rookerydb/rookery/internal/server/login"
@@ -88,7 +88,7 @@ func (k *Keys) Create(ctx context.Context, spec APIKey) (created APIKey, text st
 		return created, "", err
 	}
 	if spec.isExpired(spec.CreatedAt) {
-		return created, "", &RequestError{"the API key would have expired at " + spec.NotAfter.Format(time.RFC3339)}
+		return created, "", fault.Errorf(fault.Invalid, "the API key would have expired at %s", spec.NotAfter.Format(time.RFC3339))
 	}
 	secrets := append(make([]byte, tokenSecretBytes), key.Proof()...)
 	defer clear(secrets)
@@ -127,7 +127,8 @@ func (k *Keys) Revoke(ctx context.Context, id string) error {
 		return err
 	}
 	if id = old.value.ID; id == k.caller.ID {
-		return &RequestError{"you cannot revoke the API key that you are using: create its replacement, and revoke it with that one"}
+		return fault.Errorf(fault.Invalid,
+			"you cannot revoke the API key that you are using: create its replacement, and revoke it with that one")
 	}
 	tables := &k.service.keys
 	return k.service.applyChanges(ctx, k.requestID, tables.records.remove(id).IfEtag(old.etag), tables.uses.remove(id), tables.signOuts.remove(id))
@@ -137,7 +138,8 @@ func (k *Keys) Revoke(ctx context.Context, id string) error {
 func (k *Keys) find(ctx context.Context, text string) (row[keyRecord], error) {
 	id, ok := login.ParseID(text)
 	if !ok { // do not quote text in the error, since it may be a complete key with its secret
-		return row[keyRecord]{}, &RequestError{"the ID of an API key has 32 hexadecimal digits: see rookery api-key list"}
+		return row[keyRecord]{}, fault.Errorf(fault.Invalid,
+			"the ID of an API key has 32 hexadecimal digits: see rookery api-key list")
 	}
 	if _, ok := k.service.keys.records.rows(k.service.state())[id.String()]; !ok {
 		if err := k.service.catchUp(ctx); err != nil {
@@ -146,7 +148,7 @@ func (k *Keys) find(ctx context.Context, text string) (row[keyRecord], error) {
 	}
 	r, ok := k.service.keys.records.rows(k.service.state())[id.String()]
 	if !ok {
-		return r, &RequestError{fmt.Sprintf("no API key has the ID %s: see rookery api-key list", id)}
+		return r, fault.Errorf(fault.Invalid, "no API key has the ID %s: see rookery api-key list", id)
 	}
 	return r, k.checkMayManage(r.value.Grant)
 }
@@ -154,11 +156,14 @@ func (k *Keys) find(ctx context.Context, text string) (row[keyRecord], error) {
 func (k *Keys) validate(key APIKey) error {
 	for _, name := range []string{key.Account, key.Name} {
 		if n := utf8.RuneCountInString(name); n == 0 || n > nameLengthMax || strings.ContainsFunc(name, unicode.IsControl) {
-			return &RequestError{fmt.Sprintf("the account and the name of an API key need 1 to %d printable characters", nameLengthMax)}
+			return fault.Errorf(fault.Invalid,
+				"the account and the name of an API key need 1 to %d printable characters",
+				nameLengthMax)
 		}
 	}
 	if key.Clearance == access.ClusterNode {
-		return &RequestError{"an API key cannot have the clearance ClusterNode: use ValidUser, Operator or ClusterAdmin"}
+		return fault.Errorf(fault.Invalid,
+			"an API key cannot have the clearance ClusterNode: use ValidUser, Operator or ClusterAdmin")
 	}
 	return cmp.Or(key.Validate(), k.checkMayManage(key.Grant))
 }

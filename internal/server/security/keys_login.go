@@ -130,7 +130,7 @@ func (s *Service) catchUp(ctx context.Context) error {
 	timeoutCtx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	if s.opts.Cluster.Barrier(timeoutCtx) != nil && ctx.Err() == nil {
-		return &keysUnavailableError{errors.New("it cannot reach the majority of the cluster")}
+		return keysUnavailable(errors.New("it cannot reach the majority of the cluster"))
 	}
 	return nil
 }

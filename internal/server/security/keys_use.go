@@ -2,7 +2,6 @@ package security
 
 import (
 	"context"
-	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -31,7 +30,7 @@ func (s *Service) unsealKey(r *keyRecord) (*unsealedKey, error) {
 	if !ok {
 		secrets, err := s.unseal("API key "+r.ID, r.Sealed)
 		if err != nil {
-			return nil, &keysUnavailableError{err}
+			return nil, keysUnavailable(err)
 		}
 		cached, _ = s.keys.unsealed.LoadOrStore(r.ID, &unsealedKey{
 			tokenSecret: secrets[:tokenSecretBytes], proof: secrets[tokenSecretBytes:],
@@ -94,12 +93,7 @@ func (s *Service) PublishKeyUse(ctx context.Context) error {
 	return s.applyChanges(ctx, "", changes[:min(len(changes), keyUsesMax)]...)
 }
 
-// keysUnavailableError reports that this node cannot determine whether a key is valid. Clients then
-// try another node.
-type keysUnavailableError struct{ cause error }
-
-func (e *keysUnavailableError) Kind() fault.Kind { return fault.Unavailable }
-
-func (e *keysUnavailableError) Error() string {
-	return fmt.Sprintf("this node cannot check the API key now (%v): try another node", e.cause)
+// keysUnavailable returns the error for an API key that this node cannot check now.
+func keysUnavailable(cause error) error {
+	return fault.Errorf(fault.Unavailable, "this node cannot check the API key now (%v): try another node", cause)
 }

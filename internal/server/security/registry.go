@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/x509"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -47,7 +46,7 @@ func (r *Registry) List() (list []Client) {
 func (r *Registry) Issue(name string, g access.Grant, notAfter time.Time) (*cert.Pair, error) {
 	now := r.service.opts.Now()
 	if notAfter = cmp.Or(notAfter, now.Add(cert.ClientLifetime)); notAfter.Before(now) {
-		return nil, &RequestError{"the certificate would have expired at " + notAfter.Format(time.RFC3339)}
+		return nil, fault.Errorf(fault.Invalid, "the certificate would have expired at %s", notAfter.Format(time.RFC3339))
 	}
 	if err := r.validate(name, g); err != nil {
 		return nil, err
@@ -92,7 +91,8 @@ func (r *Registry) Delete(ctx context.Context, thumbprint string) error {
 		return err
 	}
 	if old.value.Thumbprint == r.caller.ID {
-		return &RequestError{"you cannot delete the certificate that you are using: create its replacement, and delete it with that one"}
+		return fault.Errorf(fault.Invalid,
+			"you cannot delete the certificate that you are using: create its replacement, and delete it with that one")
 	}
 	return r.service.applyChanges(ctx, r.requestID, r.service.removeClient(key, old)...)
 }
@@ -104,7 +104,7 @@ func (r *Registry) find(thumbprint string) (key string, found row[Client], err e
 			return key, record, r.checkMayManage(record.value.Grant)
 		}
 	}
-	return "", found, &RequestError{fmt.Sprintf("no certificate has the thumbprint %.64q", thumbprint)}
+	return "", found, fault.Errorf(fault.Invalid, "no certificate has the thumbprint %.64q", thumbprint)
 }
 
 func (r *Registry) validate(name string, g access.Grant) error {
@@ -113,7 +113,7 @@ func (r *Registry) validate(name string, g access.Grant) error {
 
 func checkName(name string) error {
 	if n := utf8.RuneCountInString(name); n == 0 || n > nameLengthMax || strings.ContainsFunc(name, unicode.IsControl) {
-		return &RequestError{fmt.Sprintf("a certificate needs a name of 1 to %d printable characters", nameLengthMax)}
+		return fault.Errorf(fault.Invalid, "a certificate needs a name of 1 to %d printable characters", nameLengthMax)
 	}
 	return nil
 }
@@ -124,10 +124,3 @@ func (r *Registry) checkMayManage(g access.Grant) error {
 	}
 	return errcode.NotPermitted.Errorf("the clearance %s cannot manage certificates with the clearance %s", r.caller.Clearance, g.Clearance)
 }
-
-// RequestError reports an invalid request to change credentials.
-type RequestError struct{ Reason string }
-
-func (e *RequestError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *RequestError) Error() string { return e.Reason }

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/cert"
@@ -53,7 +54,7 @@ func (s *Service) Replace(ctx context.Context, requestID string, data []byte, pa
 	}
 	if err != nil {
 		// applications match this text
-		return &RequestError{"Unable to load the provided certificate: " + err.Error()}
+		return fault.Errorf(fault.Invalid, "Unable to load the provided certificate: %v", err)
 	}
 	return s.storeUpload(ctx, requestID, pair)
 }

@@ -5,11 +5,11 @@ import (
 	"context"
 	"crypto/x509"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/raft"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/cert"
@@ -108,9 +108,9 @@ func (s *Service) Rotate(ctx context.Context) error {
 		return err
 	}
 	if tags, _ := s.nodesNotRenewed(s.state()); s.isRotating() && len(tags) > 0 {
-		return &RequestError{
-			fmt.Sprintf("the last rotation still waits for node %s: start or remove it, or rotate with --now", strings.Join(tags, ", ")),
-		}
+		return fault.Errorf(fault.Invalid,
+			"the last rotation still waits for node %s: start or remove it, or rotate with --now",
+			strings.Join(tags, ", "))
 	}
 	if err := s.replaceSigner(ctx); err != nil {
 		return err
@@ -134,10 +134,10 @@ func (s *Service) RotateNow(ctx context.Context) error {
 	}
 	st := s.awaitRenewals(ctx)
 	if tags, voters := s.nodesNotRenewed(st); 2*voters >= st.Voters() {
-		return &RequestError{
-			fmt.Sprintf("the old authority is still trusted, because the cluster would lose its majority without node %s: check its log, and rotate again",
-				strings.Join(tags, ", ")),
-		}
+		return fault.Errorf(fault.Invalid,
+			"the old authority is still trusted, because the cluster would lose its majority without node %s:"+
+				" check its log, and rotate again",
+			strings.Join(tags, ", "))
 	}
 	return s.retireAuthorities(ctx, st)
 }

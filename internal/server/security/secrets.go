@@ -3,11 +3,11 @@ package security
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/redact"
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
@@ -58,7 +58,9 @@ func (store *Secrets) Put(ctx context.Context, requestID, updatedBy, name string
 	plain := []byte(value.Reveal())
 	defer clear(plain)
 	if len(plain) == 0 || len(plain) > SecretBytesMax {
-		return &RequestError{fmt.Sprintf("the value of secret %q has %d bytes: expected 1 to %d", name, len(plain), SecretBytesMax)}
+		return fault.Errorf(fault.Invalid,
+			"the value of secret %q has %d bytes: expected 1 to %d",
+			name, len(plain), SecretBytesMax)
 	}
 	sealed, err := store.service.seal(secretLabel(name), plain)
 	if err != nil {
@@ -109,9 +111,9 @@ func (store *Secrets) find(name string) (row[storedSecret], error) {
 func CheckSecretName(name string) error {
 	const allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/"
 	if name == "" || len(name) > secretNameBytesMax || strings.Trim(name, allowed) != "" {
-		return &RequestError{
-			fmt.Sprintf("a secret needs a name of 1 to %d characters: ASCII letters, digits and . _ - /", secretNameBytesMax),
-		}
+		return fault.Errorf(fault.Invalid,
+			"a secret needs a name of 1 to %d characters: ASCII letters, digits and . _ - /",
+			secretNameBytesMax)
 	}
 	return nil
 }

@@ -1,7 +1,6 @@
 package taskconfig
 
 import (
-	"fmt"
 	"path/filepath"
 	"strings"
 
@@ -10,13 +9,16 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// CheckPrivileges returns a *PrivilegeError if a definition needs privileges that its author lacks.
-// Only an operator may use the node's files, programs and secrets. The administrator of a database
-// may use folders below Backup.LocalRootPath, except the data directory.
+// CheckPrivileges returns an error of kind fault.Forbidden if a definition needs privileges that
+// its author lacks. Only an operator may use the node's files, programs and secrets. The
+// administrator of a database may use folders below Backup.LocalRootPath, except the data
+// directory.
 func (s *Service) CheckPrivileges(privileges []connection.Privilege, targets objstore.Settings, byOperator bool) error {
 	for _, p := range privileges {
 		if !byOperator && !(p.IsFolder && s.config.Backup.LocalRoot != "" && !s.isInDataDir(targets.Local.FolderPath)) {
-			return &PrivilegeError{p}
+			return fault.Errorf(fault.Forbidden,
+				"%s needs the clearance Operator: the administrator of a database may not %s",
+				p.Property, p.Action)
 		}
 	}
 	return nil
@@ -49,13 +51,4 @@ func (s *Service) CheckTargets(targets objstore.Settings) error {
 		}
 	}
 	return nil
-}
-
-// PrivilegeError reports a backup definition or a connection string that only an operator may use.
-type PrivilegeError struct{ connection.Privilege }
-
-func (e *PrivilegeError) Kind() fault.Kind { return fault.Forbidden }
-
-func (e *PrivilegeError) Error() string {
-	return fmt.Sprintf("%s needs the clearance Operator: the administrator of a database may not %s", e.Property, e.Action)
 }

@@ -11,8 +11,8 @@ import (
 
 // Get returns the row with the given primary key. It does not allocate; the row points into a page.
 //
-// It returns a *CorruptRowError, a *CorruptIndexError or an error from storage. It does not verify
-// the row's own checksum, because the checksum of its page has been verified.
+// It returns an error of kind fault.Corrupt, a *CorruptIndexError or an error from storage. It does
+// not verify the row's own checksum, because the checksum of its page has been verified.
 func (t *Table) Get(tx storage.Tx, key []byte) (Row, bool, error) {
 	return t.get(tx, &t.primary, key)
 }
@@ -87,9 +87,9 @@ func (t *Table) sections(tx storage.Tx) section.View {
 // row through it comes from a corrupt index.
 type missingSections struct{ table string }
 
-// Page always returns a *CorruptRowError.
+// Page always returns an error of kind fault.Corrupt.
 func (s missingSections) Page(storage.PageNo) ([]byte, error) {
-	return nil, &CorruptRowError{Table: s.table, Reason: "the table has indexes, but no rows"}
+	return nil, corruptRow(s.table, 0, "the table has indexes, but no rows")
 }
 
 // loadRow sets row to the row with the given ID.
@@ -111,7 +111,7 @@ func (t *Table) parseRow(id section.RowID, b []byte, row *Row) error {
 		reason = "another number of fields than the table's rows have"
 	}
 	if reason != "" {
-		return &CorruptRowError{Table: t.schema.Name, RowID: uint64(id), Reason: reason}
+		return corruptRow(t.schema.Name, uint64(id), reason)
 	}
 	return nil
 }

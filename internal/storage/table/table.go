@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/invariant"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/storage/btree"
@@ -54,8 +55,8 @@ func (t *Table) Structures() []string {
 // Put stores a row with the given fields, replacing any row with the same primary key.
 //
 // The fields are copied. They may point into a page of tx, unless they are part of a key. Put
-// returns a *DuplicateKeyError or *TooLargeError before it writes anything. All other errors come
-// from storage.
+// returns a *DuplicateKeyError or an error of kind fault.TooLarge before it writes anything. All
+// other errors come from storage.
 func (t *Table) Put(tx *storage.WriteTx, fields [][]byte) error {
 	w := t.startWrite(tx)
 	w.encodeRow(fields)
@@ -155,7 +156,9 @@ func (w *writeOp) encodeRow(fields [][]byte) {
 		size += len(f) + binary.MaxVarintLen32
 	}
 	if size > row.BytesMax {
-		w.err = &TooLargeError{Table: t.schema.Name, What: "row", Bytes: size, Max: row.BytesMax}
+		w.err = fault.Errorf(fault.TooLarge,
+			"table %q: a row of %d bytes passes the bound of %d",
+			t.schema.Name, size, row.BytesMax)
 		return
 	}
 	w.row = row.Append(w.row, t.schema.Kind, fields...)
@@ -188,7 +191,9 @@ func (w *writeOp) buildKey(ix *index, fields [][]byte) []byte {
 		limit -= rowIDBytes
 	}
 	if len(key) > limit {
-		w.err = &TooLargeError{Table: w.table.schema.Name, What: ix.Name, Bytes: len(key), Max: limit}
+		w.err = fault.Errorf(fault.TooLarge,
+			"table %q: a key of %d bytes for index %q passes the bound of %d",
+			w.table.schema.Name, len(key), ix.Name, limit)
 	}
 	if len(key) == 0 || ix.Uint64 && len(key) != 8 {
 		panic(fmt.Sprintf("BUG: table %q: key of %d bytes for the index %q", w.table.schema.Name, len(key), ix.Name))

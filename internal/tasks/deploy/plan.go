@@ -10,8 +10,6 @@ import (
 	"strings"
 
 	"github.com/aymanbagabas/go-udiff"
-
-	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
 // Action specifies what a plan does about one difference.
@@ -211,13 +209,4 @@ func (p Plan) Apply() error {
 		done++
 	}
 	return nil
-}
-
-// OutdatedError reports that a plan differs from the one that the user approved.
-type OutdatedError struct{}
-
-func (*OutdatedError) Kind() fault.Kind { return fault.Conflict }
-
-func (*OutdatedError) Error() string {
-	return "nothing was applied, as the definitions of the database have changed since they were compared: compare them again"
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"iter"
 	"slices"
 	"sort"
@@ -41,24 +40,11 @@ type DryRunDocument struct {
 	Error  *transform.Error // a script error or, if it has no line, the reason why the document cannot be sent
 }
 
-// DryRunError reports a dry run that cannot be performed.
-type DryRunError struct {
-	Reason string
-	kind   fault.Kind
-}
-
-func (e *DryRunError) Kind() fault.Kind { return e.kind }
-
-func (e *DryRunError) Error() string { return e.Reason }
-
 // DryRun transforms and renders documents as a batch would, but sends nothing. Errors are
-// *DryRunError, *etldef.TransformMissingError, and the errors of transform.Compile and of the
-// driver.
+// fault.Invalid, fault.NotFound, and the errors of transform.Compile and of the driver.
 func (r *Runner) DryRun(ctx context.Context, task Task, request DryRun) (results []DryRunResult, err error) {
 	if n := len(request.IDs) + len(request.Documents); n > DryRunDocumentsMax {
-		return nil, &DryRunError{
-			Reason: fmt.Sprintf("a dry run takes at most %d documents, not %d", DryRunDocumentsMax, n), kind: fault.Invalid,
-		}
+		return nil, fault.Errorf(fault.Invalid, "a dry run takes at most %d documents, not %d", DryRunDocumentsMax, n)
 	}
 	pipelines, err := r.options.sourceDB().newPipelines(&task, request.Transform)
 	if err != nil {
@@ -82,9 +68,7 @@ func (r *Runner) DryRun(ctx context.Context, task Task, request DryRun) (results
 			return slices.ContainsFunc(r.Documents, func(d DryRunDocument) bool { return strings.EqualFold(d.ID, id) })
 		}
 		if !slices.ContainsFunc(results, hasDocument) {
-			return nil, &DryRunError{
-				Reason: fmt.Sprintf("document %.200q does not exist in the collections of the task", id), kind: fault.NotFound,
-			}
+			return nil, fault.Errorf(fault.NotFound, "document %.200q does not exist in the collections of the task", id)
 		}
 	}
 	return results, nil
@@ -166,10 +150,9 @@ func (d *dryRunner) add(id string, result transform.Result, err error) error {
 		return err
 	}
 	if d.bytes += result.Bytes; d.bytes > dryRunBytesMax {
-		return &DryRunError{
-			Reason: fmt.Sprintf("the script makes more than %d MiB of these documents: try fewer", dryRunBytesMax>>20),
-			kind:   fault.TooLarge,
-		}
+		return fault.Errorf(fault.TooLarge,
+			"the script makes more than %d MiB of these documents: try fewer",
+			dryRunBytesMax>>20)
 	}
 	if !failed && !result.Skip {
 		d.changes, d.documentIndex = append(d.changes, result.Change), append(d.documentIndex, len(d.Documents))

@@ -18,7 +18,7 @@ const (
 	// entryBytesMax is the size at which a Raft entry of claims or saves is full. Further items go
 	// into the next entry.
 	entryBytesMax = 512 << 10
-	// listedTasksMax limits the task names in the message of a TaskMissingError.
+	// listedTasksMax limits the task names in the message of taskNotFound.
 	listedTasksMax = 10
 	// handOverTimeouts is the number of election timeouts that a new owner waits for a live holder
 	// to release a task. After that it claims the task anyway, and only the term fences the old

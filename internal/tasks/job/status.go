@@ -49,23 +49,16 @@ func newLag(items int64, since time.Time) Lag {
 // Beginning is the starting point from which every task can restart.
 const Beginning = "beginning"
 
-// TaskMissingError reports that a database has no task with the given name.
-type TaskMissingError struct {
-	Name   string
-	Others []string // names of the existing tasks
-}
-
-func (e *TaskMissingError) Kind() fault.Kind { return fault.NotFound }
-
-func (e *TaskMissingError) Error() string {
-	if len(e.Others) == 0 {
-		return fmt.Sprintf("task %q does not exist: the database has no tasks", e.Name)
+// taskNotFound returns the error for a task that does not exist, listing the other tasks.
+func taskNotFound(name string, others []string) error {
+	if len(others) == 0 {
+		return fault.Errorf(fault.NotFound, "task %q does not exist: the database has no tasks", name)
 	}
-	others := strings.Join(e.Others[:min(len(e.Others), listedTasksMax)], ", ")
-	if more := len(e.Others) - listedTasksMax; more > 0 {
-		others += fmt.Sprintf(" and %d more", more)
+	list := strings.Join(others[:min(len(others), listedTasksMax)], ", ")
+	if more := len(others) - listedTasksMax; more > 0 {
+		list += fmt.Sprintf(" and %d more", more)
 	}
-	return fmt.Sprintf("task %q does not exist: the database has %s", e.Name, others)
+	return fault.Errorf(fault.NotFound, "task %q does not exist: the database has %s", name, list)
 }
 
 // StartingPointError reports a starting point from which a task cannot restart.
@@ -193,29 +186,29 @@ func (j *Job) status(s *state.State, d *state.Database, name state.TaskName, p P
 }
 
 // Find returns the task with the given case-insensitive name. If tasks of two kinds share a name,
-// use "Kind/Name" to select one. Any error is a *TaskMissingError.
+// use "Kind/Name" to select one. Any error has kind fault.NotFound.
 func Find(list []TaskStatus, name string) (TaskStatus, error) {
-	missing := &TaskMissingError{Name: name}
+	var others []string
 	for _, t := range list {
 		if strings.EqualFold(t.Task.Name, name) {
 			return t, nil
 		}
-		missing.Others = append(missing.Others, t.Task.Name)
+		others = append(others, t.Task.Name)
 	}
 	for _, t := range list {
 		if strings.EqualFold(t.Task.Kind+"/"+t.Task.Name, name) {
 			return t, nil
 		}
 	}
-	return TaskStatus{}, missing
+	return TaskStatus{}, taskNotFound(name, others)
 }
 
 // Restart returns the encoded progress that restarts a task from a starting point, for use in a
-// state.ChangeTask. It returns a *StartingPointError or a *TaskMissingError.
+// state.ChangeTask. It returns a *StartingPointError or an error of kind fault.NotFound.
 func (s *Set) Restart(t TaskStatus, from string) (progress []byte, err error) {
 	r, p := s.find(t.Task.TaskName), t.Progress
 	if r == nil {
-		return nil, &TaskMissingError{Name: t.Task.Name}
+		return nil, taskNotFound(t.Task.Name, nil)
 	}
 	_, plan := r.stateAndPlan()
 	switch p.Position, p.Failing = "", false; {

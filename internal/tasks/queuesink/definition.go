@@ -40,19 +40,12 @@ type Script struct {
 	Tombstones bool
 }
 
-// DefinitionError reports an invalid definition.
-type DefinitionError struct{ Field, Reason string }
-
-func (e *DefinitionError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *DefinitionError) Error() string { return e.Field + ": " + e.Reason }
-
 func invalidField(field, format string, args ...any) error {
-	return &DefinitionError{Field: field, Reason: fmt.Sprintf(format, args...)}
+	return fault.Errorf(fault.Invalid, "%s: %s", field, fmt.Sprintf(format, args...))
 }
 
 // Parse parses a definition in the JSON form that clients send, and assigns names to unnamed
-// scripts. Any error is a *DefinitionError.
+// scripts. Any error has kind fault.Invalid.
 func Parse(text []byte) (d Definition, err error) {
 	if err := json.Unmarshal(text, &d); err != nil {
 		return Definition{}, invalidField("queue sink", "%s", strings.TrimPrefix(err.Error(), "json: "))
@@ -73,7 +66,7 @@ func (d *Definition) Window() time.Duration {
 	return d.DeduplicationWindow.Duration()
 }
 
-// Check validates d, and returns a *DefinitionError for the first problem.
+// Check validates d, and returns an error of kind fault.Invalid for the first problem.
 func (d *Definition) Check(engine *script.Engine) error {
 	switch {
 	case len(d.Scripts) == 0:

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
@@ -18,7 +19,7 @@ type Client struct {
 	requireTLS bool
 }
 
-// New returns a Client without connecting. Any error is a *SettingsError.
+// New returns a Client without connecting. Any error has kind fault.Invalid.
 func New(target connection.RavenSettings, node connection.Node) (*Client, error) {
 	config, err := newTLSConfig(target, node)
 	if err != nil {
@@ -31,9 +32,8 @@ func New(target connection.RavenSettings, node connection.Node) (*Client, error)
 	if target.APIKey != "" {
 		key, ok := parseKey(target.APIKey)
 		if !ok {
-			return nil, &SettingsError{
-				"the ApiKey of the connection string is incomplete or has a typo: copy the whole key, which begins with rk1-",
-			}
+			return nil, fault.Errorf(fault.Invalid,
+				"the ApiKey of the connection string is incomplete or has a typo: copy the whole key, which begins with rk1-")
 		}
 		if c.tokens = (&tokenCache{key: key, now: node.Now, byOrigin: map[string]token{}}); node.Now == nil {
 			c.tokens.now = time.Now
@@ -45,9 +45,9 @@ func New(target connection.RavenSettings, node connection.Node) (*Client, error)
 func newTLSConfig(target connection.RavenSettings, node connection.Node) (*tls.Config, error) {
 	roots := rootPool(node)
 	if target.Authority != "" && !roots.AppendCertsFromPEM([]byte(target.Authority)) {
-		return nil, &SettingsError{
-			"the Authority of the connection string has no certificate in PEM format: use certificates/ca.pem of the other cluster",
-		}
+		return nil, fault.Errorf(fault.Invalid,
+			"the Authority of the connection string has no certificate in PEM format: use certificates/ca.pem"+
+				" of the other cluster")
 	}
 	clientCert := node.Certificate
 	switch {
@@ -56,9 +56,8 @@ func newTLSConfig(target connection.RavenSettings, node connection.Node) (*tls.C
 	case target.Certificate != "":
 		pair, err := tls.X509KeyPair([]byte(target.Certificate), []byte(target.Certificate))
 		if err != nil { // do not wrap err, which may quote the key
-			return nil, &SettingsError{
-				"the Certificate of the connection string is not a certificate with its unencrypted key in PEM format",
-			}
+			return nil, fault.Errorf(fault.Invalid,
+				"the Certificate of the connection string is not a certificate with its unencrypted key in PEM format")
 		}
 		// a cluster includes its CA in the certificate files that it generates
 		for _, der := range pair.Certificate[1:] {
@@ -120,7 +119,9 @@ func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
 // there is an API key.
 func (c *Client) authorize(req *http.Request, origin string) (bearer string, err error) {
 	if c.requireTLS && req.URL.Scheme != "https" {
-		return "", &SettingsError{"the database is encrypted, and " + origin + " does not use TLS: use an https address"}
+		return "", fault.Errorf(fault.Invalid,
+			"the database is encrypted, and %s does not use TLS: use an https address",
+			origin)
 	}
 	if c.tokens == nil {
 		return "", nil

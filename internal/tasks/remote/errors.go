@@ -13,13 +13,6 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// SettingsError reports an unusable connection string.
-type SettingsError struct{ Reason string }
-
-func (e *SettingsError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *SettingsError) Error() string { return e.Reason }
-
 // RefusedError reports an unexpected response from another server.
 type RefusedError struct {
 	Status        int

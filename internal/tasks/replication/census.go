@@ -156,7 +156,7 @@ func (r *receiver) receiveCensus(ctx context.Context, conn *sealedConn, settled 
 			return err
 		}
 		if kind != censusKind {
-			return &bundle.ItemError{Reason: "a message of another kind"}
+			return bundle.InvalidItem("a message of another kind")
 		}
 		var part censusPart
 		if err := json.Unmarshal(text, &part); err != nil {

@@ -104,15 +104,15 @@ func appendBatch(dst []byte, b *batch) []byte {
 func decodeBatch(src []byte) (h batchHeader, items []bundle.Item, err error) {
 	n, used := binary.Uvarint(src)
 	if used <= 0 || n > uint64(len(src)-used) {
-		return h, nil, &bundle.ItemError{Reason: "a batch without its header"}
+		return h, nil, bundle.InvalidItem("a batch without its header")
 	}
 	if err := json.Unmarshal(src[used:used+int(n)], &h); err != nil {
-		return h, nil, &bundle.ItemError{Reason: "the header of a batch: " + err.Error()}
+		return h, nil, bundle.InvalidItem("the header of a batch: %v", err)
 	}
 	src = src[used+int(n):]
 	for len(src) > 0 {
 		if len(items) == transactionItemsMax {
-			return h, nil, &bundle.ItemError{Reason: "a batch with too many changes"}
+			return h, nil, bundle.InvalidItem("a batch with too many changes")
 		}
 		var item bundle.Item
 		if item, src, err = bundle.DecodeItem(src); err != nil {
@@ -121,7 +121,7 @@ func decodeBatch(src []byte) (h batchHeader, items []bundle.Item, err error) {
 		items = append(items, item)
 	}
 	if len(items) != h.Items {
-		return h, nil, &bundle.ItemError{Reason: "a batch with another number of changes than it says"}
+		return h, nil, bundle.InvalidItem("a batch with another number of changes than it says")
 	}
 	return h, items, nil
 }
@@ -130,7 +130,7 @@ func decodeBatch(src []byte) (h batchHeader, items []bundle.Item, err error) {
 func parseVector(text string) (changevector.Vector, error) {
 	v, err := changevector.Parse(text)
 	if err != nil {
-		return nil, &bundle.ItemError{Reason: err.Error()}
+		return nil, bundle.InvalidItem("%v", err)
 	}
 	return v, nil
 }

@@ -26,7 +26,7 @@ func ReadOpenRequest(conn *transport.Conn) (req OpenRequest, err error) {
 		return req, err
 	}
 	if kind != openKind {
-		return req, &bundle.ItemError{Reason: "it does not begin as it should"}
+		return req, bundle.InvalidItem("it does not begin as it should")
 	}
 	return req, json.Unmarshal(text, &req)
 }
@@ -76,7 +76,7 @@ func (s *Set) receive(ctx context.Context, conn *sealedConn, req OpenRequest) er
 		case offerKind:
 			response, err = r.handleOffer(body)
 		default:
-			err = &bundle.ItemError{Reason: "a message of another kind"}
+			err = bundle.InvalidItem("a message of another kind")
 		}
 		if err == nil {
 			err = sendJSON(conn, ackKind, response)
@@ -290,7 +290,7 @@ func ReadContentRequest(conn *transport.Conn) (req ContentRequest, err error) {
 		return req, err
 	}
 	if kind != openKind {
-		return req, &bundle.ItemError{Reason: "it does not begin as it should"}
+		return req, bundle.InvalidItem("it does not begin as it should")
 	}
 	return req, json.Unmarshal(text, &req)
 }
@@ -301,7 +301,7 @@ func ReadContentRequest(conn *transport.Conn) (req ContentRequest, err error) {
 func (s *Set) SendContent(rawConn *transport.Conn, db *database.DB, req ContentRequest) error {
 	h, ok := s.decodeHash(req.Hash)
 	if !ok {
-		return &bundle.ItemError{Reason: "no hash, or one that was sealed with another key"}
+		return bundle.InvalidItem("no hash, or one that was sealed with another key")
 	}
 	conn := s.newSealedConn(rawConn, serverSide, clientSide, req.Nonce)
 	defer conn.wipe()

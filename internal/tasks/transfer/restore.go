@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
@@ -28,14 +27,6 @@ type RestoreOptions struct {
 	SkipIndexes   bool
 	Keep          func(*dump.Item) bool // selects the items to restore; nil means all
 }
-
-// ChainError reports a backup file that does not fit its chain, or does not produce the state that
-// its header describes.
-type ChainError struct{ Reason string }
-
-func (*ChainError) Kind() fault.Kind { return fault.Corrupt }
-
-func (e *ChainError) Error() string { return e.Reason }
 
 // restoreState is the additional state of an importer that restores a backup.
 type restoreState struct {
@@ -65,7 +56,7 @@ func Restore(ctx context.Context, db *database.DB, file io.Reader, o RestoreOpti
 	case r.header != nil:
 		err = db.Do(ctx, &verbatimCommand{run: r.finish})
 	case o.Previous != nil:
-		err = &ChainError{Reason: "it is an export, not an incremental backup"}
+		err = fault.Errorf(fault.Corrupt, "it is an export, not an incremental backup")
 	}
 	return r.header, result, err
 }
@@ -78,7 +69,7 @@ func (r *restoreState) readHeader(record jsondoc.Value) error {
 	}
 	var h Header
 	if err := json.Unmarshal(text.Raw(), &h); err != nil {
-		return &ChainError{Reason: "its header cannot be read: " + err.Error()}
+		return fault.Errorf(fault.Corrupt, "its header cannot be read: %v", err)
 	}
 	switch prev := r.Previous; {
 	case h.Version > headerVersion:
@@ -86,14 +77,13 @@ func (r *restoreState) readHeader(record jsondoc.Value) error {
 			"the backup has format version %d, and this server reads versions up to %d: restore it with a newer server, or import it",
 			h.Version, headerVersion)
 	case prev == nil && h.Incremental:
-		return &ChainError{Reason: "it is an incremental backup, and the full backup before it is missing"}
+		return fault.Errorf(fault.Corrupt, "it is an incremental backup, and the full backup before it is missing")
 	case prev != nil && !h.Incremental:
-		return &ChainError{Reason: "it is a full backup, and another backup comes before it"}
+		return fault.Errorf(fault.Corrupt, "it is a full backup, and another backup comes before it")
 	case prev != nil && (h.Replica != prev.Replica || h.After != prev.Etag):
-		return &ChainError{
-			Reason: fmt.Sprintf("it continues at etag %d of replica %s, but the backup before it ends at etag %d of replica %s",
-				h.After, h.Replica, prev.Etag, prev.Replica),
-		}
+		return fault.Errorf(fault.Corrupt,
+			"it continues at etag %d of replica %s, but the backup before it ends at etag %d of replica %s",
+			h.After, h.Replica, prev.Etag, prev.Replica)
 	}
 	r.header = &h
 	return nil
@@ -108,12 +98,13 @@ func (r *restoreState) finish(tx *storage.WriteTx, store *bundle.Store) error {
 		return err
 	}
 	if r.Keep == nil && (stats.Documents != h.Documents || stats.Revisions != h.Revisions || stats.Versions != h.Versions) {
-		return &ChainError{Reason: fmt.Sprintf("it should give %d documents, %d revisions and %d versions in conflict, but gave %d, %d and %d",
-			h.Documents, h.Revisions, h.Versions, stats.Documents, stats.Revisions, stats.Versions)}
+		return fault.Errorf(fault.Corrupt,
+			"it should give %d documents, %d revisions and %d versions in conflict, but gave %d, %d and %d",
+			h.Documents, h.Revisions, h.Versions, stats.Documents, stats.Revisions, stats.Versions)
 	}
 	known, err := changevector.Parse(h.Known)
 	if err != nil || h.Decision != 0 && len(h.DecisionID) != changevector.DatabaseIDBytes {
-		return &ChainError{Reason: "its header has an invalid change vector or ID"}
+		return fault.Errorf(fault.Corrupt, "its header has an invalid change vector or ID")
 	}
 	if err := store.AdvanceKnown(tx, known); err != nil || h.Decision == 0 {
 		return err
@@ -244,7 +235,7 @@ func restoreVersion(item jsondoc.Value, e *entry) error {
 		return err
 	}
 	if _, err := changevector.Parse(stringField(item, "ChangeVector")); err != nil {
-		return &docstore.VectorError{ID: e.id, ChangeVector: stringField(item, "ChangeVector")}
+		return docstore.InvalidRevisionVector(e.id, stringField(item, "ChangeVector"))
 	}
 	e.command = &database.AddConflict{In: docstore.Version{Deleted: doc == nil, Document: docstore.Document{
 		ID: e.id, Collection: stringField(item, "Collection"), ChangeVector: stringField(item, "ChangeVector"),

@@ -3,7 +3,6 @@ package clusterapi
 import (
 	"strconv"
 
-	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
@@ -155,13 +154,4 @@ func (h *handler) consoleSilence(*web.Request, []string) error {
 	h.log.Warn("a console script silenced this node: it rejects requests until it is restarted")
 	h.env.Silenced.Store(true)
 	return nil
-}
-
-// SilencedError reports a request to a node that a console script has silenced.
-type SilencedError struct{}
-
-func (e *SilencedError) Kind() fault.Kind { return fault.Unavailable }
-
-func (e *SilencedError) Error() string {
-	return "a script for the console has told this node to answer no requests: restart it"
 }

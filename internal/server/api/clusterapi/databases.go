@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 	"github.com/rookerydb/rookery/internal/base/timespan"
 	"github.com/rookerydb/rookery/internal/cluster"
@@ -95,7 +96,7 @@ func (h *handler) getDatabaseRecord(r *web.Request) error {
 	}
 	db, ok := h.server.Cluster().State().Database(name)
 	if !ok {
-		return &noRecordError{name: name}
+		return fault.Errorf(fault.NotFound, "database %q does not exist", name)
 	}
 	writeDatabaseRecord(r.Response, db)
 	return nil

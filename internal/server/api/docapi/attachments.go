@@ -162,14 +162,14 @@ func sendAttachment(r *web.Request, ref attachmentRef) error {
 		return err
 	}
 	if !ok {
-		return &attachmentNotFoundError{id: ref.id, name: ref.name}
+		return attachmentNotFound(ref.id, ref.name)
 	}
 	if r.NotModified(a.ChangeVector) {
 		return nil
 	}
 	content, err := r.DB.OpenContent(a.Hash)
 	if fault.Of(err) == fault.NotFound { // deleted since the lookup
-		return &attachmentNotFoundError{id: ref.id, name: ref.name}
+		return attachmentNotFound(ref.id, ref.name)
 	}
 	if err != nil {
 		return err

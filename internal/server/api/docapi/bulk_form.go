@@ -32,7 +32,7 @@ func (b *bulkRequest) readBody() (jsondoc.Value, error) {
 		return jsondoc.Value{}, err
 	}
 	if params["boundary"] == "" {
-		return jsondoc.Value{}, &web.FormError{Reason: "its Content-Type has no boundary"}
+		return jsondoc.Value{}, web.InvalidForm("its Content-Type has no boundary")
 	}
 	b.form = multipart.NewReader(body, params["boundary"])
 	part, err := b.form.NextRawPart()
@@ -40,7 +40,7 @@ func (b *bulkRequest) readBody() (jsondoc.Value, error) {
 		return jsondoc.Value{}, web.WrapFormError("it has no first part", err)
 	}
 	if part.FormName() != "main" {
-		return jsondoc.Value{}, &web.FormError{Reason: fmt.Sprintf("its first part is called %q, not main", web.Truncate(part.FormName()))}
+		return jsondoc.Value{}, web.InvalidForm("its first part is called %q, not main", web.Truncate(part.FormName()))
 	}
 	text, err := b.r.ReadAll(part, nil)
 	if readErr, ok := errors.AsType[*web.BodyReadError](err); ok {
@@ -64,7 +64,7 @@ func (b *bulkRequest) readContents() error {
 	for i, content := range b.contents {
 		part, err := b.form.NextRawPart()
 		if errors.Is(err, io.EOF) {
-			return &web.FormError{Reason: fmt.Sprintf("it has contents for %d of %d AttachmentPUT commands", i, len(b.contents))}
+			return web.InvalidForm("it has contents for %d of %d AttachmentPUT commands", i, len(b.contents))
 		}
 		if err != nil {
 			return web.WrapFormError(fmt.Sprintf("the part with content %d", i+1), err)
@@ -75,7 +75,7 @@ func (b *bulkRequest) readContents() error {
 	}
 	switch _, err := b.form.NextRawPart(); {
 	case err == nil:
-		return &web.FormError{Reason: fmt.Sprintf("it has more parts than its %d AttachmentPUT commands", len(b.contents))}
+		return web.InvalidForm("it has more parts than its %d AttachmentPUT commands", len(b.contents))
 	case !errors.Is(err, io.EOF):
 		return web.WrapFormError("its end", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/membership"
 )
@@ -53,7 +54,14 @@ func (h *handler) readReplicaWait(r *web.Request) (w replicaWait, err error) {
 	}
 	if w.nodes > others {
 		if w.failOnTimeout && wanted != "" {
-			return w, &tooFewReplicasError{wanted: w.nodes, others: others}
+			if others == 0 {
+				return w, fault.Errorf(fault.Timeout,
+					"the batch must be replicated to %s, but this database has no replicas: nothing was written",
+					formatOtherNodes(w.nodes))
+			}
+			return w, fault.Errorf(fault.Timeout,
+				"the batch must be replicated to %s, but this database is on only %s: nothing was written",
+				formatOtherNodes(w.nodes), formatOtherNodes(others))
 		}
 		w.nodes = others
 	}
@@ -73,5 +81,8 @@ func (w *replicaWait) await(r *web.Request) error {
 	}
 	// Report a timeout even if the wait failed because the database was closed. A closed database
 	// would result in a 503, which makes the client send the committed batch again to another node.
-	return &replicationTimeoutError{wanted: w.nodes, confirmed: confirmed, timeout: w.timeout}
+	return fault.Errorf(fault.Timeout,
+		"the batch was written, but could not verify that it was replicated to %s within %v: %d confirmed"+
+			" it; the others receive it when they can be reached",
+		formatOtherNodes(w.nodes), w.timeout, confirmed)
 }

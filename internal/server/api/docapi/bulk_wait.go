@@ -3,7 +3,6 @@ package docapi
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -83,7 +82,9 @@ func (w indexWait) await(r *web.Request, collections []string) error {
 		}
 	}
 	if len(stale) > 0 && w.failOnTimeout {
-		return &indexWaitError{names: stale, timeout: w.timeout}
+		return fault.Errorf(fault.Timeout,
+			"the batch was written, but could not verify that all indexes were updated within %v; stale indexes: %s",
+			w.timeout, strings.Join(stale, ", "))
 	}
 	return nil
 }
@@ -102,18 +103,4 @@ func writtenCollections(commands []database.Command) []string {
 		}
 	}
 	return collections
-}
-
-// indexWaitError reports that a batch was committed, but some indexes did not catch up in time.
-type indexWaitError struct {
-	names   []string
-	timeout time.Duration
-}
-
-func (e *indexWaitError) Kind() fault.Kind { return fault.Timeout }
-
-func (e *indexWaitError) Error() string {
-	// Client programs match the phrase "could not verify that".
-	return fmt.Sprintf("the batch was written, but could not verify that all indexes were updated within %v; stale indexes: %s",
-		e.timeout, strings.Join(e.names, ", "))
 }

@@ -2,7 +2,6 @@ package docapi
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
@@ -20,34 +19,6 @@ func (e *IncompleteIDError) Error() string {
 	return fmt.Sprintf("Document id %s cannot end with '|' or '%c' as part of cluster transaction", e.id, e.separator)
 }
 
-// tooFewReplicasError reports a write that must reach more nodes than the database has replicas on.
-type tooFewReplicasError struct{ wanted, others int }
-
-func (e *tooFewReplicasError) Kind() fault.Kind { return fault.Timeout }
-
-func (e *tooFewReplicasError) Error() string {
-	if e.others == 0 {
-		return fmt.Sprintf("the batch must be replicated to %s, but this database has no replicas: nothing was written",
-			formatOtherNodes(e.wanted))
-	}
-	return fmt.Sprintf("the batch must be replicated to %s, but this database is on only %s: nothing was written",
-		formatOtherNodes(e.wanted), formatOtherNodes(e.others))
-}
-
-// replicationTimeoutError reports that a batch was committed on this node, but too few other nodes
-// confirmed it in time.
-type replicationTimeoutError struct {
-	wanted, confirmed int
-	timeout           time.Duration
-}
-
-func (e *replicationTimeoutError) Kind() fault.Kind { return fault.Timeout }
-
-func (e *replicationTimeoutError) Error() string {
-	return fmt.Sprintf("the batch was written, but could not verify that it was replicated to %s within %v: %d confirmed it; the others receive it when they can be reached",
-		formatOtherNodes(e.wanted), e.timeout, e.confirmed)
-}
-
 func formatOtherNodes(n int) string {
 	if n == 1 {
 		return "1 other node"
@@ -55,14 +26,9 @@ func formatOtherNodes(n int) string {
 	return fmt.Sprintf("%d other nodes", n)
 }
 
-// attachmentNotFoundError reports a request for an attachment that does not exist. Clients turn it
-// into null.
-type attachmentNotFoundError struct{ id, name string }
-
-func (e *attachmentNotFoundError) Kind() fault.Kind { return fault.NotFound }
-
-func (e *attachmentNotFoundError) Error() string {
-	return fmt.Sprintf("attachment %q does not exist on document %q", e.name, e.id)
+// attachmentNotFound returns the error for an attachment that does not exist.
+func attachmentNotFound(id, name string) error {
+	return fault.Errorf(fault.NotFound, "attachment %q does not exist on document %q", name, id)
 }
 
 // RangeError reports a Range header that is malformed or outside the attachment.

@@ -1,7 +1,6 @@
 package docapi
 
 import (
-	"fmt"
 	"net"
 	"strconv"
 	"strings"
@@ -38,7 +37,7 @@ func readIdempotency(r *web.Request, respond func(*web.Response)) (*database.Ide
 			// retried yet, so this timestamp is earlier than the timestamp of any retry. If the
 			// client has disconnected, roll the write back.
 			if ctx.Err() != nil || web.PeerClosed(conn) {
-				return nil, &abandonedError{}
+				return nil, fault.Errorf(fault.Unavailable, "the client closed the connection, so the write was not applied")
 			}
 			var stored web.Response
 			respond(&stored)
@@ -50,30 +49,12 @@ func readIdempotency(r *web.Request, respond func(*web.Response)) (*database.Ide
 // respondWithReceipt responds to a write with the response stored in its receipt.
 func respondWithReceipt(r *web.Request, idempotency *database.Idempotency) error {
 	if idempotency.Out.Response == nil {
-		return &responseLostError{id: idempotency.ID}
+		return fault.Errorf(fault.TooLarge,
+			"write %s was applied earlier, but its response had more than %d bytes and was not kept: load the"+
+				" documents again",
+			idempotency.ID, receipt.ResponseBytesMax)
 	}
 	r.SetHeader(web.PositionHeader, idempotency.Out.Position)
 	r.Raw(idempotency.Out.Response)
 	return nil
-}
-
-// abandonedError reports a write that was rolled back because its client disconnected, probably to
-// retry on another node.
-type abandonedError struct{}
-
-func (*abandonedError) Kind() fault.Kind { return fault.Unavailable }
-
-func (*abandonedError) Error() string {
-	return "the client closed the connection, so the write was not applied"
-}
-
-// responseLostError reports the retry of a write whose response was too large to store in its
-// receipt.
-type responseLostError struct{ id receipt.ID }
-
-func (*responseLostError) Kind() fault.Kind { return fault.TooLarge }
-
-func (e *responseLostError) Error() string {
-	return fmt.Sprintf("write %s was applied earlier, but its response had more than %d bytes and was not kept: load the documents again",
-		e.id, receipt.ResponseBytesMax)
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -61,10 +62,11 @@ func readAPIKeyRequest(r *web.Request) (request apiKeyRequest, err error) {
 		return request, err
 	}
 	if err := json.Unmarshal(body.Raw(), &request); err != nil {
-		return request, &security.RequestError{Reason: "the body does not describe an API key: " + err.Error()}
+		return request, fault.Errorf(fault.Invalid, "the body does not describe an API key: %v", err)
 	}
 	if request.Key != "" {
-		return request, &security.RequestError{Reason: "you cannot choose an API key: leave out the property Key, and the server generates one"}
+		return request, fault.Errorf(fault.Invalid,
+			"you cannot choose an API key: leave out the property Key, and the server generates one")
 	}
 	return request, nil
 }
@@ -77,7 +79,8 @@ func (h *handler) postAPIKey(r *web.Request) error {
 		return err
 	}
 	if r.HTTP.TLS == nil && r.Caller.Via != access.ViaUnsecured {
-		return &security.RequestError{Reason: "anyone on the network could read the new API key: create it at the server's https address"}
+		return fault.Errorf(fault.Invalid,
+			"anyone on the network could read the new API key: create it at the server's https address")
 	}
 	notAfter, err := time.Parse(time.RFC3339, request.NotAfter)
 	// The zero time would mean that the key never expires, and JSON cannot encode years after 9999.

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/access"
 	"github.com/rookerydb/rookery/internal/server/api/web"
@@ -69,7 +70,7 @@ func readCertificateRequest(r *web.Request) (request certificateRequest, err err
 		return request, err
 	}
 	if err := json.Unmarshal(body.Raw(), &request); err != nil {
-		return request, &security.RequestError{Reason: "the body does not describe a certificate: " + err.Error()}
+		return request, fault.Errorf(fault.Invalid, "the body does not describe a certificate: %v", err)
 	}
 	if request.TwoFactorAuthenticationKey != "" {
 		return request, &web.UnsupportedError{What: "two-factor authentication", Hint: "leave out TwoFactorAuthenticationKey"}
@@ -110,7 +111,7 @@ func (h *handler) postCertificate(r *web.Request) error {
 func buildCertificateArchive(pair *cert.Pair, password string) ([]byte, error) {
 	pfx, err := pair.PFX(password)
 	if err != nil {
-		return nil, &security.RequestError{Reason: "a PFX file cannot have this password: " + err.Error()}
+		return nil, fault.Errorf(fault.Invalid, "a PFX file cannot have this password: %v", err)
 	}
 	key, err1 := cert.KeyPEM(pair.Key)
 	combined, err2 := pair.PEM()

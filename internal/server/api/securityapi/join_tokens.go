@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/security"
@@ -40,7 +41,7 @@ func (h *handler) postJoinToken(r *web.Request) error {
 		MaxUses     int
 	}{Role: memberRole, ValidForSec: int32(security.TokenLifetime / time.Second)}
 	if err := json.Unmarshal(body.Raw(), &request); err != nil {
-		return &security.RequestError{Reason: "the body does not describe a join token: " + err.Error()}
+		return fault.Errorf(fault.Invalid, "the body does not describe a join token: %v", err)
 	}
 	if request.Role != memberRole && request.Role != watcherRole {
 		return &web.InvalidError{What: "property Role", Value: web.Truncate(request.Role), Want: "Member or Watcher"}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/cert"
@@ -37,12 +38,13 @@ func (h *handler) refreshServerCertificate(r *web.Request) error {
 		return err
 	}
 	if !h.server.Config().Certificates.Configured() {
-		return &security.RequestError{Reason: "there is nothing to reload: set Security.Certificate.Path or Security.Certificate.Load.Exec"}
+		return fault.Errorf(fault.Invalid,
+			"there is nothing to reload: set Security.Certificate.Path or Security.Certificate.Load.Exec")
 	}
 	if err := sec.Refresh(r.HTTP.Context()); err != nil {
 		// Report a request error even if the certificate program failed, because a 503 would send
 		// clients to another node.
-		return &security.RequestError{Reason: err.Error()}
+		return fault.Errorf(fault.Invalid, "%v", err)
 	}
 	r.NoContent()
 	return nil

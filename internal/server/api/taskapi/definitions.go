@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/tasks/deploy"
@@ -78,7 +79,9 @@ func (h *handler) postDefinitions(r *web.Request) error {
 		return err
 	}
 	if approved := r.Params.Get("plan"); approved != "" && approved != plan.ID() {
-		return &deploy.OutdatedError{}
+		return fault.Errorf(fault.Conflict,
+			"nothing was applied, as the definitions of the database have changed since they were compared: "+
+				"compare them again")
 	}
 	apply := !dryRun && !plan.IsRefused()
 	if apply {

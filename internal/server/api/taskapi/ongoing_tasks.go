@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/server/api/web"
 	"github.com/rookerydb/rookery/internal/server/ongoing"
@@ -78,7 +79,7 @@ func (h *handler) getOngoingBackup(r *web.Request, ref taskconfig.Ref) error {
 	}
 	task, err := status.Find(ref)
 	if err != nil {
-		return &taskNotFoundError{message: err.Error()}
+		return fault.Errorf(fault.NotFound, "%v", err)
 	}
 	return r.JSON(h.backupAsOngoingTask(status.Record, task))
 }
@@ -100,7 +101,7 @@ func (h *handler) getOngoingTask(r *web.Request) error {
 	}
 	tasks, err := h.subscriptionTasks(r, ref)
 	if web.IsError[*state.SubscriptionMissingError](err) {
-		return &taskNotFoundError{message: err.Error()}
+		return fault.Errorf(fault.NotFound, "%v", err)
 	}
 	if err != nil {
 		return err

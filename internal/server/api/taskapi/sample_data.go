@@ -15,15 +15,6 @@ import (
 	"github.com/rookerydb/rookery/internal/server/sampledata"
 )
 
-// notEmptyError reports an attempt to add sample data to a database that already has documents.
-type notEmptyError struct{ documents int64 }
-
-func (e *notEmptyError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *notEmptyError) Error() string {
-	return fmt.Sprintf("the database already has %d documents: you can add sample data only to an empty database", e.documents)
-}
-
 // postSampleData fills an empty database with the sample data in one transaction, and then creates
 // its indexes. If revisions are requested, it saves a revision of each document that has a picture.
 func (h *handler) postSampleData(r *web.Request) error {
@@ -47,7 +38,9 @@ func (h *handler) postSampleData(r *web.Request) error {
 		return err
 	}
 	if stats.Documents.Documents > 0 {
-		return &notEmptyError{documents: stats.Documents.Documents}
+		return fault.Errorf(fault.Invalid,
+			"the database already has %d documents: you can add sample data only to an empty database",
+			stats.Documents.Documents)
 	}
 	var batch database.Batch
 	for id, text := range sampledata.Documents() {

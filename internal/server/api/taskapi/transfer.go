@@ -3,7 +3,6 @@ package taskapi
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"mime"
 	"mime/multipart"
@@ -169,7 +168,7 @@ func openImportFile(r *web.Request) (file io.Reader, options []byte, err error) 
 		return body, nil, nil
 	}
 	if params["boundary"] == "" {
-		return nil, nil, &web.FormError{Reason: "its Content-Type has no boundary"}
+		return nil, nil, web.InvalidForm("its Content-Type has no boundary")
 	}
 	parts := multipart.NewReader(body, params["boundary"])
 	for {
@@ -203,10 +202,9 @@ func (f *formFile) Read(p []byte) (n int, err error) {
 	}
 	f.err = io.EOF
 	if part, err := f.parts.NextRawPart(); err == nil {
-		f.err = &web.FormError{
-			Reason: fmt.Sprintf("part %q comes after the file: send importOptions first, and each file in its own request",
-				part.FormName()),
-		}
+		f.err = web.InvalidForm(
+			"part %q comes after the file: send importOptions first, and each file in its own request",
+			part.FormName())
 	}
 	return n, f.err
 }

@@ -59,7 +59,7 @@ func (r *Request) receiveBody(buf []byte) ([]byte, error) {
 		return r.ReadAll(body, buf)
 	}
 	if limit := r.BodyBytesMax(); r.ContentLength > limit {
-		return nil, &bodyTooLargeError{bytes: r.ContentLength, limit: limit}
+		return nil, bodyTooLarge(r.ContentLength, limit)
 	}
 	return r.readSized(body, buf)
 }
@@ -124,7 +124,7 @@ func (r *Request) ReadAll(in io.Reader, buf []byte) ([]byte, error) {
 		data = data[:len(data)+n]
 		switch {
 		case int64(len(data)) > limit:
-			return nil, &bodyTooLargeError{bytes: int64(len(data)), limit: limit}
+			return nil, bodyTooLarge(int64(len(data)), limit)
 		case errors.Is(err, io.EOF):
 			return data, nil
 		case err != nil:
@@ -253,7 +253,7 @@ func WrapFormError(where string, err error) error {
 	if IsError[*BodyReadError](err) {
 		return err // the connection failed; the form is not at fault
 	}
-	return &FormError{Reason: where + ": " + err.Error()}
+	return InvalidForm("%s: %v", where, err)
 }
 
 // ReadRawObject returns the text of the body, which must be a JSON object or empty.

@@ -3,7 +3,6 @@ package web
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
@@ -49,25 +48,19 @@ func (e *UnsupportedError) Error() string {
 	return text
 }
 
-// bodyTooLargeError reports a request body that exceeds the size limit.
-type bodyTooLargeError struct{ bytes, limit int64 }
-
-func (e *bodyTooLargeError) Kind() fault.Kind { return fault.TooLarge }
-
-func (e *bodyTooLargeError) Error() string {
-	text := fmt.Sprintf("the request body has %d bytes or more, the limit is %d", e.bytes, e.limit)
-	if e.limit < BodyBytesMax {
-		text += ", an eighth of the server's memory (Memory.LimitInMb)"
+// bodyTooLarge returns the error for a request body of at least size bytes.
+func bodyTooLarge(size, limit int64) error {
+	var origin string
+	if limit < BodyBytesMax {
+		origin = ", an eighth of the server's memory (Memory.LimitInMb)"
 	}
-	return text
+	return fault.Errorf(fault.TooLarge, "the request body has %d bytes or more, the limit is %d%s", size, limit, origin)
 }
 
-// FormError reports a malformed multipart body.
-type FormError struct{ Reason string }
-
-func (e *FormError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *FormError) Error() string { return "invalid multipart/form-data body: " + e.Reason }
+// InvalidForm returns the error for a malformed multipart body.
+func InvalidForm(format string, args ...any) error {
+	return fault.Errorf(fault.Invalid, "invalid multipart/form-data body: %s", fmt.Sprintf(format, args...))
+}
 
 // BodyReadError reports a failure to read the request body.
 type BodyReadError struct{ Cause error }
@@ -88,17 +81,6 @@ func (e *PanicError) Kind() fault.Kind { return fault.Internal }
 
 func (e *PanicError) Error() string {
 	return fmt.Sprintf("internal server error: %v", e.value)
-}
-
-// slowReaderError reports a client that read a large response too slowly, while other requests
-// needed the memory that the response or its snapshot retained.
-type slowReaderError struct{ waited time.Duration }
-
-func (e *slowReaderError) Kind() fault.Kind { return fault.Unavailable }
-
-func (e *slowReaderError) Error() string {
-	return fmt.Sprintf("the client took %v to read part of the response, and others needed the memory that it kept",
-		e.waited.Round(time.Second))
 }
 
 // MissingFeatureError reports a request for a feature that this version does not have.

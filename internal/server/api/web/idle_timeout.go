@@ -3,7 +3,6 @@ package web
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -57,7 +56,9 @@ func (w *IdleTimeoutWriter) Write(p []byte) (n int, err error) {
 		m, err := w.ResponseWriter.Write(part)
 		stop()
 		if n += m; err != nil && errors.Is(err, os.ErrDeadlineExceeded) && !w.deadlineFixed.Load() {
-			err = &stalledError{action: "took nothing of the response", timeout: w.Timeout}
+			err = fault.Errorf(fault.Invalid,
+				"the client took nothing of the response for %v, which is the limit (Http.StalledClientTimeoutInSec)",
+				w.Timeout)
 		}
 		if err != nil || n == len(p) {
 			return n, err
@@ -155,7 +156,9 @@ func (r *IdleTimeoutReader) Read(b []byte) (int, error) {
 	}
 	n, err := r.in.Read(b)
 	if err != nil && errors.Is(err, os.ErrDeadlineExceeded) {
-		err = &stalledError{action: "sent nothing of the request body", timeout: r.timeout}
+		err = fault.Errorf(fault.Invalid,
+			"the client sent nothing of the request body for %v, which is the limit (Http.StalledClientTimeoutInSec)",
+			r.timeout)
 		// keep the expired deadline, so that the server does not wait for the rest of the body
 		r.deadlineSet = false
 	}
@@ -168,16 +171,4 @@ func (r *IdleTimeoutReader) Done() {
 	if r.deadlineSet {
 		_ = http.NewResponseController(r.w).SetReadDeadline(time.Time{}) // setting it succeeded before
 	}
-}
-
-// stalledError reports a client that made no progress within the idle timeout.
-type stalledError struct {
-	action  string
-	timeout time.Duration
-}
-
-func (e *stalledError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *stalledError) Error() string {
-	return fmt.Sprintf("the client %s for %v, which is the limit (Http.StalledClientTimeoutInSec)", e.action, e.timeout)
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/query/running"
 )
@@ -155,7 +156,9 @@ func (r *Response) writeChunks(data []byte) error {
 			return err
 		}
 		if r.waited > slowReaderWaitMax && r.underMemoryPressure() {
-			return &slowReaderError{waited: r.waited}
+			return fault.Errorf(fault.Unavailable,
+				"the client took %v to read part of the response, and others needed the memory that it kept",
+				r.waited.Round(time.Second))
 		}
 	}
 	return nil

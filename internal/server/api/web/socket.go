@@ -30,7 +30,7 @@ func (env *Env) ServeWebSocket(
 	case env.sockets <- struct{}{}:
 		defer func() { <-env.sockets }()
 	default:
-		return &socketsBusyError{open: cap(env.sockets)}
+		return fault.Errorf(fault.Unavailable, "%d WebSockets are open, which is the limit", cap(env.sockets))
 	}
 	r.Writer.Header()["Raven-Server-Version"] = serverVersion
 	r.Hijacked = true // Accept writes the response if it rejects the handshake
@@ -106,13 +106,4 @@ func (e *OriginError) Kind() fault.Kind { return fault.Forbidden }
 
 func (e *OriginError) Error() string {
 	return fmt.Sprintf("a page of %q may not %s %q", e.Origin, e.What, e.Host)
-}
-
-// socketsBusyError reports that the limit of open WebSockets has been reached.
-type socketsBusyError struct{ open int }
-
-func (e *socketsBusyError) Kind() fault.Kind { return fault.Unavailable }
-
-func (e *socketsBusyError) Error() string {
-	return fmt.Sprintf("%d WebSockets are open, which is the limit", e.open)
 }

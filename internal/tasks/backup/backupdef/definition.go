@@ -86,19 +86,12 @@ type Encryption struct {
 	Key            string // base64
 }
 
-// InvalidError reports an invalid definition. It never quotes a secret.
-type InvalidError struct{ Reason string }
-
-func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *InvalidError) Error() string { return "invalid backup definition: " + e.Reason }
-
 func newInvalidError(format string, args ...any) error {
-	return &InvalidError{Reason: fmt.Sprintf(format, args...)}
+	return fault.Errorf(fault.Invalid, "invalid backup definition: %s", fmt.Sprintf(format, args...))
 }
 
-// Parse parses a task. It ignores unknown properties, because newer clients send some. The error is
-// an *InvalidError.
+// Parse parses a task. It ignores unknown properties, because newer clients send some. The error
+// has kind fault.Invalid.
 func Parse(text []byte) (t Task, err error) {
 	err = json.Unmarshal(text, &t)
 	if typeErr, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {

@@ -23,8 +23,8 @@ func (d Definition) Split() (Definition, Secrets) {
 	return redacted, secrets
 }
 
-// Join is the inverse of Split. It returns an *InvalidError if a secret is missing, as is the case
-// for a restored task.
+// Join is the inverse of Split. It returns an error of kind fault.Invalid if a secret is missing,
+// as is the case for a restored task.
 func (d Definition) Join(secrets Secrets) (Definition, error) {
 	return d.mapSecrets(func(property, value string) (string, error) {
 		if secret, ok := secrets[property]; ok {

@@ -63,12 +63,12 @@ type versions map[entryID]uint64
 // must use Cluster.HoldTransactions, because the cluster discards a transaction soon after all
 // replicas have applied it.
 //
-// Errors are *ClearTextError, *state.DatabaseMissingError, and the errors of w.
+// Errors are fault.Invalid, *state.DatabaseMissingError, and the errors of w.
 func Capture(src Source, since *Mark, lastClusterTx uint64, w io.Writer) (*Mark, error) {
 	c := capture{Source: src, out: newEncoder(w), mark: &Mark{}}
 	err := src.view(func(current *state.State, record *state.Database, v *values.View) (err error) {
 		if record.Encrypted && !src.Encrypted && !src.ClearText {
-			return &ClearTextError{Database: record.Name}
+			return KeyRequired(record.Name)
 		}
 		if since == nil || since.databaseID != record.ID {
 			since = &Mark{}

@@ -26,12 +26,9 @@ func (e *NewerFormatError) Error() string {
 		e.Version, version)
 }
 
-// ClearTextError reports an attempt to write the data of an encrypted database to an unencrypted
-// backup.
-type ClearTextError struct{ Database string }
-
-func (*ClearTextError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *ClearTextError) Error() string {
-	return fmt.Sprintf("database %q is encrypted, and the backup is not: give the backup a key", e.Database)
+// KeyRequired returns the error for an unencrypted backup of an encrypted database.
+func KeyRequired(database string) error {
+	return fault.Errorf(fault.Invalid,
+		"database %q is encrypted, and the backup is not: give the backup a key",
+		database)
 }

@@ -64,7 +64,7 @@ type BeginFunc func(lastClusterTx uint64) (io.Writer, error)
 // Write exports one state of a database: all of it, or the changes after a point. It never blocks
 // the database, nor causes it to reject writes.
 //
-// Errors are *FullNeededError, *clusterdata.ClearTextError, and the errors of begin and its writer.
+// Errors are *FullNeededError, fault.Invalid, and the errors of begin and its writer.
 func Write(ctx context.Context, src Source, after Point, begin BeginFunc) (Result, error) {
 	dbCluster := clusterdata.ForDatabase(src.Cluster, src.DB.Name())
 	record, err := dbCluster.Record()
@@ -72,7 +72,7 @@ func Write(ctx context.Context, src Source, after Point, begin BeginFunc) (Resul
 		return Result{}, err
 	}
 	if record.Encrypted && !src.Encrypted && !src.ClearText {
-		return Result{}, &clusterdata.ClearTextError{Database: record.Name}
+		return Result{}, clusterdata.KeyRequired(record.Name)
 	}
 	if after.IsZero() {
 		if err := createMissingHolds(ctx, src.DB, src.Holds); err != nil {

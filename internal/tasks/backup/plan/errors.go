@@ -32,15 +32,10 @@ func (e *UnrestorableError) Error() string {
 	return text
 }
 
-// AmbiguousError reports a location that has backups of several databases, when the request does
-// not choose one.
-type AmbiguousError struct {
-	Databases []string // human-readable descriptions
-}
-
-func (*AmbiguousError) Kind() fault.Kind { return fault.Invalid }
-
-func (e *AmbiguousError) Error() string {
-	return "this location has backups of several databases: " + strings.Join(e.Databases, ", ") +
-		". Choose a source database by name or ID, or give the folder of one backup"
+// ambiguousSource returns the error for a location that has backups of several databases.
+func ambiguousSource(databases []string) error {
+	return fault.Errorf(fault.Invalid,
+		"this location has backups of several databases: %s. Choose a source database by name or ID, or "+
+			"give the folder of one backup",
+		strings.Join(databases, ", "))
 }

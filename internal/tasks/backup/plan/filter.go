@@ -38,11 +38,11 @@ func filterCatalog(c *archive.Catalog, request Request) (*archive.Catalog, error
 		// decrypts.
 		keyErr, isKeyError := errors.AsType[*archive.KeyError](u.Err)
 		if len(ids) == 1 && !request.isSpecific() && !u.ID.BelongsToDatabase(ids[0]) && (!isKeyError || keyErr.Given == "") {
-			return nil, &AmbiguousError{append(descriptions, fmt.Sprintf("one that cannot be read (%v)", u.Err))}
+			return nil, ambiguousSource(append(descriptions, fmt.Sprintf("one that cannot be read (%v)", u.Err)))
 		}
 	}
 	if len(ids) > 1 {
-		return nil, &AmbiguousError{descriptions}
+		return nil, ambiguousSource(descriptions)
 	}
 	chosen.Backups = slices.DeleteFunc(chosen.Backups, func(b *archive.Backup) bool { return b.DatabaseID != ids[0] })
 	chosen.Unreadable = slices.DeleteFunc(chosen.Unreadable, func(u archive.Unreadable) bool { return !u.ID.BelongsToDatabase(ids[0]) })

@@ -80,9 +80,9 @@ func (p Path) Objects() []archive.Object {
 	return all
 }
 
-// Find returns the files for a restore. It fails with an *UnrestorableError, an *AmbiguousError, an
-// error of kind fault.Invalid, or the error of a manifest that cannot be read. It relies on the
-// catalog alone: a file of the right size can still turn out to be damaged.
+// Find returns the files for a restore. It fails with an *UnrestorableError, an error of kind
+// fault.Invalid, or the error of a manifest that cannot be read. It relies on the catalog alone: a
+// file of the right size can still turn out to be damaged.
 func Find(c *archive.Catalog, request Request) (Path, error) {
 	if request.Tx != 0 && !request.Time.IsZero() || request.LastFileName != "" && (request.Tx != 0 || !request.Time.IsZero()) {
 		return Path{}, fault.Errorf(fault.Invalid,

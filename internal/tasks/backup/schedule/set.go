@@ -2,7 +2,6 @@ package schedule
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"maps"
 	"slices"
@@ -129,8 +128,8 @@ func (s *Set) waitUntil(ctx context.Context, isDone func() bool) error {
 // Start requests an immediate run of a task, and returns the ID of its operation. If another run is
 // in progress the request is queued, and queued requests of the same kind share one operation.
 // Start waits until this node runs the task with the given etag or a later one, since the task may
-// have been defined a moment ago. It returns a *NotStartedError, or the reason why the task cannot
-// be opened.
+// have been defined a moment ago. It returns an error of kind fault.Unavailable, or the reason why
+// the task cannot be opened.
 func (s *Set) Start(ctx context.Context, id, etag uint64, kind Kind) (int64, error) {
 	var t *task
 	for previous := t; ; previous = t {
@@ -146,7 +145,7 @@ func (s *Set) Start(ctx context.Context, id, etag uint64, kind Kind) (int64, err
 			}
 		}
 		if err != nil {
-			return 0, &NotStartedError{Node: s.options.NodeTag}
+			return 0, NotStarted(s.options.NodeTag)
 		}
 		if operation, err := t.enqueue(kind); operation != 0 || err != nil {
 			return operation, err
@@ -240,12 +239,9 @@ func (s *Set) RunOnce(operation int64, r Runner) {
 	})
 }
 
-// NotStartedError reports a task that its owner has not started yet.
-type NotStartedError struct{ Node string }
-
-func (e *NotStartedError) Kind() fault.Kind { return fault.Unavailable }
-
-func (e *NotStartedError) Error() string {
-	return fmt.Sprintf("node %s owns the backup task, but has not started it yet: check that the cluster has a leader, and try again",
-		e.Node)
+// NotStarted returns the error for a backup task that its owner has not started yet.
+func NotStarted(node string) error {
+	return fault.Errorf(fault.Unavailable,
+		"node %s owns the backup task, but has not started it yet: check that the cluster has a leader, and try again",
+		node)
 }

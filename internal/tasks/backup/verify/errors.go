@@ -6,22 +6,6 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// FailedError reports that stored files are damaged or missing.
-type FailedError struct {
-	Location string
-	Count    int
-	First    Problem
-}
-
-func (*FailedError) Kind() fault.Kind { return fault.Corrupt }
-
-func (e *FailedError) Error() string {
-	if e.Count == 1 {
-		return fmt.Sprintf("verification of %s failed: %s", e.Location, e.First.Message)
-	}
-	return fmt.Sprintf("verification of %s found %d damaged or missing files; the first: %s", e.Location, e.Count, e.First.Message)
-}
-
 // MismatchError reports a restored copy that differs from the database at the restore point.
 type MismatchError struct{ Reason string }
 

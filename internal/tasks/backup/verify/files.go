@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/storage"
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
@@ -61,12 +62,17 @@ type Report struct {
 	Warnings     []string  // files that could not be verified, and findings that may be harmless
 }
 
-// Err returns a *FailedError if there are problems.
+// Err returns an error of kind fault.Corrupt if there are problems.
 func (r *Report) Err() error {
 	if r.ProblemCount == 0 {
 		return nil
 	}
-	return &FailedError{Location: r.Location, Count: r.ProblemCount, First: r.Problems[0]}
+	if r.ProblemCount == 1 {
+		return fault.Errorf(fault.Corrupt, "verification of %s failed: %s", r.Location, r.Problems[0].Message)
+	}
+	return fault.Errorf(fault.Corrupt,
+		"verification of %s found %d damaged or missing files; the first: %s",
+		r.Location, r.ProblemCount, r.Problems[0].Message)
 }
 
 // Files verifies the files in a target. Damage is listed in the report; an error means that the

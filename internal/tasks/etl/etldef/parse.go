@@ -73,30 +73,20 @@ func (d *Definition) Schedule() string {
 	return cmp.Or(strings.TrimSpace(d.RunFrequency), "@hourly")
 }
 
-// TransformMissingError reports a transform that a task does not have.
-type TransformMissingError struct {
-	Name   string
-	Others []string
-}
-
-func (e *TransformMissingError) Kind() fault.Kind { return fault.NotFound }
-
-func (e *TransformMissingError) Error() string {
-	return fmt.Sprintf("transform %.200q does not exist: the task has %s", e.Name, strings.Join(e.Others, ", "))
-}
-
 // Select returns the transform with the given name, ignoring case, or all transforms if name is
-// empty. The error is a *TransformMissingError.
+// empty. The error has kind fault.NotFound.
 func (d *Definition) Select(name string) ([]Transform, error) {
 	if name == "" {
 		return d.Transforms, nil
 	}
-	missing := &TransformMissingError{Name: name}
+	var others []string
 	for _, t := range d.Transforms {
 		if strings.EqualFold(t.Name, name) {
 			return []Transform{t}, nil
 		}
-		missing.Others = append(missing.Others, t.Name)
+		others = append(others, t.Name)
 	}
-	return nil, missing
+	return nil, fault.Errorf(fault.NotFound,
+		"transform %.200q does not exist: the task has %s",
+		name, strings.Join(others, ", "))
 }

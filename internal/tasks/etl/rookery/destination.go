@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rookerydb/rookery/internal/base/fault"
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
@@ -27,14 +28,13 @@ type destination struct {
 func New(o load.Options) (load.Destination, error) {
 	settings := o.Connection.RavenSettings
 	if settings.Database == "" || len(settings.URLs) == 0 {
-		return nil, &remote.SettingsError{
-			Reason: "the connection string needs a Database, and at least one address in TopologyDiscoveryUrls",
-		}
+		return nil, fault.Errorf(fault.Invalid,
+			"the connection string needs a Database, and at least one address in TopologyDiscoveryUrls")
 	}
 	if postfix := o.Transform.DocumentIDPostfix; idProblem("a"+postfix) != "" {
-		return nil, &remote.SettingsError{
-			Reason: fmt.Sprintf("with the DocumentIdPostfix %.100q an ID %s", postfix, idProblem("a"+postfix)),
-		}
+		return nil, fault.Errorf(fault.Invalid,
+			"with the DocumentIdPostfix %.100q an ID %s",
+			postfix, idProblem("a"+postfix))
 	}
 	client, err := remote.New(settings, o.Node)
 	if err != nil {
@@ -139,8 +139,10 @@ func (d *destination) checkNoLoop(ctx context.Context) error {
 		return err == nil && s.DatabaseID == d.options.SourceID
 	}
 	if slices.ContainsFunc(d.nodes, isSource) {
-		return &remote.SettingsError{Reason: fmt.Sprintf("the destination is the source database itself, and the transform %q would read what it writes: "+
-			"name its collections and load to others, or choose another database", d.options.Transform.Name)}
+		return fault.Errorf(fault.Invalid,
+			"the destination is the source database itself, and the transform %q would read what it writes: "+
+				"name its collections and load to others, or choose another database",
+			d.options.Transform.Name)
 	}
 	return nil
 }

@@ -1,8 +1,6 @@
 package repldef
 
 import (
-	"fmt"
-
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
@@ -22,22 +20,17 @@ func (h Hub) CertificateRights(registered Paths) Rights {
 }
 
 // Grant returns the directions that the hub, the caller's rights and the sink all allow. It returns
-// a *ModeError if there are none.
+// an error of kind fault.Forbidden if there are none.
 func (h Hub) Grant(r Rights, requested Mode) (Mode, error) {
 	if granted := h.Mode & r.Mode & requested; granted != 0 {
 		return granted, nil
 	}
-	return 0, &ModeError{Hub: h.Mode, Rights: r.Mode, Wanted: requested}
-}
-
-// ModeError reports that none of the directions that a sink requests is allowed.
-type ModeError struct{ Hub, Rights, Wanted Mode }
-
-func (e *ModeError) Kind() fault.Kind { return fault.Forbidden }
-
-func (e *ModeError) Error() string {
-	if e.Hub&e.Wanted == 0 {
-		return fmt.Sprintf("the sink has the mode %s, and the hub %s: change one of them", e.Wanted, e.Hub)
+	if h.Mode&requested == 0 {
+		return 0, fault.Errorf(fault.Forbidden,
+			"the sink has the mode %s, and the hub %s: change one of them",
+			requested, h.Mode)
 	}
-	return fmt.Sprintf("the sink has the mode %s, and its access allows %s: give it paths or rights for that direction", e.Wanted, e.Rights)
+	return 0, fault.Errorf(fault.Forbidden,
+		"the sink has the mode %s, and its access allows %s: give it paths or rights for that direction",
+		requested, r.Mode)
 }
