@@ -23,7 +23,8 @@ const Path = "/studio/"
 
 // contentSecurityPolicy allows the Studio to load resources from, and connect to, its own server
 // only. A script embedded in a document therefore cannot run.
-const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: blob:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: " +
+	"blob:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
 //go:embed all:dist
 var dist embed.FS

@@ -92,15 +92,16 @@ func (s *subscriber) Read(_ uint64, decode bool, each func(no string)) error {
 func readAll[T any](store *goclient.Store, name string, each func(*goclient.Item[T])) error {
 	ctx, cancel := newTimeoutContext()
 	defer cancel()
-	return goclient.Consume(ctx, store, name, goclient.WorkerOptions{MaxDocs: FeedBatch, CloseWhenNoDocsLeft: true}, func(_ context.Context, b *goclient.Batch[T]) error {
-		for _, item := range b.Items {
-			if item.Err != nil {
-				return item.Err
+	return goclient.Consume(ctx, store, name, goclient.WorkerOptions{MaxDocs: FeedBatch, CloseWhenNoDocsLeft: true},
+		func(_ context.Context, b *goclient.Batch[T]) error {
+			for _, item := range b.Items {
+				if item.Err != nil {
+					return item.Err
+				}
+				each(item)
 			}
-			each(item)
-		}
-		return nil
-	})
+			return nil
+		})
 }
 
 // workers is a set of subscription workers that run until finish is called.

@@ -92,6 +92,7 @@ func (e *NoMajorityError) Error() string {
 	if len(e.Silent) > 1 {
 		subject = "nodes " + strings.Join(e.Silent, ", ") + " are"
 	}
-	return fmt.Sprintf("this needs a majority, %d of %d voting nodes, and %s unreachable (%v). If the majority is lost for good, see 'rookery cluster recover --help'",
+	return fmt.Sprintf("this needs a majority, %d of %d voting nodes, and %s unreachable (%v). If the majority "+
+		"is lost for good, see 'rookery cluster recover --help'",
 		e.Voters/2+1, e.Voters, subject, e.Cause)
 }

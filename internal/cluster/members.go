@@ -474,7 +474,8 @@ func (c *Cluster) HandOver(ctx context.Context) error {
 			for _, follower := range c.log.Followers() {
 				// Active followers are preferred, not required: each quorum check marks all of them
 				// inactive until the next heartbeat.
-				if follower.IsVoter && (follower.RecentActive && !best.RecentActive || follower.RecentActive == best.RecentActive && follower.Match >= best.Match) {
+				if follower.IsVoter &&
+					(follower.RecentActive && !best.RecentActive || follower.RecentActive == best.RecentActive && follower.Match >= best.Match) {
 					best = follower
 				}
 			}

@@ -142,7 +142,8 @@ func (c *Cluster) admit(from transport.Identity) error {
 	case state.Behind:
 		return &transport.RefusedError{
 			Reason: fmt.Sprintf("the cluster lost its majority and was recovered without node %s", from.Tag), Behind: true,
-			Remedy: "restart that node with --join and the URL of a node that went on. It gets the databases from there, and keeps its own files in the directory Former",
+			Remedy: "restart that node with --join and the URL of a node that went on. It gets the databases " +
+				"from there, and keeps its own files in the directory Former",
 		}
 	case state.Ahead:
 		return &transport.RefusedError{

@@ -36,7 +36,13 @@ type Recovery struct {
 // an acknowledged command.
 func Recover(options Options, commit bool) (Recovery, error) {
 	env, err := storage.Open(storage.Options{
-		FS: options.FS, Dir: options.Dir, Logger: options.Logger, Now: options.Now, Rand: options.Rand, ReadOnly: !commit, DeleteReserveBytesMax: reservedBytesMax,
+		FS:                    options.FS,
+		Dir:                   options.Dir,
+		Logger:                options.Logger,
+		Now:                   options.Now,
+		Rand:                  options.Rand,
+		ReadOnly:              !commit,
+		DeleteReserveBytesMax: reservedBytesMax,
 	})
 	if err != nil {
 		return Recovery{}, fmt.Errorf("open cluster log: %w", err)

@@ -122,7 +122,8 @@ func evaluateUpgrade(version int, builds []NodeBuild) Upgrade {
 			upgrade.commonVersion)
 	case upgrade.commonVersion > version:
 		upgrade.State = UpgradeReady
-		upgrade.Text = fmt.Sprintf("All nodes can switch from cluster version %d to %d. Run 'rookery cluster upgrade' to switch on the new features; older builds cannot run afterwards.",
+		upgrade.Text = fmt.Sprintf("All nodes can switch from cluster version %d to %d. Run 'rookery cluster "+
+			"upgrade' to switch on the new features; older builds cannot run afterwards.",
 			version, upgrade.commonVersion)
 	default:
 		upgrade.State, upgrade.Text = UpgradeWaiting, fmt.Sprintf("The cluster stays at version %d, without the features of version %d. %s",

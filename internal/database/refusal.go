@@ -73,7 +73,15 @@ func (db *DB) checkGuard(cmd Command) error {
 		return nil
 	}
 	switch cmd.(type) {
-	case *registerConsumer, *advanceConsumer, *unregisterConsumer, *cleanContent, *expireReceipts, *TrackDates, *PurgeTombstones, *AdvanceSettled, *ApplyClusterTx:
+	case *registerConsumer,
+		*advanceConsumer,
+		*unregisterConsumer,
+		*cleanContent,
+		*expireReceipts,
+		*TrackDates,
+		*PurgeTombstones,
+		*AdvanceSettled,
+		*ApplyClusterTx:
 		return nil
 	}
 	return db.options.WriteGuard()

@@ -68,12 +68,13 @@ var parts = []part{
 		duration:    3 * time.Minute,
 	},
 	{
-		name:        "external",
-		description: "clusters replicate both ways without echo, also through a firewall or a tunnel, and while nodes fail; sinks get only what their hub allows",
-		packages:    []string{binaryPackage, "./test/replication"},
-		paths:       []string{"docs/firewall.md"},
-		targets:     []string{"external"},
-		duration:    2 * time.Minute,
+		name: "external",
+		description: "clusters replicate both ways without echo, also through a firewall or a tunnel, and while " +
+			"nodes fail; sinks get only what their hub allows",
+		packages: []string{binaryPackage, "./test/replication"},
+		paths:    []string{"docs/firewall.md"},
+		targets:  []string{"external"},
+		duration: 2 * time.Minute,
 	},
 	{
 		name:        "upgrade",

@@ -25,7 +25,8 @@ func AssertAligned(p []byte, off int64) {
 	if off%AlignBytes == 0 && len(p)%AlignBytes == 0 && misalignment(p) == 0 {
 		return
 	}
-	invariant.Assert(false, "write-through of %d bytes at offset %d from a buffer that is misaligned by %d bytes; length, offset and address must be multiples of %d",
+	invariant.Assert(false, "write-through of %d bytes at offset %d from a buffer that is misaligned by %d "+
+		"bytes; length, offset and address must be multiples of %d",
 		len(p), off, misalignment(p), AlignBytes)
 }
 

@@ -38,6 +38,7 @@ func (e *LibraryError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *LibraryError) Error() string {
 	return fmt.Sprintf("the log of the cluster cannot be continued: it is not what this node had confirmed to others (%s). "+
-		"Its end was lost, or the data directory is an old copy. Run 'rookery cluster remove URL TAG' with the URL of another node and the tag of this one, and restart this node with --join",
+		"Its end was lost, or the data directory is an old copy. Run 'rookery cluster remove URL TAG' with the "+
+		"URL of another node and the tag of this one, and restart this node with --join",
 		e.Text)
 }

@@ -47,7 +47,12 @@ func (l *Log) forward(p *Proposal, status raft.BasicStatus) bool {
 		return false
 	}
 	m := appendForwardMessage(nil, forwardMessage{
-		kind: forwardedProposal, from: l.id, session: forwarder.session, term: forwarder.term, seq: forwarder.firstSeq + uint64(len(forwarder.unacked)), data: p.Data,
+		kind:    forwardedProposal,
+		from:    l.id,
+		session: forwarder.session,
+		term:    forwarder.term,
+		seq:     forwarder.firstSeq + uint64(len(forwarder.unacked)),
+		data:    p.Data,
 	})
 	forwarder.unacked, forwarder.unackedBytes, forwarder.idleTicks = append(forwarder.unacked, m), forwarder.unackedBytes+len(m), 0
 	l.transport.Send(forwarder.leader, m, false) // resent until it is acknowledged
@@ -99,7 +104,10 @@ func (l *Log) receiveForwarded(message []byte) error {
 	}
 	if msg.kind == forwardAck {
 		forwarder := &l.forwarder
-		if forwarder.term != msg.term || forwarder.session != msg.session || msg.seq < forwarder.firstSeq || msg.seq > forwarder.firstSeq+uint64(len(forwarder.unacked)) {
+		if forwarder.term != msg.term ||
+			forwarder.session != msg.session ||
+			msg.seq < forwarder.firstSeq ||
+			msg.seq > forwarder.firstSeq+uint64(len(forwarder.unacked)) {
 			return nil
 		}
 		for ; forwarder.firstSeq < msg.seq; forwarder.firstSeq++ {

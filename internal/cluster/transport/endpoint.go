@@ -469,7 +469,12 @@ func (e *Endpoint) sendHandshake(
 		return resp, refused
 	}
 	self := e.options.Self()
-	req.VersionMin, req.VersionMax, req.From, req.Now, req.Settings, req.Book = versionMin, versionMax, self, e.options.Now(), e.options.Settings, e.knownAddresses()
+	req.VersionMin = versionMin
+	req.VersionMax = versionMax
+	req.From = self
+	req.Now = e.options.Now()
+	req.Settings = e.options.Settings
+	req.Book = e.knownAddresses()
 	if err = writeHandshake(conn, req); err == nil {
 		err = readHandshake(r, &resp)
 	}

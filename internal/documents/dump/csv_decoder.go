@@ -199,7 +199,8 @@ func (d *csvDecoder) checkCells(unterminated bool) string {
 	for i, text := range cells {
 		switch {
 		case i >= len(d.columns) && len(cell.Trim(text)) > 0:
-			return fmt.Sprintf("cell %d has a value, %s, but the header ends after column %d (if a cell contains the delimiter, put it in quotes; if this is one more column, "+
+			return fmt.Sprintf("cell %d has a value, %s, but the header ends after column %d (if a cell contains "+
+				"the delimiter, put it in quotes; if this is one more column, "+
 				"give column #%d a name or a type; if the header is in another line, set the header line)", i+1,
 				quote(string(text)), d.layout.width, i+1)
 		case i < len(d.columns) && !utf8.Valid(text):

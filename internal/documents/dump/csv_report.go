@@ -78,12 +78,14 @@ func (d *csvDecoder) describeFile() (notes, warnings []string) {
 	}
 	switch {
 	case layout.firstRowIsData && layout.headerLine < 0:
-		warn("the first line looks like data, so the fields are named Column1, Column2 and so on: rename the columns, export the table with a header, or set the header line if it is one")
+		warn("the first line looks like data, so the fields are named Column1, Column2 and so on: rename the " +
+			"columns, export the table with a header, or set the header line if it is one")
 	case layout.firstRowIsData:
 		warn("line %d was read as the header, but looks like data: if the file has no header, set the header line to none", layout.headerLine)
 	}
 	if short := d.rowStats.short; short.count > 0 {
-		warn("rows with fewer cells than the header were imported without their last fields (%d, the first in line %d): check that no cell is missing in the middle",
+		warn("rows with fewer cells than the header were imported without their last fields (%d, the first in "+
+			"line %d): check that no cell is missing in the middle",
 			short.count, short.line)
 	}
 	if layout.totalsLine != 0 {
@@ -208,13 +210,16 @@ func (d *csvDecoder) columnWarning(c *column, suggested ColumnType) string {
 	stats := &c.stats
 	switch typ := c.conversion.typ; {
 	case stats.misfits.count > 0 && typ == suggested:
-		return fmt.Sprintf("%s does not fit the first rows, and such cells were kept with strings (%d): set the column's type to text for one type in all documents",
+		return fmt.Sprintf("%s does not fit the first rows, and such cells were kept with strings (%d): set the "+
+			"column's type to text for one type in all documents",
 			stats.misfits, stats.misfits.count)
 	case stats.misfits.count > 0:
-		return fmt.Sprintf("the first rows gave it the type %s, but %s does not fit; such cells were kept as they are (%d): for one type in all documents, import the file again and set the column's type to %s",
+		return fmt.Sprintf("the first rows gave it the type %s, but %s does not fit; such cells were kept as "+
+			"they are (%d): for one type in all documents, import the file again and set the column's type to %s",
 			typ, stats.misfits, stats.misfits.count, suggested)
 	case stats.types&(stats.types-1) != 0:
-		return fmt.Sprintf("its first rows are empty, and later cells have different types: for one type in all documents, import the file again and set the column's type to %s",
+		return fmt.Sprintf("its first rows are empty, and later cells have different types: for one type in all "+
+			"documents, import the file again and set the column's type to %s",
 			suggested)
 	case typ == Number && stats.pointAssumed && (d.delimiter == ';' || d.layout.decimalComma) && !d.layout.decimalPoint && !stats.kinds.Has(cell.Fraction):
 		e, _ := stats.example(cell.PointOrGroup)
@@ -224,7 +229,8 @@ func (d *csvDecoder) columnWarning(c *column, suggested ColumnType) string {
 		return fmt.Sprintf("JSON has no number for %s, so such cells were kept as strings (%d): to import it as null, set the null marker",
 			e, e.count)
 	case typ == Number && c.givenType == AutoType && isSerialDates(c):
-		return fmt.Sprintf("values such as %s look like a spreadsheet's day numbers, and were imported as numbers: if they are dates, format the cells as dates and save the file again",
+		return fmt.Sprintf("values such as %s look like a spreadsheet's day numbers, and were imported as "+
+			"numbers: if they are dates, format the cells as dates and save the file again",
 			quote(stats.samples[0]))
 	case c.givenType == AutoType && !c.isKey && (typ == Text || typ == Mixed):
 		return d.textColumnWarning(c)
@@ -307,7 +313,9 @@ func strayCellsWarning(stats *columnStats) string {
 		majority, _ := stats.example(class.kinds)
 		stray, _ := stats.example(^(class.kinds | noValue))
 		if stray.count > 0 && majority.count >= stray.count && !stats.kinds.Has(cell.LeadingZero|cell.Code) && !stray.kind.Has(numberLike) {
-			return fmt.Sprintf("imported as text, because %s is not a %s (%d of %d cells): if it means that there is no value, set the null marker to it; otherwise correct the cell, or set the column's type",
+			return fmt.Sprintf("imported as text, because %s is not a %s (%d of %d cells): if it means that "+
+				"there is no value, set the null marker to it; otherwise correct the cell, or set the column's "+
+				"type",
 				stray, class.name, stray.count, stray.count+majority.count)
 		}
 	}

@@ -117,13 +117,14 @@ func (s *Store) removeBefore(tx *storage.WriteTx, id SeriesID, cutoff timeseries
 	if err != nil {
 		return WriteResult{}, false, err
 	}
-	result, err := s.applyChange(tx, id, span{from: timeseries.InstantMin, to: end - 1}, modeRetention, func(series *timeseries.Series) (timeseries.Change, error) {
-		change, err := series.Remove(timeseries.InstantMin, end-1)
-		if err == nil && change.Segments > 0 {
-			err = s.writer.rewriteFirst()
-		}
-		return change, err
-	})
+	result, err := s.applyChange(tx, id, span{from: timeseries.InstantMin, to: end - 1}, modeRetention,
+		func(series *timeseries.Series) (timeseries.Change, error) {
+			change, err := series.Remove(timeseries.InstantMin, end-1)
+			if err == nil && change.Segments > 0 {
+				err = s.writer.rewriteFirst()
+			}
+			return change, err
+		})
 	return result, end < cutoff, err
 }
 

@@ -164,7 +164,8 @@ func (r Requirements) has(f RequiredField) bool {
 // or to several with about autoIndexFieldsMax fields each.
 func mergeAutoDefinitions(req Requirements, others []*AutoDefinition) *AutoDefinition {
 	req = req.canonical()
-	narrowFirst := slices.SortedStableFunc(slices.Values(others), func(a, b *AutoDefinition) int { return len(a.Requirements.Fields) - len(b.Requirements.Fields) })
+	narrowFirst := slices.SortedStableFunc(slices.Values(others),
+		func(a, b *AutoDefinition) int { return len(a.Requirements.Fields) - len(b.Requirements.Fields) })
 	for _, other := range narrowFirst {
 		if !req.sameGranularity(other.Requirements) {
 			continue

@@ -129,7 +129,8 @@ func (b *batch) findChangedValues(ctx context.Context, _ *storage.ReadTx) error 
 func (c *mapContext) CompareExchange(key string) (jsondoc.Value, bool, error) {
 	switch {
 	case c.exchange == nil: // readsCompareExchange found no mention in the source
-		return jsondoc.Value{}, false, errors.New("a definition that looks at compare-exchange values has to name cmpxchg, or LoadCompareExchangeValue, in its text")
+		return jsondoc.Value{}, false, errors.New("a definition that looks at compare-exchange values has to " +
+			"name cmpxchg, or LoadCompareExchangeValue, in its text")
 	case key == "":
 		return jsondoc.Value{}, false, nil
 	case len(key) > exchangeKeyBytesMax || strings.IndexByte(key, 0) >= 0:

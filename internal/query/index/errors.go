@@ -72,7 +72,8 @@ type TooManyFailuresError struct {
 func (e *TooManyFailuresError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *TooManyFailuresError) Error() string {
-	return fmt.Sprintf("index %q is in the Error state: %d of %d %s could not be indexed (%.2f%%, the limit is %d%%); check its errors, then fix the definition or reset the index",
+	return fmt.Sprintf("index %q is in the Error state: %d of %d %s could not be indexed (%.2f%%, the limit is "+
+		"%d%%); check its errors, then fix the definition or reset the index",
 		e.Name, e.Failures, e.Attempts, e.Unit, 100*float64(e.Failures)/float64(e.Attempts), failurePercentMax)
 }
 

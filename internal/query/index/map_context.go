@@ -67,7 +67,8 @@ func (c *mapContext) reset(d docstore.Document) {
 // index's own output.
 func (c *mapContext) Load(id, collection string) (entry.Item, bool, error) {
 	if c.isOwnOutput(foldName(collection)) {
-		return entry.Item{}, false, fmt.Errorf("documents in %s are derived from this index, so it would depend on its own output; load them without tracking, or use another index",
+		return entry.Item{}, false, fmt.Errorf("documents in %s are derived from this index, so it would depend "+
+			"on its own output; load them without tracking, or use another index",
 			collection)
 	}
 	if id != "" {

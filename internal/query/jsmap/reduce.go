@@ -60,7 +60,8 @@ func (r *Reduce) Fields() []string { return r.shape.fields }
 // keyPrelude defines $key, which replaces undefined with null in a key. Otherwise keys with
 // different missing parts would collapse: {A: 1} and {B: 1} would both be the single value 1. Also,
 // the key of a group that mixes null and undefined would depend on the order of its rows.
-const keyPrelude = "const $key = k => { if (k === undefined) return null; if (typeof k === 'object') for (const n in k) if (k[n] === undefined) k[n] = null; return k; };"
+const keyPrelude = "const $key = k => { if (k === undefined) return null; if (typeof k === 'object') for (const " +
+	"n in k) if (k[n] === undefined) k[n] = null; return k; };"
 
 // AppendKey appends the values that form the key of row.
 func (r *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value, error) {

@@ -191,7 +191,8 @@ func (d *Definition) writeScript() {
 			keys = fmt.Sprintf("%s: g.key.%s, %s: g.key.%s", a, a, b, b)
 		}
 		d.Reduce = "groupBy(x => " + key + ").aggregate(g => ({ " + keys +
-			", Count: g.values.reduce((a, v) => a + v.Count, 0), Sum: g.values.reduce((a, v) => a + v.Sum, 0), Most: g.values.reduce((a, v) => Math.max(a, v.Most), -1000) }))"
+			", Count: g.values.reduce((a, v) => a + v.Count, 0), Sum: g.values.reduce((a, v) => a + v.Sum, 0), " +
+			"Most: g.values.reduce((a, v) => Math.max(a, v.Most), -1000) }))"
 	}
 	row := "({ " + strings.Join(fields, ", ") + " })"
 	if d.fanOut {
@@ -419,5 +420,6 @@ func intersection(rows []document, a, b condition[document]) condition[document]
 	hasMatchingEntry := func(id string, c condition[document]) bool {
 		return slices.ContainsFunc(rows, func(d document) bool { return d.id == id && c.matches(d) })
 	}
-	return condition[document]{"intersect(" + a.text + ", " + b.text + ")", func(d document) bool { return hasMatchingEntry(d.id, a) && hasMatchingEntry(d.id, b) }}
+	return condition[document]{"intersect(" + a.text + ", " + b.text + ")",
+		func(d document) bool { return hasMatchingEntry(d.id, a) && hasMatchingEntry(d.id, b) }}
 }

@@ -47,7 +47,8 @@ func (s *Shop) drawFacetQuery(t *rapid.T) Query {
 		text += [...]string{" select ", ", "}[i] + clause
 		q.Want.rows = append(q.Want.rows, row{projection: result, sortKeys: []sortKey{intKey(i)}})
 	}
-	q.Text, q.Params = text, `{"desc":{"TermSortMode":"ValueDesc"},"most":{"TermSortMode":"CountDesc","PageSize":2,"IncludeRemainingTerms":true},"few":{"termSortMode":"CountAsc","start":1}}`
+	q.Text = text
+	q.Params = `{"desc":{"TermSortMode":"ValueDesc"},"most":{"TermSortMode":"CountDesc","PageSize":2,"IncludeRemainingTerms":true},"few":{"termSortMode":"CountAsc","start":1}}`
 	return q
 }
 

@@ -153,7 +153,8 @@ func (s *Shop) load(id any) object {
 
 // AllFieldsQuery refers to every field that conditions and orderings on orders use. An auto-index
 // that serves it also serves most of the other queries.
-const AllFieldsQuery = "from Orders as o where exists(o.Company) or exists(o.Freight) or exists(o.Size) or exists(o.ShipTo.City) or exists(o.Lines[].P) or exists(o.Tags) or exists(o.At.Year)" +
+const AllFieldsQuery = "from Orders as o where exists(o.Company) or exists(o.Freight) or exists(o.Size) or " +
+	"exists(o.ShipTo.City) or exists(o.Lines[].P) or exists(o.Tags) or exists(o.At.Year)" +
 	" or spatial.within(spatial.point(o.Lat, o.Lng), spatial.circle(1, 1, 1)) or spatial.within(spatial.wkt(o.Area), spatial.circle(1, 1, 1))"
 
 // DrawQuery draws a query with its expected results.

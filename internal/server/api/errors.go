@@ -114,7 +114,11 @@ func statusFor(err error) web.ErrorStatus {
 		}
 	case isScriptError(err):
 		status = web.ErrorStatus{Code: http.StatusInternalServerError, Type: exceptionPrefix + "Documents.Patching.JavaScriptException"}
-	case web.IsError[*rql.SyntaxError](err), web.IsError[*query.ParameterError](err), web.IsError[*query.InvalidError](err), web.IsError[*query.MissingFieldError](err), web.IsError[*inverted.QueryError](err):
+	case web.IsError[*rql.SyntaxError](err),
+		web.IsError[*query.ParameterError](err),
+		web.IsError[*query.InvalidError](err),
+		web.IsError[*query.MissingFieldError](err),
+		web.IsError[*inverted.QueryError](err):
 		status.Type = exceptionPrefix + "InvalidQueryException"
 	case web.IsError[*query.SorterError](err):
 		status = web.ErrorStatus{
@@ -136,7 +140,10 @@ func statusFor(err error) web.ErrorStatus {
 		status = web.ErrorStatus{Code: http.StatusPreconditionFailed, Type: exceptionPrefix + "SnapshotOverException"}
 	case web.IsError[*running.KilledError](err):
 		status.Type = exceptionPrefix + "RavenException" // not a timeout, which clients may retry
-	case web.IsError[*database.TooManyLeasesError](err), web.IsError[*web.BodyMemoryError](err), web.IsError[*operation.BusyError](err), web.IsError[*executor.SharedMemoryLimitError](err):
+	case web.IsError[*database.TooManyLeasesError](err),
+		web.IsError[*web.BodyMemoryError](err),
+		web.IsError[*operation.BusyError](err),
+		web.IsError[*executor.SharedMemoryLimitError](err):
 		// Not 503, which would make clients treat the node as down.
 		status = web.ErrorStatus{Code: http.StatusTooManyRequests, Type: exceptionPrefix + "RavenException"}
 	case web.IsError[*throttle.BusyError](err):

@@ -41,7 +41,8 @@ func sharedTypes() []openapi.Type {
 			ChangeVector: string | null, LastModified: time | null, Collection: string | null, OriginalDocument: Document | null,
 			Debug: {Info: string[], Actions: any} | null}`},
 		{
-			Name: "Batch", Definition: `{Commands: {Type: string, Id?: string | null, ChangeVector?: string | null, ...}[], TransactionMode?: 'SingleNode' | 'ClusterWide' | null, ReadSet?: ReadSet | null}`,
+			Name:       "Batch",
+			Definition: `{Commands: {Type: string, Id?: string | null, ChangeVector?: string | null, ...}[], TransactionMode?: 'SingleNode' | 'ClusterWide' | null, ReadSet?: ReadSet | null}`,
 		},
 		{Name: "ReadSet", Description: "The data that the writer has read. The batch fails if any of it has changed.", Definition: `{State?: string | null,
 			Documents?: {Id: string, ChangeVector?: string | null}[] | null, Prefixes?: string[] | null, Collections?: string[] | null}`},
@@ -66,13 +67,17 @@ func sharedTypes() []openapi.Type {
 			CompareExchangeValueIncludes?: {[key]: {Key: string, Index: int, ChangeVector: string | null, Value: any}}}`},
 
 		{
-			Name: "RunningQueries", Description: "Queries that run, by database. IndexName is null until it is known; IsCut says that the text is longer, or that parameters are left out.",
+			Name: "RunningQueries",
+			Description: "Queries that run, by database. IndexName is null until it is known; IsCut says that " +
+				"the text is longer, or that parameters are left out.",
 			Definition: `{Results: {DatabaseName: string, RunningQueries: {QueryId: int, IndexName: string | null, StartTime: time, DurationInMs: int, IsStreaming: bool,
 			QueryInfo: {Query: string, QueryParameters: object | null, IsCut: bool}}[]}[]}`,
 		},
 
 		{
-			Name: "Upgrade", Description: "`Ready`: the cluster version can be raised. `Waiting`: some nodes have an `Obstacle`. `NewestVersion` of a node is 0 if it was not reached; `AllowedVersion` is 0 without a limit.",
+			Name: "Upgrade",
+			Description: "`Ready`: the cluster version can be raised. `Waiting`: some nodes have an `Obstacle`. " +
+				"`NewestVersion` of a node is 0 if it was not reached; `AllowedVersion` is 0 without a limit.",
 			Definition: `{ClusterVersion: int, NewestVersion: int, State: 'Done' | 'Ready' | 'Waiting', Text: string,
 			Nodes: {Tag: string, Build: string, NewestVersion: int, AllowedVersion: int, Obstacle: string}[]}`,
 		},
@@ -87,7 +92,8 @@ func sharedTypes() []openapi.Type {
 			Name: "Attachment", Definition: `{ChangeVector: string, ContentType: string, DocumentId: string, Hash: string, Name: string, Size: int}`,
 		},
 		{
-			Name: "Counter", Definition: `{DocumentId: string, CounterName: string, TotalValue: int, Etag: int, ChangeVector: string, CounterValues: {[copy]: int} | null}`,
+			Name:       "Counter",
+			Definition: `{DocumentId: string, CounterName: string, TotalValue: int, Etag: int, ChangeVector: string, CounterValues: {[copy]: int} | null}`,
 		},
 		{Name: "Counters", Definition: `{Counters: (Counter | null)[]}`},
 		{
@@ -95,7 +101,8 @@ func sharedTypes() []openapi.Type {
 			Definition: `{Entries: Entry[], From: time | null, To: time | null, TotalResults?: int, Includes?: {[id]: Document | null}}`,
 		},
 		{
-			Name: "Entry", Definition: `{Timestamp: time, Tag: string | null, Values: (number | 'NaN' | 'Infinity' | '-Infinity')[], IsRollup: bool, NodeValues?: {[copy]: (number | string)[]}}`,
+			Name:       "Entry",
+			Definition: `{Timestamp: time, Tag: string | null, Values: (number | 'NaN' | 'Infinity' | '-Infinity')[], IsRollup: bool, NodeValues?: {[copy]: (number | string)[]}}`,
 		},
 		{Name: "Policies", Definition: `{RawPolicy?: object | null, Policies?: object[] | null, Disabled?: bool, ...}`},
 		{
@@ -127,7 +134,8 @@ func sharedTypes() []openapi.Type {
 		{Name: "Decided", Description: "The index of the cluster's decision.", Definition: `{RaftCommandIndex: int}`},
 		{Name: "Size", Definition: `{SizeInBytes: int, HumaneSize: string}`},
 		{
-			Name: "DatabaseRecord", Definition: `{DatabaseName?: string, Disabled?: bool, Encrypted?: bool, Settings?: {[key]: string | null} | null, RestoredFrom?: RestoredFrom | null, ...}`,
+			Name:       "DatabaseRecord",
+			Definition: `{DatabaseName?: string, Disabled?: bool, Encrypted?: bool, Settings?: {[key]: string | null} | null, RestoredFrom?: RestoredFrom | null, ...}`,
 		},
 		{
 			Name: "ReplicaStatus", Definition: `'Ok' | 'NotResponding' | 'Faulted' | 'WaitingForResponse' | 'ChangeVectorNotMerged' | 'IndexNotUpToDate'`,
@@ -152,7 +160,8 @@ func sharedTypes() []openapi.Type {
 			Definition: `{Status: 'InProgress' | 'Completed' | 'Canceled' | 'Cancelled' | 'Faulted', Result: object | null, Progress: object | null}`,
 		},
 		{
-			Name: "Operations", Definition: `{Results: {Id: int, Kind: string, Description: string, StartTime: time, EndTime: time | null, Killed: bool, State: Operation}[]}`,
+			Name:       "Operations",
+			Definition: `{Results: {Id: int, Kind: string, Description: string, StartTime: time, EndTime: time | null, Killed: bool, State: Operation}[]}`,
 		},
 		{Name: "OperationId", Definition: `{Id: int, NodeTag: string}`},
 		{Name: "Begun", Definition: `{OperationId: int, OperationNodeTag: string}`},

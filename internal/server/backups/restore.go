@@ -213,7 +213,11 @@ func (r *restoration) abandon() (finished bool) {
 func (r *restoration) finalResult() RestoreResult {
 	result, origin := r.result, r.origin
 	result.DatabaseName, result.DatabaseID, result.Encrypted, result.Files, result.Bytes = r.name, r.id, r.encrypted, r.copied.Files, r.copied.Bytes
-	result.SourceDatabase, result.SourceDatabaseID, result.Timeline, result.Transaction, result.Time = origin.Database, origin.DatabaseID, origin.Timeline, origin.Transaction, origin.Time
+	result.SourceDatabase = origin.Database
+	result.SourceDatabaseID = origin.DatabaseID
+	result.Timeline = origin.Timeline
+	result.Transaction = origin.Transaction
+	result.Time = origin.Time
 	result.TasksOff, result.Notes = append([]string{}, result.TasksOff...), append([]string{}, result.Notes...)
 	point := plan.Point{Timeline: origin.Timeline, Tx: r.path.Point.Tx, Time: origin.Time, FileName: result.LastFileName}
 	result.Message = fmt.Sprintf("Restored %q from %s of database %q. Its tasks are off until you resume them.", r.name,

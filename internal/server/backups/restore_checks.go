@@ -123,7 +123,8 @@ func (r *restoration) chooseKeys(ctx context.Context) error {
 		return fmt.Errorf("the original was encrypted, so the restored database is too unless Encrypted is false, but %w", err)
 	case err != nil || r.request.ReplicationFactor <= 1 || r.service.security != nil:
 	case r.key == nil:
-		return restore.Invalidf("without TLS, nodes do not send each other keys: give an EncryptionKey, and store it on the nodes of the other replicas afterwards")
+		return restore.Invalidf("without TLS, nodes do not send each other keys: give an EncryptionKey, and " +
+			"store it on the nodes of the other replicas afterwards")
 	default:
 		r.addNotes(fmt.Sprintf(
 			"Without TLS, nodes do not send each other keys: store the database's key on the nodes of the other replicas (POST /admin/secrets?name=%s).",

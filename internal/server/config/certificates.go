@@ -61,17 +61,24 @@ func certificateSettings() []Setting {
 	}
 	return slices.Concat(
 		[]Setting{
-			textSetting(prefix+"Path", "PFX or PEM file with a [server certificate](certificates.md) and its key. Reloaded when it changes.", func(c *Certificates) *string { return &c.Path }),
+			textSetting(prefix+"Path", "PFX or PEM file with a [server certificate](certificates.md) and its "+
+				"key. Reloaded when it changes.",
+				func(c *Certificates) *string { return &c.Path }),
 			{
 				Key: prefix + "Password", Class: Loud, Type: Secret, Doc: "Password of the PFX file.",
 				store: func(c *Config, v value) { c.Certificates.Password = v.text },
 			},
 		},
 		programSettings("Password", "Program that prints that password.", func(c *Certificates) *subprocess.Program { return &c.PasswordProgram }),
-		programSettings("Load", "Program that prints a server certificate and its key. Runs at startup and every hour.", func(c *Certificates) *subprocess.Program { return &c.Load }),
-		programSettings("Renew", "Program that prints a server certificate for all nodes. Runs every hour on the leader.", func(c *Certificates) *subprocess.Program { return &c.Renew }),
-		programSettings("Change", "Program that receives a replaced server certificate on standard input, as a PFX file in base64.", func(c *Certificates) *subprocess.Program { return &c.Change }),
-		programSettings("Dns", "Program that sets and removes TXT records for ACME (DNS-01).", func(c *Certificates) *subprocess.Program { return &c.ACME.Hook }),
+		programSettings("Load", "Program that prints a server certificate and its key. Runs at startup and every hour.",
+			func(c *Certificates) *subprocess.Program { return &c.Load }),
+		programSettings("Renew", "Program that prints a server certificate for all nodes. Runs every hour on the leader.",
+			func(c *Certificates) *subprocess.Program { return &c.Renew }),
+		programSettings("Change",
+			"Program that receives a replaced server certificate on standard input, as a PFX file in base64.",
+			func(c *Certificates) *subprocess.Program { return &c.Change }),
+		programSettings("Dns", "Program that sets and removes TXT records for ACME (DNS-01).",
+			func(c *Certificates) *subprocess.Program { return &c.ACME.Hook }),
 		[]Setting{
 			{
 				Key: prefix + "Exec.TimeoutInSec", Class: Loud, Type: Int, Unit: Seconds, Default: "30", Min: 1,
@@ -85,7 +92,9 @@ func certificateSettings() []Setting {
 					}
 				},
 			},
-			listSetting(prefix+"Dns.Resolvers", "IP addresses of DNS servers that must all have a TXT record before the authority checks it, separated by `;`. Default: the system's resolver.",
+			listSetting(prefix+"Dns.Resolvers",
+				"IP addresses of DNS servers that must all have a TXT record before the authority checks it, "+
+					"separated by `;`. Default: the system's resolver.",
 				func(c *Certificates) *[]string { return &c.ACME.Resolvers }),
 			{
 				Key: prefix + "Dns.TimeoutInSec", Class: Loud, Type: Int, Unit: Seconds, Default: "120", Min: 1,
@@ -96,19 +105,30 @@ func certificateSettings() []Setting {
 				Key: "AcmeUrl", Class: Loud, Type: Text, Default: LetsEncryptURL, Doc: "ACME directory for `Setup.Mode=LetsEncrypt`.",
 				store: func(c *Config, v value) { c.Certificates.ACME.Directory = v.text },
 			},
-			listSetting(prefix+"LetsEncrypt.Names", "DNS names of the public certificate, separated by `;`. Wildcards are allowed. Default: the host of `PublicServerUrl`.",
+			listSetting(prefix+"LetsEncrypt.Names",
+				"DNS names of the public certificate, separated by `;`. Wildcards are allowed. Default: the host "+
+					"of `PublicServerUrl`.",
 				func(c *Certificates) *[]string { return &c.ACME.Names }),
 			textSetting(prefix+"LetsEncrypt.Email", "Contact address for a new ACME account.", func(c *Certificates) *string { return &c.ACME.Email }),
-			textSetting(prefix+"LetsEncrypt.Profile", "Certificate profile of the authority, such as `shortlived`.", func(c *Certificates) *string { return &c.ACME.Profile }),
-			textSetting(prefix+"LetsEncrypt.HttpAddress", "Address that answers HTTP-01 challenges and nothing else, such as `:80`.", func(c *Certificates) *string { return &c.ACME.HTTPAddress }),
-			textSetting(prefix+"LetsEncrypt.CaPath", "PEM file with the root certificate of a private ACME server.", func(c *Certificates) *string { return &c.ACME.CAPath }),
-			listSetting("Security.WellKnownCertificates.Admin", "SHA-1 or SHA-256 thumbprints of client certificates that are cluster administrators on this node, separated by `;`.",
+			textSetting(prefix+"LetsEncrypt.Profile", "Certificate profile of the authority, such as `shortlived`.",
+				func(c *Certificates) *string { return &c.ACME.Profile }),
+			textSetting(prefix+"LetsEncrypt.HttpAddress",
+				"Address that answers HTTP-01 challenges and nothing else, such as `:80`.",
+				func(c *Certificates) *string { return &c.ACME.HTTPAddress }),
+			textSetting(prefix+"LetsEncrypt.CaPath", "PEM file with the root certificate of a private ACME server.",
+				func(c *Certificates) *string { return &c.ACME.CAPath }),
+			listSetting("Security.WellKnownCertificates.Admin",
+				"SHA-1 or SHA-256 thumbprints of client certificates that are cluster administrators on this "+
+					"node, separated by `;`.",
 				func(c *Certificates) *[]string { return &c.AdminThumbprints }),
-			listSetting("Security.WellKnownIssuers.Admin", "Authorities whose client certificates are all cluster administrators on this node: files or base64, separated by `;`.",
+			listSetting("Security.WellKnownIssuers.Admin",
+				"Authorities whose client certificates are all cluster administrators on this node: files or "+
+					"base64, separated by `;`.",
 				func(c *Certificates) *[]string { return &c.AdminIssuers }),
 			{
 				Key: "Security.TlsCipherSuites", Class: Loud, Type: Text,
-				Doc: "IANA names of the cipher suites for TLS 1.2, separated by `;`. Default: all with ECDHE and AEAD. Those of TLS 1.3 are always enabled; list only them to disable TLS 1.2.",
+				Doc: "IANA names of the cipher suites for TLS 1.2, separated by `;`. Default: all with ECDHE and " +
+					"AEAD. Those of TLS 1.3 are always enabled; list only them to disable TLS 1.2.",
 			},
 			{
 				Key: "Security.DisableHsts", Class: Local, Type: Bool, Default: "false",
@@ -117,7 +137,8 @@ func certificateSettings() []Setting {
 			},
 			{
 				Key: "Security.SecretsDirectory", Class: Local, Type: Text,
-				Doc:   "Directory with one file for each secret, such as `/run/secrets`. Used for names that are not in the secret store, also on an unsecured server.",
+				Doc: "Directory with one file for each secret, such as `/run/secrets`. Used for names that are " +
+					"not in the secret store, also on an unsecured server.",
 				store: func(c *Config, v value) { c.SecretsDir = v.text },
 			},
 			{
@@ -127,7 +148,9 @@ func certificateSettings() []Setting {
 			},
 			{
 				Key: "Outgoing.AllowedHosts", Class: Loud, Type: Text,
-				Doc: "Limit outgoing connections to these names (`*.example.com`), addresses and networks (`10.0.0.0/8`), separated by `;`. Link-local and cloud metadata addresses are always refused.",
+				Doc: "Limit outgoing connections to these names (`*.example.com`), addresses and networks " +
+					"(`10.0.0.0/8`), separated by `;`. Link-local and cloud metadata addresses are always " +
+					"refused.",
 			},
 		},
 	)

@@ -88,7 +88,8 @@ func (e *ExposureError) Error() string {
 			e.Needed)
 		return b.String()
 	}
-	fmt.Fprintf(&b, "Start it with --secure and an https address, bind %s to http://127.0.0.1:8080 or another loopback address, or, if that network is protected by other means, "+
+	fmt.Fprintf(&b, "Start it with --secure and an https address, bind %s to http://127.0.0.1:8080 or another "+
+		"loopback address, or, if that network is protected by other means, "+
 		"set Security.UnsecuredAccessAllowed=%s (now %s)", e.Key, e.Needed, e.Allowed)
 	return b.String()
 }

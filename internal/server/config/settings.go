@@ -19,12 +19,15 @@ func serverSettings() []Setting {
 	return []Setting{
 		{
 			Key: "ServerUrl", Class: Loud, Type: Endpoints, Default: "http://127.0.0.1:8080",
-			Doc:   "Addresses to listen on, separated by `;`. Those with `https` use TLS and authentication. Port 0 takes a free port. `localhost` and the default listen on both 127.0.0.1 and ::1.",
+			Doc: "Addresses to listen on, separated by `;`. Those with `https` use TLS and authentication. " +
+				"Port 0 takes a free port. `localhost` and the default listen on both 127.0.0.1 and ::1.",
 			store: func(c *Config, v value) { c.ServerURLs = v.endpoints },
 		},
 		{
 			Key: "ServerUrl.Tcp", Class: Loud, Type: Endpoints,
-			Doc:   "Address for connections of other nodes and of TCP subscription workers. Default: the host of `ServerUrl` with a free port, which is kept as long as nobody else takes it. A secured node uses its https port. A plain number sets only the port.",
+			Doc: "Address for connections of other nodes and of TCP subscription workers. Default: the host of " +
+				"`ServerUrl` with a free port, which is kept as long as nobody else takes it. A secured node " +
+				"uses its https port. A plain number sets only the port.",
 			store: func(c *Config, v value) { c.TCPURLs = v.endpoints },
 		},
 		{
@@ -50,8 +53,11 @@ func serverSettings() []Setting {
 		{
 			Key: "Setup.Mode", Class: Loud, Type: Choice, Default: "None",
 			Choices: []string{"None", "Initial", "LetsEncrypt", "Secured", "Unsecured"},
-			Doc:     "`Secured`, or `rookery serve --secure`, requires TLS, and makes `https://0.0.0.0:8080` the default address. `LetsEncrypt` also orders a [public certificate](certificates.md), and agrees to the authority's terms of service. There is no setup wizard: `None`, `Initial` and `Unsecured` all start the server directly.",
-			store:   func(c *Config, v value) { c.Security.Required = v.text == "Secured" },
+			Doc: "`Secured`, or `rookery serve --secure`, requires TLS, and makes `https://0.0.0.0:8080` the " +
+				"default address. `LetsEncrypt` also orders a [public certificate](certificates.md), and agrees " +
+				"to the authority's terms of service. There is no setup wizard: `None`, `Initial` and " +
+				"`Unsecured` all start the server directly.",
+			store: func(c *Config, v value) { c.Security.Required = v.text == "Secured" },
 		},
 		{
 			Key: "Databases.MaxConcurrentLoads", Class: Local, Type: Int, Default: "8", Min: 1, Max: 1024,
@@ -70,13 +76,16 @@ func serverSettings() []Setting {
 		},
 		{
 			Key: "Replication.MaxHeldTombstones", Class: Silent, Type: Int, Default: "1000000", Min: 0, Max: math.MaxInt64,
-			Doc: "Maximum number of tombstones that a replica keeps for another replica that is disconnected, and for a subscription that delivers deletes. A replica that is away longer is compared with the others when " +
+			Doc: "Maximum number of tombstones that a replica keeps for another replica that is disconnected, " +
+				"and for a subscription that delivers deletes. A replica that is away longer is compared with " +
+				"the others when " +
 				"it returns: it loses the documents that were deleted in the meantime and keeps its own changes.",
 			store: func(c *Config, v value) { c.HeldTombstonesMax = v.number },
 		},
 		{
 			Key: "Http.StalledClientTimeoutInSec", Class: Silent, Type: Int, Unit: Seconds, Default: "120", Min: 1, Max: 86_400,
-			Doc: "Disconnect a client that accepts nothing of a response, or sends nothing of a request body, for this long. Slow clients that make progress are not " +
+			Doc: "Disconnect a client that accepts nothing of a response, or sends nothing of a request body, " +
+				"for this long. Slow clients that make progress are not " +
 				"affected, nor are bulk inserts, imports and the changes feed.",
 			store: func(c *Config, v value) { c.StalledClientTimeout = v.duration() },
 		},
@@ -116,7 +125,8 @@ func storageSettings() []Setting {
 		{
 			Key: "Storage.MaxHeldBackInMb", Class: Local, Type: Int, Unit: Mebibytes, Default: "512", Min: 16,
 			Max: 1 << 20, PerDatabase: true,
-			Doc: "While a client reads a long response or an open snapshot, the journals of newer writes stay on the disk. A reader that holds back more than this " +
+			Doc: "While a client reads a long response or an open snapshot, the journals of newer writes stay on " +
+				"the disk. A reader that holds back more than this " +
 				"is ended, and one that holds back 1/16 of it if the disk is full.",
 			store: func(c *Config, v value) { c.Storage.RetainedBytesMax = v.scaled },
 		},
@@ -141,12 +151,14 @@ func clusterSettings() []Setting {
 		},
 		{
 			Key: "Cluster.Join", Class: Loud, Type: Endpoints,
-			Doc:   "URL of any node of a cluster that this node joins. It must have no databases yet. Ignored once it is in a cluster with other nodes. `rookery serve --join URL` sets it.",
+			Doc: "URL of any node of a cluster that this node joins. It must have no databases yet. Ignored " +
+				"once it is in a cluster with other nodes. `rookery serve --join URL` sets it.",
 			store: func(c *Config, v value) { c.Cluster.Join = firstURL(v.endpoints) },
 		},
 		{
 			Key: "Cluster.Token", Class: Loud, Type: Secret,
-			Doc:   "Join token of the secured cluster at `Cluster.Join`. Ignored once the node is a member. `rookery serve --token TOKEN` sets it, and `--token -` reads it from standard input.",
+			Doc: "Join token of the secured cluster at `Cluster.Join`. Ignored once the node is a member. " +
+				"`rookery serve --token TOKEN` sets it, and `--token -` reads it from standard input.",
 			store: func(c *Config, v value) { c.Cluster.Token = v.text },
 		},
 		{
@@ -189,7 +201,8 @@ func clusterSettings() []Setting {
 		},
 		{
 			Key: "Cluster.MaximalAllowedClusterVersion", Class: Silent, Type: Int, Min: 1, Max: math.MaxInt32, lenient: true,
-			Doc:   "Highest [cluster version](upgrading.md#cluster-version) that this node agrees to switch to. Set it to keep the way back to an older build open. Default: no limit.",
+			Doc: "Highest [cluster version](upgrading.md#cluster-version) that this node agrees to switch to. " +
+				"Set it to keep the way back to an older build open. Default: no limit.",
 			store: func(c *Config, v value) { c.Cluster.VersionMax = int(v.number) },
 		},
 	}

@@ -22,12 +22,14 @@ func backupSettings() []Setting {
 	return []Setting{
 		{
 			Key: "Backup.LocalRootPath", Class: Loud, Type: Text,
-			Doc:   "Directory that all local [backup](backup.md) folders must be in. Relative folders start there. Without it, only operators may choose a folder.",
+			Doc: "Directory that all local [backup](backup.md) folders must be in. Relative folders start " +
+				"there. Without it, only operators may choose a folder.",
 			store: func(c *Config, v value) { c.Backup.LocalRoot = v.text },
 		},
 		{
 			Key: "Backup.TempPath", Class: Local, Type: Text,
-			Doc:   "Directory for restore drills and for logical backups before their upload. It needs room for a copy of the largest database, and no other server may use it. Default: `DataDir`.",
+			Doc: "Directory for restore drills and for logical backups before their upload. It needs room for " +
+				"a copy of the largest database, and no other server may use it. Default: `DataDir`.",
 			store: func(c *Config, v value) { c.Backup.TempDir = v.text },
 		},
 		{
@@ -53,7 +55,8 @@ func backupSettings() []Setting {
 		},
 		{
 			Key: "Backup.WarnAfterInHrs", Class: Local, Type: Int, Unit: Hours, Default: "168", Max: 100_000, lenient: true,
-			Doc:   "Warn about a database when no restore drill has passed for this long. 0 turns this warning off, and that about databases without a backup task.",
+			Doc: "Warn about a database when no restore drill has passed for this long. 0 turns this warning " +
+				"off, and that about databases without a backup task.",
 			store: func(c *Config, v value) { c.Backup.WarnAfter = v.duration() },
 		},
 	}

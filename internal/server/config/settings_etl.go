@@ -48,7 +48,8 @@ func etlSettings() []Setting {
 		},
 		{
 			Key: "Etl.ProcessHealthStatusFailedThreshold", Class: Local, Type: Text, Default: "0.9",
-			Doc:   "An ETL task [pauses](etl.md#failed-documents) when more than this share of its last 500 documents has failed. A value that is not above 0 and at most 1 means 0.9.",
+			Doc: "An ETL task [pauses](etl.md#failed-documents) when more than this share of its last 500 " +
+				"documents has failed. A value that is not above 0 and at most 1 means 0.9.",
 			store: func(c *Config, v value) { c.ETL.FailedThreshold = parseFraction(v.text, 0.9) },
 		},
 		{

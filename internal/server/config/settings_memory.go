@@ -14,7 +14,8 @@ func memorySettings() []Setting {
 	return []Setting{
 		{
 			Key: "Memory.LimitInMb", Class: Local, Type: Int, Unit: Mebibytes, Min: 16, Max: 1 << 24,
-			Doc: "Memory limit of the server. Default: the cgroup limit or the physical memory. Caches scale with it, and the garbage collector keeps the heap " +
+			Doc: "Memory limit of the server. Default: the cgroup limit or the physical memory. Caches scale " +
+				"with it, and the garbage collector keeps the heap " +
 				"below 85% of it unless `GOMEMLIMIT` is set.",
 			store: func(c *Config, v value) { c.Memory.LimitBytes = v.scaled },
 		},

@@ -32,15 +32,20 @@ func observerSettings() []Setting {
 			func(o *Observer) *time.Duration { return &o.CheckEvery }),
 		millisSetting("Cluster.SupervisorSamplePeriodInMs", "500", "How often the observer looks at the database groups while none is changing.",
 			func(o *Observer) *time.Duration { return &o.DecideEvery }),
-		millisSetting("Cluster.ReceiveFromWorkerTimeoutInMs", "5000", "Age at which the observer ignores a node's last report, and the node is suspect. Values below 3000 count as 3000.",
+		millisSetting("Cluster.ReceiveFromWorkerTimeoutInMs", "5000",
+			"Age at which the observer ignores a node's last report, and the node is suspect. Values below 3000 "+
+				"count as 3000.",
 			func(o *Observer) *time.Duration { return &o.SuspectAfter }),
-		secondsSetting("Cluster.StatsStabilizationTimeInSec", "5", "How long a node that was away must respond until it is back, and how long a new leader waits before it demotes or replaces a replica.",
+		secondsSetting("Cluster.StatsStabilizationTimeInSec", "5",
+			"How long a node that was away must respond until it is back, and how long a new leader waits before "+
+				"it demotes or replaces a replica.",
 			func(o *Observer) *time.Duration { return &o.Stabilization }),
 		secondsSetting("Cluster.TimeBeforeRotatingPreferredNodeInSec", "5", "Downtime after which the preferred member moves to the end of the list.",
 			func(o *Observer) *time.Duration { return &o.RotateAfter }),
 		secondsSetting("Cluster.TimeBeforeMovingToRehabInSec", "60", "Downtime after which a member moves to rehab.",
 			func(o *Observer) *time.Duration { return &o.RehabAfter }),
-		secondsSetting("Cluster.TimeBeforeAddingReplicaInSec", "900", "Downtime after which another node takes over a replica, if the database has dynamic node distribution.",
+		secondsSetting("Cluster.TimeBeforeAddingReplicaInSec", "900",
+			"Downtime after which another node takes over a replica, if the database has dynamic node distribution.",
 			func(o *Observer) *time.Duration { return &o.ReplaceAfter }),
 		{
 			Key: "Cluster.MaxChangeVectorDistance", Class: Silent, Type: Int, Default: "10000", Min: 1, Max: math.MaxInt64,

@@ -204,7 +204,8 @@ func (s *Service) checkReplica(ctx context.Context, progress *DrainProgress, d *
 
 // addWaiting lists d with a status, and adds a reason why the node is not safe to stop.
 func (p *DrainProgress) addWaiting(d *state.Database, status, reason string) {
-	p.Databases, p.Waiting = append(p.Databases, DrainedDatabase{Name: d.Name, State: status}), append(p.Waiting, fmt.Sprintf("database %q: %s", d.Name, reason))
+	p.Databases = append(p.Databases, DrainedDatabase{Name: d.Name, State: status})
+	p.Waiting = append(p.Waiting, fmt.Sprintf("database %q: %s", d.Name, reason))
 }
 
 // addWarning lists d with a status, and adds a warning, which does not affect SafeToStop.

@@ -205,7 +205,13 @@ func (hs *healthSampler) readDatabase(rep *Replica, report *gossip.Record) (samp
 	sample.slowIO, sample.Links = stats.SlowIO, nil
 	report.Load.PendingWrites += rep.DB.WritesQueued()
 	for _, linkState := range rep.Links.States() {
-		link := gossip.Link{To: linkState.Tag, IsDown: !linkState.Connected, Items: linkState.Behind.Items, Bytes: linkState.Behind.Bytes, Lag: linkState.Behind.Duration}
+		link := gossip.Link{
+			To:     linkState.Tag,
+			IsDown: !linkState.Connected,
+			Items:  linkState.Behind.Items,
+			Bytes:  linkState.Behind.Bytes,
+			Lag:    linkState.Behind.Duration,
+		}
 		link.Relays = linkState.IsRelaying
 		if linkState.Err != nil {
 			link.Error = linkState.Err.Error()

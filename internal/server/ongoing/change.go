@@ -147,7 +147,8 @@ func (c *Change) findReplaced(d *state.Database, kind state.OngoingKind) (old st
 	switch {
 	case c.ID != 0:
 		if old, err = (taskconfig.Ref{Kind: c.Kind, ID: c.ID}).FindOngoing(d); err != nil &&
-			slices.ContainsFunc(taskconfig.InactiveTasks(d, kind.RecordProperty), func(inactive taskconfig.InactiveTask) bool { return inactive.TaskID == c.ID }) {
+			slices.ContainsFunc(taskconfig.InactiveTasks(d, kind.RecordProperty),
+				func(inactive taskconfig.InactiveTask) bool { return inactive.TaskID == c.ID }) {
 			err = nil // the new task replaces an inactive task in the database record
 		}
 	case c.Replace || c.Kind == state.HubKind:

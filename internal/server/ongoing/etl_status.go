@@ -86,7 +86,11 @@ func addETLDetails(bound boundTask, status job.TaskStatus, details *Details) {
 		return
 	}
 	aggregate := etl.Aggregate(transforms)
-	details.Status, details.Reason, details.NextTry, details.Guarantee, details.Note = string(aggregate.State), aggregate.Reason, aggregate.NextTry, aggregate.Guarantee, aggregate.Note
+	details.Status = string(aggregate.State)
+	details.Reason = aggregate.Reason
+	details.NextTry = aggregate.NextTry
+	details.Guarantee = aggregate.Guarantee
+	details.Note = aggregate.Note
 	if bound.replica != nil {
 		details.DeadLetters, details.HeldTombstones = new(int64(aggregate.DeadLetters)), &aggregate.HeldTombstones
 	}

@@ -171,7 +171,8 @@ func (l *outgoingLink) runSession(ctx context.Context) (duration time.Duration, 
 	session.Link, session.Address, session.Established = linkName(l.def), conn.URL, func() { close(established) }
 	result := make(chan error, 1)
 	go func() {
-		result <- l.replica.external.run(ctx, l.service, l.checkUnchanged, func(ctx context.Context) error { return l.replica.Links.Exchange(ctx, conn, session) })
+		result <- l.replica.external.run(ctx, l.service, l.checkUnchanged,
+			func(ctx context.Context) error { return l.replica.Links.Exchange(ctx, conn, session) })
 	}()
 	select {
 	case <-established:

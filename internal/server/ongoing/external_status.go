@@ -143,5 +143,8 @@ func addSinkProperties(bound boundTask, status job.TaskStatus, properties map[st
 
 func addHubProperties(bound boundTask, _ job.TaskStatus, properties map[string]any) {
 	def, _ := repldef.ParseHub(bound.def.Definition) // validated when the task was put
-	properties["Mode"], properties["DelayReplicationFor"], properties["DestinationUrl"], properties["DestinationDatabase"] = def.Mode, timeSpan(def.Delay.Duration()), nil, nil
+	properties["Mode"] = def.Mode
+	properties["DelayReplicationFor"] = timeSpan(def.Delay.Duration())
+	properties["DestinationUrl"] = nil
+	properties["DestinationDatabase"] = nil
 }

@@ -70,7 +70,8 @@ func (s *Service) SignIn(ctx context.Context, source, text string) (cookie strin
 		return "", caller, s.failLogin(ctx, source, "", errcode.KeyFormat.Errorf("this is not an API key"))
 	}
 	public := key.Public()
-	secrets, caller, err := s.completeLogin(ctx, source, key.ID, access.ViaSession, func(r *keyRecord) bool { return subtle.ConstantTimeCompare(public, r.Public) == 1 })
+	secrets, caller, err := s.completeLogin(ctx, source, key.ID, access.ViaSession,
+		func(r *keyRecord) bool { return subtle.ConstantTimeCompare(public, r.Public) == 1 })
 	if err != nil {
 		return "", caller, err
 	}

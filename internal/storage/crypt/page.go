@@ -11,7 +11,8 @@ import (
 //
 // run must be a whole page or a whole overflow run, that is, page.RunLen(run) pages.
 func (k *Keys) SealPage(run []byte, nonce [NonceBytes]byte) {
-	invariant.Assert(len(run) >= page.SizeBytes && len(run) == page.RunLen(run)*page.SizeBytes, "cannot seal %d bytes, which are not a complete page or overflow run", len(run))
+	invariant.Assert(len(run) >= page.SizeBytes && len(run) == page.RunLen(run)*page.SizeBytes,
+		"cannot seal %d bytes, which are not a complete page or overflow run", len(run))
 	copy(page.Nonce(run), nonce[:])
 	k.seal(&k.pages, uint64(page.Number(run)), page.Payload(run), page.MAC(run), page.Nonce(run), run[:associatedBytes])
 }

@@ -291,7 +291,12 @@ func (s *shipper) holdFirstAvailable(points []storage.LogPoint, minTx storage.Tx
 func (s *shipper) resumeAt(listing *targetListing, hold *storage.LogHold, resumePoint, end storage.LogPoint) {
 	s.runner.mu.Lock()
 	defer s.runner.mu.Unlock()
-	s.timeline, s.hold, s.position, s.shippedUntil, s.logBytes, s.contiguousAfter = listing.timeline, hold, resumePoint, resumePoint.Time, listing.log.bytes, resumePoint.Tx
+	s.timeline = listing.timeline
+	s.hold = hold
+	s.position = resumePoint
+	s.shippedUntil = resumePoint.Time
+	s.logBytes = listing.log.bytes
+	s.contiguousAfter = resumePoint.Tx
 	if s.verifiedTx, s.clusterIndex = 0, 0; listing.timeline != s.runner.state.Timeline {
 		return
 	}

@@ -35,7 +35,8 @@ func Pairs(text string) (pairs []Pair, err error) {
 		}
 		n := strings.IndexAny(text[pos:], "=;")
 		if n <= 0 || text[pos+n] == ';' {
-			return nil, Invalidf("ConnectionString has no key=value at byte %d: write it like Host=db;Database=dw, with quotes around a value that has a semicolon",
+			return nil, Invalidf("ConnectionString has no key=value at byte %d: write it like "+
+				"Host=db;Database=dw, with quotes around a value that has a semicolon",
 				pos+1)
 		}
 		p := Pair{Key: strings.TrimSpace(text[pos : pos+n]), from: skipChars(text, pos+n+1, whitespace)}

@@ -34,7 +34,9 @@ func (r *Runner) Check(ctx context.Context, task Task) (reports []Report, err er
 		if dest.close(); err != nil {
 			report = load.Report{Error: err.Error()}
 		}
-		report.Error, report.Note, report.Missing = task.Connection.RedactText(report.Error), task.Connection.RedactText(report.Note), append([]string{}, report.Missing...)
+		report.Error = task.Connection.RedactText(report.Error)
+		report.Note = task.Connection.RedactText(report.Note)
+		report.Missing = append([]string{}, report.Missing...)
 		for i, text := range report.Missing {
 			report.Missing[i] = task.Connection.RedactText(text)
 		}

@@ -38,7 +38,8 @@ type Status struct {
 	Batches   []BatchStats // the most recent batches, oldest first
 }
 
-const missedDeletesNote = "The task was more deletes behind than Replication.MaxHeldTombstones, so the destination may keep rows of deleted documents. Empty it, and reset the task."
+const missedDeletesNote = "The task was more deletes behind than Replication.MaxHeldTombstones, so the " +
+	"destination may keep rows of deleted documents. Empty it, and reset the task."
 
 // Status returns the status of each transform of a task at a position. It reads for a few
 // milliseconds per transform.

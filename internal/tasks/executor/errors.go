@@ -35,7 +35,8 @@ type TooManyMatchesError struct{ Count int64 }
 func (*TooManyMatchesError) Kind() fault.Kind { return fault.TooLarge }
 
 func (e *TooManyMatchesError) Error() string {
-	return fmt.Sprintf("the query matches more than %d documents, whose IDs exceed the memory limit of one operation: add a limit or a narrower condition, and repeat the operation",
+	return fmt.Sprintf("the query matches more than %d documents, whose IDs exceed the memory limit of one "+
+		"operation: add a limit or a narrower condition, and repeat the operation",
 		e.Count)
 }
 
@@ -46,6 +47,7 @@ type SharedMemoryLimitError struct{}
 func (*SharedMemoryLimitError) Kind() fault.Kind { return fault.Unavailable }
 
 func (*SharedMemoryLimitError) Error() string {
-	return fmt.Sprintf("the running operations together need more than %d MiB for document IDs: nothing was changed, retry when other operations have completed",
+	return fmt.Sprintf("the running operations together need more than %d MiB for document IDs: nothing was "+
+		"changed, retry when other operations have completed",
 		sharedMatchBytesMax>>20)
 }

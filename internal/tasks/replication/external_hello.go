@@ -85,7 +85,8 @@ func negotiate(local *hello, session *Session, text []byte) (agreed agreement, e
 		}
 	}
 	if remote.GroupID == local.GroupID || remote.Replica == local.Replica {
-		return agreed, refusedf("both sides are the same database, or one runs on a copy of the other's files: name another database, or restore a backup instead of copying files")
+		return agreed, refusedf("both sides are the same database, or one runs on a copy of the other's files: " +
+			"name another database, or restore a backup instead of copying files")
 	}
 	if agreed.outFlow, err = intersectFlows(session.Send, remote.Receive); err != nil {
 		return agreed, err

@@ -203,7 +203,8 @@ func (r *externalReader) passCheckpoints(last int64) {
 		if checkpoint.etag < last {
 			checkpoint.needsEtag = last
 		}
-		r.pendingCheckpoints, r.passedCheckpoints = r.pendingCheckpoints[1:], append(r.passedCheckpoints[:min(len(r.passedCheckpoints), inFlightMax)], checkpoint)
+		r.pendingCheckpoints = r.pendingCheckpoints[1:]
+		r.passedCheckpoints = append(r.passedCheckpoints[:min(len(r.passedCheckpoints), inFlightMax)], checkpoint)
 	}
 }
 

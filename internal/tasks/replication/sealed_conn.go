@@ -33,7 +33,8 @@ const (
 )
 
 // errKeyMismatch ends a session with a replica that has a different key.
-var errKeyMismatch = errors.New("the replicas of this encrypted database have different keys, or messages were changed on their way: store the same key on all nodes")
+var errKeyMismatch = errors.New("the replicas of this encrypted database have different keys, or messages were " +
+	"changed on their way: store the same key on all nodes")
 
 // errRedacted replaces the errors of an encrypted database, because refusals are sent in plaintext
 // and must not reveal details.

@@ -70,6 +70,7 @@ type BatchExpiredError struct{ Name, Batch string }
 func (e *BatchExpiredError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *BatchExpiredError) Error() string {
-	return fmt.Sprintf("batch %.64q of subscription %q is not in flight: its visibility timeout has passed, its worker has left, or the subscription has moved. Its documents are delivered again",
+	return fmt.Sprintf("batch %.64q of subscription %q is not in flight: its visibility timeout has passed, its "+
+		"worker has left, or the subscription has moved. Its documents are delivered again",
 		e.Batch, e.Name)
 }

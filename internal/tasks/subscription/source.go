@@ -27,7 +27,8 @@ func (s source) feedSource() feed.Source {
 // that write is delivered. The document is thus delivered once, and takes no memory while it waits.
 func (s source) appendItem(dst []byte, matches *query.MatchBatch, r *feed.Row) ([]byte, query.Match, error) {
 	switch {
-	case r.Deleted && (!s.options.Deletes || s.matcher.Collection() == "" && !s.matcher.CoversCollection(r.Collection)), !r.Deleted && s.options.Delayed && docstore.HasRefreshDate(r.Data):
+	case r.Deleted && (!s.options.Deletes || s.matcher.Collection() == "" && !s.matcher.CoversCollection(r.Collection)),
+		!r.Deleted && s.options.Delayed && docstore.HasRefreshDate(r.Data):
 		return dst, query.Match{}, nil
 	case s.matcher.Revisions():
 		return matches.AppendRevision(dst, r.Previous, &r.Document)

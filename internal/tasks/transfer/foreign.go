@@ -55,7 +55,8 @@ func (k *sourceKeys) addNotes(s *fileState) {
 	}
 	if k.field != "" {
 		s.notes = append(s.notes,
-			fmt.Sprintf("the documents have a field %q, but got generated IDs; to keep their keys, delete them and import the file again with %[1]q as the ID field",
+			fmt.Sprintf("the documents have a field %q, but got generated IDs; to keep their keys, delete them "+
+				"and import the file again with %[1]q as the ID field",
 				k.field))
 	}
 }

@@ -56,11 +56,13 @@ func (o *outcomeCounter) warnings(suggestedCollection string) (list []string) {
 		list = append(list, fmt.Sprintf("documents without a collection go into @empty (%d): %s", o.noCollection, advice))
 	}
 	if o.DuplicateCount > 0 {
-		list = append(list, fmt.Sprintf("IDs occur more than once in the file, and only the last document with each is kept (repeats: %d, the first is %s): check the ID field",
+		list = append(list, fmt.Sprintf("IDs occur more than once in the file, and only the last document with "+
+			"each is kept (repeats: %d, the first is %s): check the ID field",
 			o.DuplicateCount, o.firstDuplicate))
 	}
 	if o.moved > 0 {
-		list = append(list, fmt.Sprintf("documents replace those of another collection that have the same ID (%d, the first is %s): an ID prefix keeps collections apart",
+		list = append(list, fmt.Sprintf("documents replace those of another collection that have the same ID "+
+			"(%d, the first is %s): an ID prefix keeps collections apart",
 			o.moved, o.firstMoved))
 	}
 	return list

@@ -25,7 +25,9 @@ func Check(w *state.Webhook) error {
 		}
 	case u.User != nil:
 		return &state.InvalidCommandError{
-			Field: "Webhook.Url", Reason: "contains a user name or password, which would be stored unencrypted: set SecretName and verify the signature instead",
+			Field: "Webhook.Url",
+			Reason: "contains a user name or password, which would be stored unencrypted: set SecretName and " +
+				"verify the signature instead",
 		}
 	case strings.HasPrefix(w.SecretName, secretPrefix):
 		return &state.InvalidCommandError{Field: "Webhook.SecretName", Reason: isSecretValue}

@@ -28,7 +28,8 @@ func loadSigningKeys(secrets redact.Source, names ...string) (keys [][]byte, err
 		text, hasPrefix := strings.CutPrefix(strings.TrimSpace(secret.Reveal()), secretPrefix)
 		key, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(text, "="))
 		if !hasPrefix || err != nil || len(key) < keyBytesMin {
-			return nil, fmt.Errorf("cannot sign the webhook: secret %q is not %s followed by %d or more bytes in base64: create one with echo \"%[2]s$(openssl rand -base64 32)\"",
+			return nil, fmt.Errorf("cannot sign the webhook: secret %q is not %s followed by %d or more bytes in "+
+				"base64: create one with echo \"%[2]s$(openssl rand -base64 32)\"",
 				name, secretPrefix, keyBytesMin)
 		}
 		keys = append(keys, key)

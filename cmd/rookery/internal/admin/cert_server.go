@@ -38,7 +38,8 @@ func serverCertCommands() []*cobra.Command {
 		cli.Requires(access.AdminCluster, "POST /admin/certificates/replace-cluster-cert", &cobra.Command{
 			Use: "replace URL FILE", Short: "Replace the certificate that all nodes show to clients",
 			Args: cobra.ExactArgs(2), RunE: replaceServerCertificate,
-			Long: "Replace the certificate that all nodes show to clients. FILE is PFX or PEM, with the key.\nSet ROOKERY_Security_Certificate_Password if it has a password.",
+			Long: "Replace the certificate that all nodes show to clients. FILE is PFX or PEM, with the " +
+				"key.\nSet ROOKERY_Security_Certificate_Password if it has a password.",
 		}),
 	}
 }

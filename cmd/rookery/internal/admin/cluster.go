@@ -68,11 +68,12 @@ func newClusterCommand() *cobra.Command {
 			},
 		}),
 		cli.Requires(access.AdminCluster, "POST /admin/cluster/reelect",
-			cli.ServerCommand("step-down URL", "Let the leader hand its role to another node", cobra.ExactArgs(1), func(cmd *cobra.Command, server cli.Remote, _ []string) error {
-				return cli.PrintIfOK(cmd,
-					server.Exchange(cmd.Context(), http.MethodPost, "/admin/cluster/reelect", nil, nil, nil),
-					"the leader has stepped down")
-			})),
+			cli.ServerCommand("step-down URL", "Let the leader hand its role to another node", cobra.ExactArgs(1),
+				func(cmd *cobra.Command, server cli.Remote, _ []string) error {
+					return cli.PrintIfOK(cmd,
+						server.Exchange(cmd.Context(), http.MethodPost, "/admin/cluster/reelect", nil, nil, nil),
+						"the leader has stepped down")
+				})),
 		newEventsCommand(),
 		newRecoverCommand(),
 		newTokenCommand(),

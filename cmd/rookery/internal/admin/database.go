@@ -42,9 +42,11 @@ func newDatabaseCommand() *cobra.Command {
 		newDatabaseDeleteCommand(),
 		newDatabaseCompactCommand(),
 		cli.Requires(access.Operate, "POST /admin/databases/enable",
-			newDatabaseActionCommand("enable", "Load a disabled database", "enabled", func(ctx context.Context, db cli.Remote) error { return toggleDatabase(ctx, db, "enable") })),
+			newDatabaseActionCommand("enable", "Load a disabled database", "enabled",
+				func(ctx context.Context, db cli.Remote) error { return toggleDatabase(ctx, db, "enable") })),
 		cli.Requires(access.Operate, "POST /admin/databases/disable",
-			newDatabaseActionCommand("disable", "Unload a database, and refuse requests to it", "disabled", func(ctx context.Context, db cli.Remote) error { return toggleDatabase(ctx, db, "disable") })),
+			newDatabaseActionCommand("disable", "Unload a database, and refuse requests to it", "disabled",
+				func(ctx context.Context, db cli.Remote) error { return toggleDatabase(ctx, db, "disable") })),
 		newReloadCommand(),
 		cli.Requires(access.Operate, "POST /admin/databases/set-lock",
 			newDatabaseActionCommand("lock", "Protect a database from being deleted", "locked: it cannot be deleted",
@@ -52,9 +54,10 @@ func newDatabaseCommand() *cobra.Command {
 		cli.Requires(access.Operate, "POST /admin/databases/set-lock",
 			newDatabaseActionCommand("unlock", "Allow deleting a database again", "unlocked", setLockModeAction("Unlock"))),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/studio/sample-data",
-			newDatabaseActionCommand("sample-data", "Add the sample data of the demo to an empty database", "filled with sample data", func(ctx context.Context, db cli.Remote) error {
-				return db.Exchange(ctx, http.MethodPost, "/studio/sample-data", nil, nil, nil)
-			})),
+			newDatabaseActionCommand("sample-data", "Add the sample data of the demo to an empty database", "filled with sample data",
+				func(ctx context.Context, db cli.Remote) error {
+					return db.Exchange(ctx, http.MethodPost, "/studio/sample-data", nil, nil, nil)
+				})),
 		newDatabaseStatsCommand(),
 		newCollectionsCommand(),
 		newStorageCommand(),
@@ -133,15 +136,16 @@ func getDatabaseInfo(ctx context.Context, db cli.Remote) (*databaseInfo, error) 
 
 func newDatabaseListCommand() *cobra.Command {
 	return cli.Requires(access.AnyUser, "GET /databases",
-		cli.WithOutput(cli.ServerCommand("list URL", "List the databases with their states and nodes", cobra.ExactArgs(1), func(cmd *cobra.Command, server cli.Remote, _ []string) error {
-			var resp struct{ Databases []json.RawMessage }
-			if err := server.Get(cmd.Context(), "/databases", nil, &resp); err != nil {
-				return err
-			}
-			return cli.ShowResults(cmd,
-				cli.NoteIfEmpty(cmd, resp.Databases, "No databases. Create one with rookery database create."),
-				(*databaseInfo).row, cli.FullTable)
-		})))
+		cli.WithOutput(cli.ServerCommand("list URL", "List the databases with their states and nodes", cobra.ExactArgs(1),
+			func(cmd *cobra.Command, server cli.Remote, _ []string) error {
+				var resp struct{ Databases []json.RawMessage }
+				if err := server.Get(cmd.Context(), "/databases", nil, &resp); err != nil {
+					return err
+				}
+				return cli.ShowResults(cmd,
+					cli.NoteIfEmpty(cmd, resp.Databases, "No databases. Create one with rookery database create."),
+					(*databaseInfo).row, cli.FullTable)
+			})))
 }
 
 func newDatabaseCreateCommand() *cobra.Command {
@@ -211,21 +215,22 @@ func storeEncryptionKey(cmd *cobra.Command, db cli.Remote, file string) error {
 
 func newDatabaseDeleteCommand() *cobra.Command {
 	var keepFiles bool
-	cmd := cli.DatabaseCommand("delete URL/DATABASE", "Delete a database on all nodes", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-		info, err := getDatabaseInfo(cmd.Context(), db)
-		if err != nil {
-			return err
-		}
-		backup := cmp.Or(cli.FormatTime(info.Backup.LastProven), "none")
-		if err := info.checkDeletable(); err != nil {
-			return err
-		}
-		if err := cli.Confirm(cmd, "delete the database %q on node %s (last proven backup: %s)", info.Name,
-			strings.Join(info.nodes(), ", "), backup); err != nil {
-			return err
-		}
-		return cli.PrintIfOK(cmd, deleteDatabase(cmd, db, nil, keepFiles), "Database %q deleted.", info.Name)
-	})
+	cmd := cli.DatabaseCommand("delete URL/DATABASE", "Delete a database on all nodes", cobra.ExactArgs(1),
+		func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+			info, err := getDatabaseInfo(cmd.Context(), db)
+			if err != nil {
+				return err
+			}
+			backup := cmp.Or(cli.FormatTime(info.Backup.LastProven), "none")
+			if err := info.checkDeletable(); err != nil {
+				return err
+			}
+			if err := cli.Confirm(cmd, "delete the database %q on node %s (last proven backup: %s)", info.Name,
+				strings.Join(info.nodes(), ", "), backup); err != nil {
+				return err
+			}
+			return cli.PrintIfOK(cmd, deleteDatabase(cmd, db, nil, keepFiles), "Database %q deleted.", info.Name)
+		})
 	cmd.Flags().BoolVar(&keepFiles, "keep-files", false, "leave the files of the database on disk")
 	cmd.SuggestFor = []string{"drop", "remove"}
 	return cli.Requires(access.Operate, "DELETE /admin/databases", cli.WithConfirmation(cmd))
@@ -285,19 +290,20 @@ func setLockModeAction(mode string) func(context.Context, cli.Remote) error {
 
 func newDatabaseCompactCommand() *cobra.Command {
 	var withIndexes bool
-	cmd := cli.DatabaseCommand("compact URL/DATABASE", "Reclaim the disk space of deleted data on a running server", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-		var indexes struct{ Results []string }
-		if withIndexes {
-			if err := db.Get(cmd.Context(), "/indexes", cli.Params("namesOnly", "true"), &indexes); err != nil {
-				return err
+	cmd := cli.DatabaseCommand("compact URL/DATABASE", "Reclaim the disk space of deleted data on a running server", cobra.ExactArgs(1),
+		func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+			var indexes struct{ Results []string }
+			if withIndexes {
+				if err := db.Get(cmd.Context(), "/indexes", cli.Params("namesOnly", "true"), &indexes); err != nil {
+					return err
+				}
 			}
-		}
-		var sizes struct{ BytesBefore, BytesAfter int64 }
-		body := map[string]any{"DatabaseName": db.Name, "Documents": true, "Indexes": indexes.Results}
-		err := cli.Operation{Name: "compaction", Remote: db.Server(), Path: "/admin/compact", Body: body}.Run(cmd, &sizes)
-		return cli.PrintIfOK(cmd, err, "Database %q compacted from %s to %s.", db.Name,
-			cli.FormatSize(sizes.BytesBefore), cli.FormatSize(sizes.BytesAfter))
-	})
+			var sizes struct{ BytesBefore, BytesAfter int64 }
+			body := map[string]any{"DatabaseName": db.Name, "Documents": true, "Indexes": indexes.Results}
+			err := cli.Operation{Name: "compaction", Remote: db.Server(), Path: "/admin/compact", Body: body}.Run(cmd, &sizes)
+			return cli.PrintIfOK(cmd, err, "Database %q compacted from %s to %s.", db.Name,
+				cli.FormatSize(sizes.BytesBefore), cli.FormatSize(sizes.BytesAfter))
+		})
 	cmd.Flags().BoolVar(&withIndexes, "indexes", false, "also rebuild all indexes")
 	return cli.Requires(access.Operate, "POST /admin/compact",
 		cli.WithLongHelp(cmd, `Only the replica on the node at URL is compacted. It refuses requests meanwhile, and needs free disk space for a copy of the

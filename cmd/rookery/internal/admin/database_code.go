@@ -41,13 +41,14 @@ func (k codeKind) noun() string { return strings.ToLower(string(k)) }
 func (k codeKind) command(short, fileHelp string) *cobra.Command {
 	cmd := cli.WithLongHelp(&cobra.Command{Use: k.noun(), Short: short},
 		"Without DATABASE, the commands are about those that all databases share.")
-	list := cli.ServerCommand("list URL[/DATABASE]", "List the "+k.noun()+"s with their code", cobra.ExactArgs(1), func(cmd *cobra.Command, target cli.Remote, _ []string) error {
-		entries, err := k.list(cmd, target)
-		if err != nil {
-			return err
-		}
-		return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, entries, "No "+k.noun()+"s. Create one with rookery database "+k.noun()+" put."))
-	})
+	list := cli.ServerCommand("list URL[/DATABASE]", "List the "+k.noun()+"s with their code", cobra.ExactArgs(1),
+		func(cmd *cobra.Command, target cli.Remote, _ []string) error {
+			entries, err := k.list(cmd, target)
+			if err != nil {
+				return err
+			}
+			return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, entries, "No "+k.noun()+"s. Create one with rookery database "+k.noun()+" put."))
+		})
 	put := cli.ServerCommand("put URL[/DATABASE] NAME FILE", "Create or replace the "+k.noun()+" NAME", cli.NonEmptyArgs(3, 3), k.put)
 	remove := cli.ServerCommand("delete URL[/DATABASE] NAME", "Delete the "+k.noun()+" NAME", cli.NonEmptyArgs(2, 2), k.delete)
 	route := k.noun() + "s"

@@ -20,9 +20,11 @@ import (
 const unloadTimeout = 5 * time.Second
 
 func newReloadCommand() *cobra.Command {
-	cmd := cli.DatabaseCommand("reload URL/DATABASE", "Unload and load a database, so that new settings take effect", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-		return cli.PrintIfOK(cmd, reloadDatabase(cmd, db), "Database %q reloaded.", db.Name)
-	})
+	cmd := cli.DatabaseCommand("reload URL/DATABASE",
+		"Unload and load a database, so that new settings take effect", cobra.ExactArgs(1),
+		func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+			return cli.PrintIfOK(cmd, reloadDatabase(cmd, db), "Database %q reloaded.", db.Name)
+		})
 	return cli.Requires(access.Operate, "POST /admin/databases/enable",
 		cli.WithLongHelp(cmd, "Requests to the database fail meanwhile, on all nodes."))
 }

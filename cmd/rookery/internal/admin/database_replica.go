@@ -24,10 +24,12 @@ func newReplicaCommand() *cobra.Command {
   rookery database replica auto-replace http://127.0.0.1:8080/Northwind on`,
 	}
 	var mentor string
-	add := cli.DatabaseCommand("add URL/DATABASE [TAG]", "Add a replica on a node, or on one that the cluster chooses", cli.NonEmptyArgs(1, 2), func(cmd *cobra.Command, db cli.Remote, tags []string) error {
-		err := changeDatabaseGroup(cmd, db, http.MethodPut, "node", nil, "node", strings.Join(tags, ""), "mentor", mentor)
-		return cli.PrintIfOK(cmd, err, "Replica added. It becomes a member when it has caught up: see 'rookery database replica list'.")
-	})
+	add := cli.DatabaseCommand("add URL/DATABASE [TAG]",
+		"Add a replica on a node, or on one that the cluster chooses", cli.NonEmptyArgs(1, 2),
+		func(cmd *cobra.Command, db cli.Remote, tags []string) error {
+			err := changeDatabaseGroup(cmd, db, http.MethodPut, "node", nil, "node", strings.Join(tags, ""), "mentor", mentor)
+			return cli.PrintIfOK(cmd, err, "Replica added. It becomes a member when it has caught up: see 'rookery database replica list'.")
+		})
 	add.Flags().StringVar(&mentor, "mentor", "", "`tag` of the member that fills the replica (default: the cluster chooses)")
 	cmd.AddCommand(
 		cli.Requires(access.AnyUser, "GET /databases",
@@ -36,26 +38,30 @@ func newReplicaCommand() *cobra.Command {
 		cli.Requires(access.Operate, "PUT /admin/databases/node", add),
 		newReplicaRemoveCommand(),
 		cli.Requires(access.Operate, "POST /admin/databases/promote",
-			cli.DatabaseCommand("promote URL/DATABASE TAG", "Make a replica a member at once, even if it lacks documents", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, tags []string) error {
-				return cli.PrintIfOK(cmd, changeDatabaseGroup(cmd, db, http.MethodPost, "promote", nil, "node", tags[0]),
-					"Replica on node %s promoted.", tags[0])
-			})),
+			cli.DatabaseCommand("promote URL/DATABASE TAG",
+				"Make a replica a member at once, even if it lacks documents", cli.NonEmptyArgs(2, 2),
+				func(cmd *cobra.Command, db cli.Remote, tags []string) error {
+					return cli.PrintIfOK(cmd, changeDatabaseGroup(cmd, db, http.MethodPost, "promote", nil, "node", tags[0]),
+						"Replica on node %s promoted.", tags[0])
+				})),
 		cli.Requires(access.Operate, "POST /admin/databases/reorder",
-			cli.DatabaseCommand("reorder URL/DATABASE TAG…", "Set the order in which clients prefer the members", cli.NonEmptyArgs(2, cli.Unlimited), func(cmd *cobra.Command, db cli.Remote, tags []string) error {
-				return cli.PrintIfOK(cmd,
-					changeDatabaseGroup(cmd, db, http.MethodPost, "reorder", map[string]any{"MembersOrder": tags}),
-					"Members reordered: %s.", strings.Join(tags, ", "))
-			})),
+			cli.DatabaseCommand("reorder URL/DATABASE TAG…", "Set the order in which clients prefer the members", cli.NonEmptyArgs(2, cli.Unlimited),
+				func(cmd *cobra.Command, db cli.Remote, tags []string) error {
+					return cli.PrintIfOK(cmd,
+						changeDatabaseGroup(cmd, db, http.MethodPost, "reorder", map[string]any{"MembersOrder": tags}),
+						"Members reordered: %s.", strings.Join(tags, ", "))
+				})),
 		cli.Requires(access.Operate, "POST /admin/databases/dynamic-node-distribution",
-			cli.DatabaseCommand("auto-replace URL/DATABASE on|off", "Set whether the cluster replaces a lost replica by itself", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-				enabled, err := cli.ParseChoice(args[0], [2]string{"on", "true"}, [2]string{"off", "false"})
-				if err != nil {
-					return err
-				}
-				return cli.PrintIfOK(cmd,
-					changeDatabaseGroup(cmd, db, http.MethodPost, "dynamic-node-distribution", nil, "enabled", enabled),
-					"Replacement of lost replicas turned %s.", args[0])
-			})),
+			cli.DatabaseCommand("auto-replace URL/DATABASE on|off", "Set whether the cluster replaces a lost replica by itself", cli.NonEmptyArgs(2, 2),
+				func(cmd *cobra.Command, db cli.Remote, args []string) error {
+					enabled, err := cli.ParseChoice(args[0], [2]string{"on", "true"}, [2]string{"off", "false"})
+					if err != nil {
+						return err
+					}
+					return cli.PrintIfOK(cmd,
+						changeDatabaseGroup(cmd, db, http.MethodPost, "dynamic-node-distribution", nil, "enabled", enabled),
+						"Replacement of lost replicas turned %s.", args[0])
+				})),
 	)
 	return cmd
 }
@@ -86,29 +92,31 @@ func listReplicas(cmd *cobra.Command, db cli.Remote, _ []string) error {
 
 func newReplicaRemoveCommand() *cobra.Command {
 	var keepFiles bool
-	cmd := cli.DatabaseCommand("remove URL/DATABASE TAG", "Delete the replica on a node, after it has sent its last writes", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, tags []string) error {
-		info, err := getDatabaseInfo(cmd.Context(), db)
-		if err != nil {
-			return err
-		}
-		tag := strings.ToUpper(tags[0])
-		otherMembers := slices.DeleteFunc(slices.Clone(info.NodesTopology.Members), func(member string) bool { return member == tag })
-		switch {
-		case !slices.Contains(info.nodes(), tag):
-			return fmt.Errorf("node %s has no replica of %q: the replicas are on %s", tag, info.Name, cli.JoinOrNone(info.nodes()))
-		case len(otherMembers) == 0:
-			return fmt.Errorf("node %s has the last complete replica of %q: add another one first, or use 'rookery database delete'",
-				tag, info.Name)
-		}
-		if err := info.checkDeletable(); err != nil {
-			return err
-		}
-		if err := cli.Confirm(cmd, "delete the replica of %q on node %s (members left: %s)", info.Name, tag,
-			strings.Join(otherMembers, ", ")); err != nil {
-			return err
-		}
-		return cli.PrintIfOK(cmd, deleteDatabase(cmd, db, []string{tag}, keepFiles), "Replica on node %s removed.", tag)
-	})
+	cmd := cli.DatabaseCommand("remove URL/DATABASE TAG",
+		"Delete the replica on a node, after it has sent its last writes", cli.NonEmptyArgs(2, 2),
+		func(cmd *cobra.Command, db cli.Remote, tags []string) error {
+			info, err := getDatabaseInfo(cmd.Context(), db)
+			if err != nil {
+				return err
+			}
+			tag := strings.ToUpper(tags[0])
+			otherMembers := slices.DeleteFunc(slices.Clone(info.NodesTopology.Members), func(member string) bool { return member == tag })
+			switch {
+			case !slices.Contains(info.nodes(), tag):
+				return fmt.Errorf("node %s has no replica of %q: the replicas are on %s", tag, info.Name, cli.JoinOrNone(info.nodes()))
+			case len(otherMembers) == 0:
+				return fmt.Errorf("node %s has the last complete replica of %q: add another one first, or use 'rookery database delete'",
+					tag, info.Name)
+			}
+			if err := info.checkDeletable(); err != nil {
+				return err
+			}
+			if err := cli.Confirm(cmd, "delete the replica of %q on node %s (members left: %s)", info.Name, tag,
+				strings.Join(otherMembers, ", ")); err != nil {
+				return err
+			}
+			return cli.PrintIfOK(cmd, deleteDatabase(cmd, db, []string{tag}, keepFiles), "Replica on node %s removed.", tag)
+		})
 	cmd.Flags().BoolVar(&keepFiles, "keep-files", false, "move the files to the directory Former instead of deleting them")
 	return cli.Requires(access.Operate, "DELETE /admin/databases", cli.WithConfirmation(cmd))
 }

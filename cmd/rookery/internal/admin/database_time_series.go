@@ -38,12 +38,13 @@ func newTimeSeriesPolicyCommand() *cobra.Command {
 			cli.DatabaseCommand("delete URL/DATABASE COLLECTION POLICY", "Delete a rollup policy; existing rollups stay",
 				cli.NonEmptyArgs(3, 3), deletePolicy)),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/timeseries/names/config",
-			cli.DatabaseCommand("name-values URL/DATABASE COLLECTION SERIES NAME…", "Name the values of a time series", cli.NonEmptyArgs(4, cli.Unlimited), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-				body := map[string]any{"Collection": args[0], "TimeSeries": args[1], "ValueNames": args[2:], "Update": true}
-				return cli.PrintIfOK(cmd,
-					db.Exchange(cmd.Context(), http.MethodPost, "/timeseries/names/config", nil, body, nil),
-					"Value names of %q saved.", args[1])
-			})),
+			cli.DatabaseCommand("name-values URL/DATABASE COLLECTION SERIES NAME…", "Name the values of a time series", cli.NonEmptyArgs(4, cli.Unlimited),
+				func(cmd *cobra.Command, db cli.Remote, args []string) error {
+					body := map[string]any{"Collection": args[0], "TimeSeries": args[1], "ValueNames": args[2:], "Update": true}
+					return cli.PrintIfOK(cmd,
+						db.Exchange(cmd.Context(), http.MethodPost, "/timeseries/names/config", nil, body, nil),
+						"Value names of %q saved.", args[1])
+				})),
 	)
 	return cmd
 }
@@ -147,21 +148,23 @@ func listPolicies(cmd *cobra.Command, db cli.Remote, _ []string) error {
 
 func newPolicySetCommand() *cobra.Command {
 	var aggregate, keep period
-	cmd := cli.DatabaseCommand("set URL/DATABASE COLLECTION [POLICY]", "Set the retention of raw entries, or create or change a rollup", cli.NonEmptyArgs(2, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		name := append(args[1:], rawPolicyName)[0]
-		p, err := findPolicy(cmd, db, args[0], name)
-		if err != nil {
-			return err
-		}
-		p = cmp.Or(p, &timeSeriesPolicy{Name: name, RetentionTime: forever})
-		p.AggregationTime, p.RetentionTime = cmp.Or(aggregate, p.AggregationTime), cmp.Or(keep, p.RetentionTime)
-		if strings.EqualFold(name, rawPolicyName) != (p.AggregationTime == period{}) {
-			return cli.Usagef("a rollup needs both a POLICY name and --aggregate")
-		}
-		return cli.PrintIfOK(cmd,
-			db.Exchange(cmd.Context(), http.MethodPut, "/admin/timeseries/policy", cli.Params("collection", args[0]), p, nil),
-			"Policy %q of %q saved.", p.Name, args[0])
-	})
+	cmd := cli.DatabaseCommand("set URL/DATABASE COLLECTION [POLICY]",
+		"Set the retention of raw entries, or create or change a rollup", cli.NonEmptyArgs(2, 3),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			name := append(args[1:], rawPolicyName)[0]
+			p, err := findPolicy(cmd, db, args[0], name)
+			if err != nil {
+				return err
+			}
+			p = cmp.Or(p, &timeSeriesPolicy{Name: name, RetentionTime: forever})
+			p.AggregationTime, p.RetentionTime = cmp.Or(aggregate, p.AggregationTime), cmp.Or(keep, p.RetentionTime)
+			if strings.EqualFold(name, rawPolicyName) != (p.AggregationTime == period{}) {
+				return cli.Usagef("a rollup needs both a POLICY name and --aggregate")
+			}
+			return cli.PrintIfOK(cmd,
+				db.Exchange(cmd.Context(), http.MethodPut, "/admin/timeseries/policy", cli.Params("collection", args[0]), p, nil),
+				"Policy %q of %q saved.", p.Name, args[0])
+		})
 	cmd.Flags().Var(&aggregate, "aggregate", "interval of the rollup, such as 1h, 1d or 1mo")
 	cmd.Flags().Var(&keep, "keep", "delete entries that are older than this, such as 30d or 24mo, or forever")
 	cmd.MarkFlagsOneRequired("aggregate", "keep")

@@ -11,18 +11,19 @@ import (
 )
 
 func newDebugPackageCommand() *cobra.Command {
-	cmd := cli.ServerCommand("debug-package URL[/DATABASE] FILE", "Save diagnostics of a server or a database as a ZIP file", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, target cli.Remote, args []string) error {
-		resp, err := target.Send(cmd.Context(), http.MethodGet, target.ScopedPath("/debug/info-package"), nil, nil, "")
-		if err != nil {
+	cmd := cli.ServerCommand("debug-package URL[/DATABASE] FILE", "Save diagnostics of a server or a database as a ZIP file", cli.NonEmptyArgs(2, 2),
+		func(cmd *cobra.Command, target cli.Remote, args []string) error {
+			resp, err := target.Send(cmd.Context(), http.MethodGet, target.ScopedPath("/debug/info-package"), nil, nil, "")
+			if err != nil {
+				return err
+			}
+			defer func() { _ = resp.Body.Close() }()
+			size, err := cli.SaveFile(cmd, args[0], resp.Body)
+			if err == nil && args[0] != "-" {
+				cli.Notef(cmd, "Debug package saved to %s (%s).", args[0], cli.FormatSize(size))
+			}
 			return err
-		}
-		defer func() { _ = resp.Body.Close() }()
-		size, err := cli.SaveFile(cmd, args[0], resp.Body)
-		if err == nil && args[0] != "-" {
-			cli.Notef(cmd, "Debug package saved to %s (%s).", args[0], cli.FormatSize(size))
-		}
-		return err
-	})
+		})
 	cmd.Example = "  rookery debug-package http://127.0.0.1:8080 debug.zip"
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/debug/info-package",
 		cli.WithLongHelp(cmd, `Send the file to whoever is helping you troubleshoot. It has settings, metrics, the log, and the statistics and index definitions of
@@ -30,19 +31,21 @@ databases. It has no documents or secrets, but may contain document IDs. Use "-"
 }
 
 func newDatabaseDebugCommand() *cobra.Command {
-	cmd := cli.DatabaseCommand("debug URL/DATABASE REPORT", "Print a diagnostic report of a database on one node as JSON", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		route, err := cli.ParseChoice(args[0], [2]string{"jobs", "jobs"}, [2]string{"change-feed", "change-feed"},
-			[2]string{"replication", "replication"},
-			[2]string{"transactions", "txinfo"}, [2]string{"hints", "performance-hints"})
-		if err != nil {
-			return err
-		}
-		var report json.RawMessage
-		if err := db.Get(cmd.Context(), "/debug/"+route, nil, &report); err != nil {
-			return err
-		}
-		return cli.PrintJSON(cmd, report)
-	})
+	cmd := cli.DatabaseCommand("debug URL/DATABASE REPORT",
+		"Print a diagnostic report of a database on one node as JSON", cli.NonEmptyArgs(2, 2),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			route, err := cli.ParseChoice(args[0], [2]string{"jobs", "jobs"}, [2]string{"change-feed", "change-feed"},
+				[2]string{"replication", "replication"},
+				[2]string{"transactions", "txinfo"}, [2]string{"hints", "performance-hints"})
+			if err != nil {
+				return err
+			}
+			var report json.RawMessage
+			if err := db.Get(cmd.Context(), "/debug/"+route, nil, &report); err != nil {
+				return err
+			}
+			return cli.PrintJSON(cmd, report)
+		})
 	cmd.Example = "  rookery database debug http://127.0.0.1:8080/Northwind jobs\n  rookery database debug http://127.0.0.1:8080/Northwind transactions"
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/debug/txinfo",
 		cli.WithLongHelp(cmd, `REPORT is one of:

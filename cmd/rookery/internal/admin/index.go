@@ -59,28 +59,30 @@ func newIndexListCommand() *cobra.Command {
 		LastIndexingTime                    *string
 	}
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/indexes/stats",
-		cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List indexes and their status", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-			var resp struct{ Results []index }
-			if err := db.Get(cmd.Context(), "/indexes/stats", nil, &resp); err != nil {
-				return err
-			}
-			rows := make([]any, len(resp.Results))
-			for i, r := range resp.Results {
-				rows[i] = r
-			}
-			return cli.Show(cmd, rows)
-		})))
+		cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List indexes and their status", cobra.ExactArgs(1),
+			func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+				var resp struct{ Results []index }
+				if err := db.Get(cmd.Context(), "/indexes/stats", nil, &resp); err != nil {
+					return err
+				}
+				rows := make([]any, len(resp.Results))
+				for i, r := range resp.Results {
+					rows[i] = r
+				}
+				return cli.Show(cmd, rows)
+			})))
 }
 
 func newIndexShowCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/indexes",
-		cli.DatabaseCommand("show URL/DATABASE NAME", "Print an index definition in the format that put accepts", cobra.ExactArgs(2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			text, err := getIndexDefinition(cmd, db, args[0])
-			if err != nil {
-				return err
-			}
-			return cli.PrintJSON(cmd, text)
-		}))
+		cli.DatabaseCommand("show URL/DATABASE NAME", "Print an index definition in the format that put accepts", cobra.ExactArgs(2),
+			func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				text, err := getIndexDefinition(cmd, db, args[0])
+				if err != nil {
+					return err
+				}
+				return cli.PrintJSON(cmd, text)
+			}))
 }
 
 // getIndexDefinition returns the definition of the named index, or an error if the index does not
@@ -98,33 +100,34 @@ func getIndexDefinition(cmd *cobra.Command, db cli.Remote, name string) (json.Ra
 
 func newIndexPutCommand() *cobra.Command {
 	var name string
-	cmd := cli.DatabaseCommand("put URL/DATABASE FILE", "Create or update indexes", cobra.ExactArgs(2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		text, err := cli.ReadFileOrStdin(cmd.InOrStdin(), args[0])
-		if err != nil {
-			return err
-		}
-		list, err := parseIndexDefinitions(text, name)
-		if err != nil {
-			return fmt.Errorf("read %s: %w", args[0], err)
-		}
-		body, err := json.Marshal(map[string]any{"Indexes": list})
-		if err != nil {
-			return err
-		}
-		resp, err := db.Send(cmd.Context(), http.MethodPut, "/admin/indexes", nil, bytes.NewReader(body), "application/json")
-		if err != nil {
-			return err
-		}
-		defer func() { _ = resp.Body.Close() }()
-		var saved struct{ Results []struct{ Index string } }
-		if err := json.NewDecoder(resp.Body).Decode(&saved); err != nil {
-			return err
-		}
-		for _, r := range saved.Results {
-			cli.Notef(cmd, "index %s saved", r.Index)
-		}
-		return nil
-	})
+	cmd := cli.DatabaseCommand("put URL/DATABASE FILE", "Create or update indexes", cobra.ExactArgs(2),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			text, err := cli.ReadFileOrStdin(cmd.InOrStdin(), args[0])
+			if err != nil {
+				return err
+			}
+			list, err := parseIndexDefinitions(text, name)
+			if err != nil {
+				return fmt.Errorf("read %s: %w", args[0], err)
+			}
+			body, err := json.Marshal(map[string]any{"Indexes": list})
+			if err != nil {
+				return err
+			}
+			resp, err := db.Send(cmd.Context(), http.MethodPut, "/admin/indexes", nil, bytes.NewReader(body), "application/json")
+			if err != nil {
+				return err
+			}
+			defer func() { _ = resp.Body.Close() }()
+			var saved struct{ Results []struct{ Index string } }
+			if err := json.NewDecoder(resp.Body).Decode(&saved); err != nil {
+				return err
+			}
+			for _, r := range saved.Results {
+				cli.Notef(cmd, "index %s saved", r.Index)
+			}
+			return nil
+		})
 	cmd.Long = `Create or update indexes. FILE contains an index definition as JSON, as printed by "rookery index show", an array of
 definitions, or a single map in JavaScript or C#, which needs --name. Use "-" for standard input.
 When you change a definition, the old index keeps answering queries until the new one is up to date.`
@@ -160,46 +163,48 @@ func newIndexErrorsCommand() *cobra.Command {
 	type indexingError struct{ Index, Timestamp, Document, Action, Error string }
 	use := "errors URL/DATABASE [NAME…]"
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/indexes/errors",
-		cli.WithOutput(cli.DatabaseCommand(use, "List recent indexing errors", cobra.MinimumNArgs(1), func(cmd *cobra.Command, db cli.Remote, names []string) error {
-			var resp struct {
-				Results []struct {
-					Name   string
-					Errors []indexingError
+		cli.WithOutput(cli.DatabaseCommand(use, "List recent indexing errors", cobra.MinimumNArgs(1),
+			func(cmd *cobra.Command, db cli.Remote, names []string) error {
+				var resp struct {
+					Results []struct {
+						Name   string
+						Errors []indexingError
+					}
 				}
-			}
-			if err := db.Get(cmd.Context(), "/indexes/errors", url.Values{"name": names}, &resp); err != nil {
-				return err
-			}
-			var rows []any
-			for _, index := range resp.Results {
-				for _, indexingErr := range index.Errors {
-					indexingErr.Index = index.Name
-					rows = append(rows, indexingErr)
+				if err := db.Get(cmd.Context(), "/indexes/errors", url.Values{"name": names}, &resp); err != nil {
+					return err
 				}
-			}
-			return cli.Show(cmd, rows)
-		})))
+				var rows []any
+				for _, index := range resp.Results {
+					for _, indexingErr := range index.Errors {
+						indexingErr.Index = index.Name
+						rows = append(rows, indexingErr)
+					}
+				}
+				return cli.Show(cmd, rows)
+			})))
 }
 
 // newIndexChangeCommand returns a command that sends a request for each index in its arguments. It
 // checks that all of the indexes exist before it changes any.
 func newIndexChangeCommand(verb, short, method, path, pastVerb string) *cobra.Command {
-	return cli.DatabaseCommand(verb+" URL/DATABASE NAME…", short, cli.NonEmptyArgs(2, cli.Unlimited), func(cmd *cobra.Command, db cli.Remote, names []string) error {
-		for _, name := range names {
-			if _, err := getIndexDefinition(cmd, db, name); err != nil {
-				return err
+	return cli.DatabaseCommand(verb+" URL/DATABASE NAME…", short, cli.NonEmptyArgs(2, cli.Unlimited),
+		func(cmd *cobra.Command, db cli.Remote, names []string) error {
+			for _, name := range names {
+				if _, err := getIndexDefinition(cmd, db, name); err != nil {
+					return err
+				}
 			}
-		}
-		for _, name := range names {
-			resp, err := db.Send(cmd.Context(), method, path, url.Values{"name": {name}}, nil, "")
-			if err != nil {
-				return err
+			for _, name := range names {
+				resp, err := db.Send(cmd.Context(), method, path, url.Values{"name": {name}}, nil, "")
+				if err != nil {
+					return err
+				}
+				if err := resp.Body.Close(); err != nil {
+					return err
+				}
+				fmt.Fprintf(cmd.ErrOrStderr(), "index %s %s\n", name, pastVerb)
 			}
-			if err := resp.Body.Close(); err != nil {
-				return err
-			}
-			fmt.Fprintf(cmd.ErrOrStderr(), "index %s %s\n", name, pastVerb)
-		}
-		return nil
-	})
+			return nil
+		})
 }

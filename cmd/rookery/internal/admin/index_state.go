@@ -48,18 +48,19 @@ func indexStateCommands() []*cobra.Command {
 // newIndexModeCommand returns a command that sets a property of an index to one of choices (see
 // [cli.ParseChoice]).
 func newIndexModeCommand(verb, choicesUsage, short, property string, choices ...[2]string) *cobra.Command {
-	return cli.DatabaseCommand(verb+" URL/DATABASE NAME "+choicesUsage, short, cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		value, err := cli.ParseChoice(args[1], choices...)
-		if err != nil {
+	return cli.DatabaseCommand(verb+" URL/DATABASE NAME "+choicesUsage, short, cli.NonEmptyArgs(3, 3),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			value, err := cli.ParseChoice(args[1], choices...)
+			if err != nil {
+				return err
+			}
+			err = db.Exchange(cmd.Context(), http.MethodPost, "/indexes/set-"+verb, nil,
+				cli.Object{"IndexNames": args[:1], property: value}, nil)
+			if err == nil {
+				cli.Notef(cmd, "index %s: %s set to %s", args[0], verb, args[1])
+			}
 			return err
-		}
-		err = db.Exchange(cmd.Context(), http.MethodPost, "/indexes/set-"+verb, nil,
-			cli.Object{"IndexNames": args[:1], property: value}, nil)
-		if err == nil {
-			cli.Notef(cmd, "index %s: %s set to %s", args[0], verb, args[1])
-		}
-		return err
-	})
+		})
 }
 
 func listTerms(cmd *cobra.Command, db cli.Remote, args []string) error {
@@ -95,32 +96,36 @@ func listBatches(cmd *cobra.Command, db cli.Remote, args []string) error {
 
 func newMapReduceCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/indexes/map-reduce",
-		cli.DatabaseCommand("map-reduce URL/DATABASE NAME ID", "Print how a document contributes to the results of an index", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			var tree json.RawMessage
-			if err := db.Get(cmd.Context(), "/indexes/map-reduce", cli.Params("name", args[0], "docId", args[1]), &tree); err != nil {
-				return cli.ReplaceNotFound(err, "index %s not found", args[0])
-			}
-			return cli.PrintJSON(cmd, tree)
-		}))
+		cli.DatabaseCommand("map-reduce URL/DATABASE NAME ID",
+			"Print how a document contributes to the results of an index", cli.NonEmptyArgs(3, 3),
+			func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				var tree json.RawMessage
+				if err := db.Get(cmd.Context(), "/indexes/map-reduce", cli.Params("name", args[0], "docId", args[1]), &tree); err != nil {
+					return cli.ReplaceNotFound(err, "index %s not found", args[0])
+				}
+				return cli.PrintJSON(cmd, tree)
+			}))
 }
 
 func newIndexTestCommand() *cobra.Command {
 	var count uint16
-	cmd := cli.DatabaseCommand("test URL/DATABASE FILE", "Print what a definition makes of some documents, without saving it", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		text, err := cli.ReadFileOrStdin(cmd.InOrStdin(), args[0])
-		if err != nil {
-			return err
-		}
-		definitions, err := parseIndexDefinitions(text, "Test")
-		for i := 0; err == nil && i < len(definitions); i++ {
-			var result json.RawMessage
-			if err = db.Exchange(cmd.Context(), http.MethodPost, "/indexes/test", nil,
-				cli.Object{"Definition": definitions[i], "Documents": count}, &result); err == nil {
-				err = cli.PrintJSON(cmd, result)
+	cmd := cli.DatabaseCommand("test URL/DATABASE FILE",
+		"Print what a definition makes of some documents, without saving it", cli.NonEmptyArgs(2, 2),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			text, err := cli.ReadFileOrStdin(cmd.InOrStdin(), args[0])
+			if err != nil {
+				return err
 			}
-		}
-		return err
-	})
+			definitions, err := parseIndexDefinitions(text, "Test")
+			for i := 0; err == nil && i < len(definitions); i++ {
+				var result json.RawMessage
+				if err = db.Exchange(cmd.Context(), http.MethodPost, "/indexes/test", nil,
+					cli.Object{"Definition": definitions[i], "Documents": count}, &result); err == nil {
+					err = cli.PrintJSON(cmd, result)
+				}
+			}
+			return err
+		})
 	cmd.Flags().Uint16Var(&count, "documents", 10, "`number` of documents to test on")
 	return cli.Requires(access.ReadDatabase, "POST /databases/{db}/indexes/test",
 		cli.WithLongHelp(cmd, `FILE is as for "rookery index put".`))

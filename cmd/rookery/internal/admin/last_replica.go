@@ -91,7 +91,8 @@ func guardLastReplicas(cmd *cobra.Command) *cobra.Command {
 		if len(lastReplicaOf) == 0 || len(placement.Nodes) == 1 {
 			return nil
 		}
-		return fmt.Errorf("nothing was changed: node %s has the last complete replica of %s. Move it with 'rookery node drain --move-replicas', or give it up with --lose %s",
+		return fmt.Errorf("nothing was changed: node %s has the last complete replica of %s. Move it with "+
+			"'rookery node drain --move-replicas', or give it up with --lose %s",
 			args[1], strings.Join(lastReplicaOf, ", "), strings.Join(lastReplicaOf, " --lose "))
 	}
 	return cmd

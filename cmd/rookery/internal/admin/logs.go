@@ -152,48 +152,51 @@ func getRecentLog(cmd *cobra.Command, server cli.Remote, since *cli.TimeFlag) ([
 func newFollowLogsCommand() *cobra.Command {
 	var minLevel minLevelFlag
 	return cli.Requires(access.Operate, "GET /admin/logs/watch",
-		minLevel.register(cli.ServerCommand("follow URL", "Print the remembered log messages, then new ones until Ctrl-C", cobra.ExactArgs(1), func(cmd *cobra.Command, server cli.Remote, _ []string) error {
-			return followFeed(cmd, server, "/admin/logs/watch", nil, func(msg *feedMessage) (err error) {
-				for _, line := range msg.Lines {
-					if minLevel.includes(line.Text) {
-						err = cli.PrintIfOK(cmd, err, "%s", strings.TrimSuffix(line.Text, "\n"))
+		minLevel.register(cli.ServerCommand("follow URL",
+			"Print the remembered log messages, then new ones until Ctrl-C", cobra.ExactArgs(1),
+			func(cmd *cobra.Command, server cli.Remote, _ []string) error {
+				return followFeed(cmd, server, "/admin/logs/watch", nil, func(msg *feedMessage) (err error) {
+					for _, line := range msg.Lines {
+						if minLevel.includes(line.Text) {
+							err = cli.PrintIfOK(cmd, err, "%s", strings.TrimSuffix(line.Text, "\n"))
+						}
 					}
-				}
-				return err
-			})
-		})))
+					return err
+				})
+			})))
 }
 
 func newRequestsCommand() *cobra.Command {
 	var slowerThan time.Duration
 	var failedOnly, asJSON bool
-	cmd := cli.ServerCommand("requests URL[/DATABASE]", "Print HTTP requests as they complete, until Ctrl-C", cobra.ExactArgs(1), func(cmd *cobra.Command, target cli.Remote, _ []string) error {
-		if target.Name != "" {
-			if _, err := getDatabaseInfo(cmd.Context(), target); err != nil {
+	cmd := cli.ServerCommand("requests URL[/DATABASE]", "Print HTTP requests as they complete, until Ctrl-C", cobra.ExactArgs(1),
+		func(cmd *cobra.Command, target cli.Remote, _ []string) error {
+			if target.Name != "" {
+				if _, err := getDatabaseInfo(cmd.Context(), target); err != nil {
+					return err
+				}
+			}
+			return followFeed(cmd, target.Server(), "/admin/traffic-watch", cli.Params("resourceName", target.Name), func(msg *feedMessage) (err error) {
+				for _, text := range msg.Requests {
+					var r struct {
+						TimeStamp                                    time.Time
+						ClientIP, HTTPMethod, RequestURI, CustomInfo string
+						ResponseStatusCode                           int
+						ElapsedMilliseconds                          float64
+					}
+					switch err = cmp.Or(err, json.Unmarshal(text, &r)); {
+					case r.ElapsedMilliseconds < 1000*slowerThan.Seconds() || failedOnly && r.ResponseStatusCode < http.StatusBadRequest:
+					case asJSON:
+						err = cli.PrintIfOK(cmd, err, "%s", text)
+					default:
+						err = cli.PrintIfOK(cmd, err, "%s %s %d %7.1f ms %s", cli.FormatTime(r.TimeStamp), r.ClientIP,
+							r.ResponseStatusCode, r.ElapsedMilliseconds,
+							cli.OneLine(r.HTTPMethod+" "+r.RequestURI+" "+r.CustomInfo))
+					}
+				}
 				return err
-			}
-		}
-		return followFeed(cmd, target.Server(), "/admin/traffic-watch", cli.Params("resourceName", target.Name), func(msg *feedMessage) (err error) {
-			for _, text := range msg.Requests {
-				var r struct {
-					TimeStamp                                    time.Time
-					ClientIP, HTTPMethod, RequestURI, CustomInfo string
-					ResponseStatusCode                           int
-					ElapsedMilliseconds                          float64
-				}
-				switch err = cmp.Or(err, json.Unmarshal(text, &r)); {
-				case r.ElapsedMilliseconds < 1000*slowerThan.Seconds() || failedOnly && r.ResponseStatusCode < http.StatusBadRequest:
-				case asJSON:
-					err = cli.PrintIfOK(cmd, err, "%s", text)
-				default:
-					err = cli.PrintIfOK(cmd, err, "%s %s %d %7.1f ms %s", cli.FormatTime(r.TimeStamp), r.ClientIP,
-						r.ResponseStatusCode, r.ElapsedMilliseconds,
-						cli.OneLine(r.HTTPMethod+" "+r.RequestURI+" "+r.CustomInfo))
-				}
-			}
-			return err
+			})
 		})
-	})
 	cmd.Flags().DurationVar(&slowerThan, "slower-than", 0, "only requests that took at least this long")
 	cmd.Flags().BoolVar(&failedOnly, "failed", false, "only requests with a status of 400 or more")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object per line")

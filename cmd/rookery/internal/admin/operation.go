@@ -37,13 +37,14 @@ server: leave DATABASE out of the URL. An operation is known only to the node th
 			cli.WithOutput(cli.ServerCommand("list URL[/DATABASE]", "List running and recent operations",
 				cobra.ExactArgs(1), listOperations))),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/operations/state",
-			cli.WithOutput(newOperationIDCommand("show", "Show the status, progress and result of an operation", func(cmd *cobra.Command, o cli.Operation, id string) error {
-				var state json.RawMessage
-				if err := o.Remote.Get(cmd.Context(), "/operations/state", cli.Params("id", id), &state); err != nil {
-					return err
-				}
-				return cli.ShowObject(cmd, state)
-			}))),
+			cli.WithOutput(newOperationIDCommand("show", "Show the status, progress and result of an operation",
+				func(cmd *cobra.Command, o cli.Operation, id string) error {
+					var state json.RawMessage
+					if err := o.Remote.Get(cmd.Context(), "/operations/state", cli.Params("id", id), &state); err != nil {
+						return err
+					}
+					return cli.ShowObject(cmd, state)
+				}))),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/operations/state",
 			cli.WithLongHelp(wait, "Exits with 1 unless the operation completes. If you interrupt the command, the operation continues.")),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/operations/kill",
@@ -53,11 +54,12 @@ server: leave DATABASE out of the URL. An operation is known only to the node th
 			cli.WithOutput(cli.ServerCommand("queries URL[/DATABASE]", "List the running queries, oldest first",
 				cobra.ExactArgs(1), listRunningQueries))),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/debug/queries/kill",
-			cli.DatabaseCommand("kill-query URL/DATABASE ID", "Kill a running query", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-				return cli.PrintIfOK(cmd,
-					db.Exchange(cmd.Context(), http.MethodPost, "/debug/queries/kill", cli.Params("id", args[0]), nil, nil),
-					"Query %s killed.", args[0])
-			})),
+			cli.DatabaseCommand("kill-query URL/DATABASE ID", "Kill a running query", cli.NonEmptyArgs(2, 2),
+				func(cmd *cobra.Command, db cli.Remote, args []string) error {
+					return cli.PrintIfOK(cmd,
+						db.Exchange(cmd.Context(), http.MethodPost, "/debug/queries/kill", cli.Params("id", args[0]), nil, nil),
+						"Query %s killed.", args[0])
+				})),
 	)
 	return cmd
 }

@@ -36,10 +36,11 @@ func newSettingsCommand() *cobra.Command {
 		cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/configuration/settings", set),
 		cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/configuration/settings", unset),
 		cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/configuration/settings",
-			cli.ServerCommand("get URL[/DATABASE] KEY", "Print the value of a setting", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, target cli.Remote, args []string) error {
-				s, err := getSetting(cmd, target, args[0])
-				return cli.PrintIfOK(cmd, err, "%s", s.Value)
-			})),
+			cli.ServerCommand("get URL[/DATABASE] KEY", "Print the value of a setting", cli.NonEmptyArgs(2, 2),
+				func(cmd *cobra.Command, target cli.Remote, args []string) error {
+					s, err := getSetting(cmd, target, args[0])
+					return cli.PrintIfOK(cmd, err, "%s", s.Value)
+				})),
 	)
 	return cmd
 }
@@ -77,22 +78,23 @@ func getSetting(cmd *cobra.Command, target cli.Remote, key string) (remoteSettin
 
 func newSettingsListCommand() *cobra.Command {
 	var changed bool
-	cmd := cli.ServerCommand("list URL[/DATABASE] [TEXT]", "List settings with their values and sources", cobra.RangeArgs(1, 2), func(cmd *cobra.Command, target cli.Remote, args []string) error {
-		raw, settings, err := getSettings(cmd, target)
-		if err != nil {
-			return err
-		}
-		var matching []json.RawMessage
-		for i, s := range settings {
-			isDefault, matches := s.Source == "Default", strings.Contains(strings.ToLower(s.Key), strings.ToLower(strings.Join(args, "")))
-			if matches && (!isDefault || s.Acts && !changed) && (target.Name == "" || s.OfDatabases) {
-				matching = append(matching, raw[i])
+	cmd := cli.ServerCommand("list URL[/DATABASE] [TEXT]", "List settings with their values and sources", cobra.RangeArgs(1, 2),
+		func(cmd *cobra.Command, target cli.Remote, args []string) error {
+			raw, settings, err := getSettings(cmd, target)
+			if err != nil {
+				return err
 			}
-		}
-		return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, matching, "No settings match."), func(s *remoteSetting) any {
-			return struct{ Key, Value, Default, Source string }{s.Key, s.Value, s.Default, s.Source}
-		}, cli.FullTable)
-	})
+			var matching []json.RawMessage
+			for i, s := range settings {
+				isDefault, matches := s.Source == "Default", strings.Contains(strings.ToLower(s.Key), strings.ToLower(strings.Join(args, "")))
+				if matches && (!isDefault || s.Acts && !changed) && (target.Name == "" || s.OfDatabases) {
+					matching = append(matching, raw[i])
+				}
+			}
+			return cli.ShowResults(cmd, cli.NoteIfEmpty(cmd, matching, "No settings match."), func(s *remoteSetting) any {
+				return struct{ Key, Value, Default, Source string }{s.Key, s.Value, s.Default, s.Source}
+			}, cli.FullTable)
+		})
 	cmd.Flags().BoolVar(&changed, "changed", false, "only settings that were set")
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/configuration/settings",
 		cli.WithLongHelp(cli.WithOutput(cmd),

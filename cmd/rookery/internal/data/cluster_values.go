@@ -23,15 +23,16 @@ func newCompareExchangeCommand() *cobra.Command {
   rookery compare-exchange delete http://127.0.0.1:8080/Northwind emails/ada@example.com`,
 	}
 	var prefix string
-	list := cli.DatabaseCommand("list URL/DATABASE", "List values with their keys and indexes", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-		var resp struct{ Results []json.RawMessage }
-		if err := db.Get(cmd.Context(), "/cmpxchg", cli.Params("startsWith", prefix, "pageSize", cli.PageSize(cmd)), &resp); err != nil {
-			return err
-		}
-		return cli.ShowResults(cmd,
-			cli.ApplyLimit(cmd, resp.Results, "No values. Create one with rookery compare-exchange put."),
-			(*compareExchangeValue).row, cli.FullTable)
-	})
+	list := cli.DatabaseCommand("list URL/DATABASE", "List values with their keys and indexes", cobra.ExactArgs(1),
+		func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+			var resp struct{ Results []json.RawMessage }
+			if err := db.Get(cmd.Context(), "/cmpxchg", cli.Params("startsWith", prefix, "pageSize", cli.PageSize(cmd)), &resp); err != nil {
+				return err
+			}
+			return cli.ShowResults(cmd,
+				cli.ApplyLimit(cmd, resp.Results, "No values. Create one with rookery compare-exchange put."),
+				(*compareExchangeValue).row, cli.FullTable)
+		})
 	list.Flags().StringVar(&prefix, "prefix", "", "only keys with this prefix")
 	put := cli.DatabaseCommand("put URL/DATABASE KEY VALUE", "Create a value, or replace one if its index still matches",
 		cli.NonEmptyArgs(3, 3), putCompareExchange)
@@ -44,13 +45,14 @@ func newCompareExchangeCommand() *cobra.Command {
 			cli.WithLongHelp(put, "VALUE is JSON or a plain string. Exits with 1 if the index does not match.")),
 		cli.Requires(access.WriteDatabase, "DELETE /databases/{db}/cmpxchg", remove),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/cmpxchg",
-			cli.WithOutput(cli.DatabaseCommand("get URL/DATABASE KEY", "Show a value with its index", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-				v, err := getCompareExchange(cmd, db, args[0])
-				if err != nil {
-					return err
-				}
-				return cli.ShowObject(cmd, v.row())
-			}))),
+			cli.WithOutput(cli.DatabaseCommand("get URL/DATABASE KEY", "Show a value with its index", cli.NonEmptyArgs(2, 2),
+				func(cmd *cobra.Command, db cli.Remote, args []string) error {
+					v, err := getCompareExchange(cmd, db, args[0])
+					if err != nil {
+						return err
+					}
+					return cli.ShowObject(cmd, v.row())
+				}))),
 	)
 	return cmd
 }
@@ -136,11 +138,12 @@ func newIdentityCommand() *cobra.Command {
 			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List the identities with their latest values",
 				cobra.ExactArgs(1), listIdentities))),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/identity/next",
-			cli.DatabaseCommand("next URL/DATABASE NAME", "Take the next value of an identity, and print it", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-				var resp struct{ NewIdentityValue int64 }
-				err := db.Exchange(cmd.Context(), http.MethodPost, "/identity/next", cli.Params("name", args[0]), nil, &resp)
-				return cli.PrintIfOK(cmd, err, "%d", resp.NewIdentityValue)
-			})),
+			cli.DatabaseCommand("next URL/DATABASE NAME", "Take the next value of an identity, and print it", cli.NonEmptyArgs(2, 2),
+				func(cmd *cobra.Command, db cli.Remote, args []string) error {
+					var resp struct{ NewIdentityValue int64 }
+					err := db.Exchange(cmd.Context(), http.MethodPost, "/identity/next", cli.Params("name", args[0]), nil, &resp)
+					return cli.PrintIfOK(cmd, err, "%d", resp.NewIdentityValue)
+				})),
 	)
 	return cmd
 }

@@ -116,28 +116,29 @@ func deleteDocuments(cmd *cobra.Command, db cli.Remote, ids []string) error {
 
 func newDocumentListCommand() *cobra.Command {
 	var collection, prefix string
-	cmd := cli.DatabaseCommand("list URL/DATABASE", "List the IDs of documents, the last modified first", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-		type line struct{ ID, Collection, LastModified, ChangeVector string }
-		var resp struct {
-			Results []struct {
-				line
-				metadataEnvelope
+	cmd := cli.DatabaseCommand("list URL/DATABASE", "List the IDs of documents, the last modified first", cobra.ExactArgs(1),
+		func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+			type line struct{ ID, Collection, LastModified, ChangeVector string }
+			var resp struct {
+				Results []struct {
+					line
+					metadataEnvelope
+				}
 			}
-		}
-		path, params := "/docs", cli.Params("startsWith", prefix, "metadataOnly", "true", "pageSize", cli.PageSize(cmd))
-		if collection != "" {
-			path, params = "/studio/collections/preview", cli.Params("collection", collection, "column", "@id",
-				"pageSize", cli.PageSize(cmd))
-		}
-		if err := db.Get(cmd.Context(), path, params, &resp); err != nil {
-			return err
-		}
-		rows := make([]line, len(resp.Results))
-		for i, r := range resp.Results {
-			rows[i] = cmp.Or(r.line, line{r.Metadata.ID, r.Metadata.Collection, r.Metadata.LastModified, r.Metadata.ChangeVector})
-		}
-		return cli.ShowAll(cmd, cli.ApplyLimit(cmd, rows, "No documents. 'rookery database collections' shows what the database has."))
-	})
+			path, params := "/docs", cli.Params("startsWith", prefix, "metadataOnly", "true", "pageSize", cli.PageSize(cmd))
+			if collection != "" {
+				path, params = "/studio/collections/preview", cli.Params("collection", collection, "column", "@id",
+					"pageSize", cli.PageSize(cmd))
+			}
+			if err := db.Get(cmd.Context(), path, params, &resp); err != nil {
+				return err
+			}
+			rows := make([]line, len(resp.Results))
+			for i, r := range resp.Results {
+				rows[i] = cmp.Or(r.line, line{r.Metadata.ID, r.Metadata.Collection, r.Metadata.LastModified, r.Metadata.ChangeVector})
+			}
+			return cli.ShowAll(cmd, cli.ApplyLimit(cmd, rows, "No documents. 'rookery database collections' shows what the database has."))
+		})
 	cmd.Flags().StringVar(&collection, "collection", "", "only the documents of this collection")
 	cmd.Flags().StringVar(&prefix, "prefix", "", "only IDs with this prefix, ordered by ID")
 	cmd.MarkFlagsMutuallyExclusive("collection", "prefix")
@@ -148,21 +149,22 @@ func newDocumentListCommand() *cobra.Command {
 func newDocumentPutCommand() *cobra.Command {
 	var collection, ifMatch string
 	var isNew bool
-	cmd := cli.DatabaseCommand("put URL/DATABASE ID FILE", "Create or replace a document", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		doc, err := cli.ReadJSON(cmd, args[1])
-		if err != nil {
-			return err
-		}
-		if doc, err = setCollection(doc, collection); err != nil {
-			return err
-		}
-		var expectedChangeVector *string
-		if isNew || cmd.Flags().Changed("if-match") {
-			expectedChangeVector = &ifMatch // An empty change vector requires that the document does not exist.
-		}
-		id, err := storeDocument(cmd, db, args[0], doc, expectedChangeVector)
-		return cli.PrintIfOK(cmd, err, "Document %q saved.", id)
-	})
+	cmd := cli.DatabaseCommand("put URL/DATABASE ID FILE", "Create or replace a document", cli.NonEmptyArgs(3, 3),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			doc, err := cli.ReadJSON(cmd, args[1])
+			if err != nil {
+				return err
+			}
+			if doc, err = setCollection(doc, collection); err != nil {
+				return err
+			}
+			var expectedChangeVector *string
+			if isNew || cmd.Flags().Changed("if-match") {
+				expectedChangeVector = &ifMatch // An empty change vector requires that the document does not exist.
+			}
+			id, err := storeDocument(cmd, db, args[0], doc, expectedChangeVector)
+			return cli.PrintIfOK(cmd, err, "Document %q saved.", id)
+		})
 	cmd.Flags().StringVar(&collection, "collection", "", "collection of the document, if FILE has none in @metadata")
 	cmd.Flags().StringVar(&ifMatch, "if-match", "", "fail unless the document has this `change-vector`")
 	cmd.Flags().BoolVar(&isNew, "new", false, "fail if the document exists")

@@ -25,27 +25,29 @@ func newAttachmentCommand() *cobra.Command {
 	}
 	cmd.AddCommand(
 		cli.Requires(access.ReadDatabase, "POST /databases/{db}/docs",
-			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE ID", "List the attachments of a document", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-				meta, err := loadMetadata(cmd, db, args[0])
-				if err != nil {
-					return err
-				}
-				return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, meta.Attachments,
-					"No attachments. Add one with rookery document attachment put."))
-			}))),
+			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE ID", "List the attachments of a document", cli.NonEmptyArgs(2, 2),
+				func(cmd *cobra.Command, db cli.Remote, args []string) error {
+					meta, err := loadMetadata(cmd, db, args[0])
+					if err != nil {
+						return err
+					}
+					return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, meta.Attachments,
+						"No attachments. Add one with rookery document attachment put."))
+				}))),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/attachments",
 			cli.DatabaseCommand("get URL/DATABASE ID NAME [FILE]", "Write an attachment to a file or to standard output",
 				cli.NonEmptyArgs(3, 4), getAttachment)),
 		newAttachmentPutCommand(),
 		cli.Requires(access.WriteDatabase, "DELETE /databases/{db}/attachments",
-			cli.DatabaseCommand("delete URL/DATABASE ID NAME", "Delete an attachment", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-				if err := requireAttachment(cmd, db, args[0], args[1]); err != nil {
-					return err
-				}
-				return cli.PrintIfOK(cmd,
-					db.Exchange(cmd.Context(), http.MethodDelete, "/attachments", cli.Params("id", args[0], "name", args[1]), nil, nil),
-					"Attachment %q deleted.", args[1])
-			})),
+			cli.DatabaseCommand("delete URL/DATABASE ID NAME", "Delete an attachment", cli.NonEmptyArgs(3, 3),
+				func(cmd *cobra.Command, db cli.Remote, args []string) error {
+					if err := requireAttachment(cmd, db, args[0], args[1]); err != nil {
+						return err
+					}
+					return cli.PrintIfOK(cmd,
+						db.Exchange(cmd.Context(), http.MethodDelete, "/attachments", cli.Params("id", args[0], "name", args[1]), nil, nil),
+						"Attachment %q deleted.", args[1])
+				})),
 	)
 	return cmd
 }
@@ -79,23 +81,24 @@ func getAttachment(cmd *cobra.Command, db cli.Remote, args []string) error {
 
 func newAttachmentPutCommand() *cobra.Command {
 	var name, contentType string
-	cmd := cli.DatabaseCommand("put URL/DATABASE ID FILE", "Save a file as an attachment of a document", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		content := cmd.InOrStdin()
-		if args[1] != "-" {
-			file, err := os.Open(args[1])
-			if err != nil {
-				return err
+	cmd := cli.DatabaseCommand("put URL/DATABASE ID FILE", "Save a file as an attachment of a document", cli.NonEmptyArgs(3, 3),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			content := cmd.InOrStdin()
+			if args[1] != "-" {
+				file, err := os.Open(args[1])
+				if err != nil {
+					return err
+				}
+				defer file.Close()
+				content, name = file, cmp.Or(name, filepath.Base(args[1]))
+			} else if name == "" {
+				return cli.Usagef("an attachment from standard input needs --name")
 			}
-			defer file.Close()
-			content, name = file, cmp.Or(name, filepath.Base(args[1]))
-		} else if name == "" {
-			return cli.Usagef("an attachment from standard input needs --name")
-		}
-		params := cli.Params("id", args[0], "name", name, "contentType", cmp.Or(contentType, mime.TypeByExtension(filepath.Ext(name))))
-		var saved struct{ Size int64 }
-		err := db.Upload(cmd.Context(), http.MethodPut, "/attachments", params, content, "application/octet-stream", &saved)
-		return cli.PrintIfOK(cmd, err, "Attachment %q saved (%s).", name, cli.FormatSize(saved.Size))
-	})
+			params := cli.Params("id", args[0], "name", name, "contentType", cmp.Or(contentType, mime.TypeByExtension(filepath.Ext(name))))
+			var saved struct{ Size int64 }
+			err := db.Upload(cmd.Context(), http.MethodPut, "/attachments", params, content, "application/octet-stream", &saved)
+			return cli.PrintIfOK(cmd, err, "Attachment %q saved (%s).", name, cli.FormatSize(saved.Size))
+		})
 	cmd.Flags().StringVar(&name, "name", "", "name of the attachment (default: that of FILE); required for standard input, \"-\"")
 	cmd.Flags().StringVar(&contentType, "content-type", "", "content type (default: by the extension of the name)")
 	return cli.Requires(access.WriteDatabase, "PUT /databases/{db}/attachments", cmd)

@@ -25,17 +25,18 @@ func newConflictCommand() *cobra.Command {
 			cli.WithLimit(cli.DatabaseCommand("list URL/DATABASE", "List the conflicting versions of all documents",
 				cobra.ExactArgs(1), listConflicts))),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/replication/conflicts",
-			cli.DatabaseCommand("show URL/DATABASE ID", "Print the conflicting versions of a document as JSON", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-				versions, err := getConflictVersions(cmd, db, args[0])
-				if err != nil {
-					return err
-				}
-				text, err := json.Marshal(versions)
-				if err != nil {
-					return err
-				}
-				return cli.PrintJSON(cmd, text)
-			})),
+			cli.DatabaseCommand("show URL/DATABASE ID", "Print the conflicting versions of a document as JSON", cli.NonEmptyArgs(2, 2),
+				func(cmd *cobra.Command, db cli.Remote, args []string) error {
+					versions, err := getConflictVersions(cmd, db, args[0])
+					if err != nil {
+						return err
+					}
+					text, err := json.Marshal(versions)
+					if err != nil {
+						return err
+					}
+					return cli.PrintJSON(cmd, text)
+				})),
 		newResolveCommand(),
 	)
 	return cmd
@@ -75,33 +76,34 @@ func getConflictVersions(cmd *cobra.Command, db cli.Remote, id string) ([]confli
 func newResolveCommand() *cobra.Command {
 	var keep, file string
 	var latest, remove bool
-	cmd := cli.DatabaseCommand("resolve URL/DATABASE ID", "Resolve a conflict with one version, a merge or a delete", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		versions, err := getConflictVersions(cmd, db, args[0])
-		if err != nil {
-			return err
-		}
-		var doc *json.RawMessage
-		switch kept := slices.IndexFunc(versions, func(v conflictingVersion) bool { return v.ChangeVector == keep }); {
-		case remove:
-		case latest:
-			doc = slices.MaxFunc(versions, func(a, b conflictingVersion) int { return a.LastModified.Compare(b.LastModified) }).Doc
-		case kept >= 0:
-			doc = versions[kept].Doc
-		case file == "":
-			return cli.Usagef("no version has the change vector %q: 'rookery document conflict show' prints them", keep)
-		default:
-			if doc, err = readMergedDocument(cmd, file, versions); err != nil {
+	cmd := cli.DatabaseCommand("resolve URL/DATABASE ID", "Resolve a conflict with one version, a merge or a delete", cli.NonEmptyArgs(2, 2),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			versions, err := getConflictVersions(cmd, db, args[0])
+			if err != nil {
 				return err
 			}
-		}
-		if doc == nil {
-			return cli.PrintIfOK(cmd,
-				db.Exchange(cmd.Context(), http.MethodDelete, "/docs", cli.Params("id", args[0]), nil, nil),
-				"Conflict in %q resolved: the document was deleted.", args[0])
-		}
-		_, err = storeDocument(cmd, db, args[0], *doc, nil)
-		return cli.PrintIfOK(cmd, err, "Conflict in %q resolved.", args[0])
-	})
+			var doc *json.RawMessage
+			switch kept := slices.IndexFunc(versions, func(v conflictingVersion) bool { return v.ChangeVector == keep }); {
+			case remove:
+			case latest:
+				doc = slices.MaxFunc(versions, func(a, b conflictingVersion) int { return a.LastModified.Compare(b.LastModified) }).Doc
+			case kept >= 0:
+				doc = versions[kept].Doc
+			case file == "":
+				return cli.Usagef("no version has the change vector %q: 'rookery document conflict show' prints them", keep)
+			default:
+				if doc, err = readMergedDocument(cmd, file, versions); err != nil {
+					return err
+				}
+			}
+			if doc == nil {
+				return cli.PrintIfOK(cmd,
+					db.Exchange(cmd.Context(), http.MethodDelete, "/docs", cli.Params("id", args[0]), nil, nil),
+					"Conflict in %q resolved: the document was deleted.", args[0])
+			}
+			_, err = storeDocument(cmd, db, args[0], *doc, nil)
+			return cli.PrintIfOK(cmd, err, "Conflict in %q resolved.", args[0])
+		})
 	cmd.Flags().BoolVar(&latest, "latest", false, "keep the version that was modified last")
 	cmd.Flags().StringVar(&keep, "keep", "", "keep the version with this `change-vector`")
 	cmd.Flags().StringVar(&file, "file", "", "save the merged document in this `file`; - reads standard input")

@@ -19,20 +19,22 @@ func newCounterCommand() *cobra.Command {
   rookery document counter delete http://127.0.0.1:8080/Northwind products/1-A Likes`,
 	}
 	var delta int64
-	increment := cli.DatabaseCommand("increment URL/DATABASE ID NAME", "Add to a counter, and print its new value", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		value, err := changeCounter(cmd, db, args[0], cli.Object{"Type": "Increment", "CounterName": args[1], "Delta": delta})
-		return cli.PrintIfOK(cmd, err, "%d", value)
-	})
+	increment := cli.DatabaseCommand("increment URL/DATABASE ID NAME", "Add to a counter, and print its new value", cli.NonEmptyArgs(3, 3),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			value, err := changeCounter(cmd, db, args[0], cli.Object{"Type": "Increment", "CounterName": args[1], "Delta": delta})
+			return cli.PrintIfOK(cmd, err, "%d", value)
+		})
 	increment.Flags().Int64Var(&delta, "by", 1, "the number to add; can be negative")
 	cmd.AddCommand(
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/counters",
-			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE ID", "List the counters of a document", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-				counters, err := getCounters(cmd, db, args[0])
-				if err != nil {
-					return err
-				}
-				return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, counters, "No counters. Create one with rookery document counter increment."))
-			}))),
+			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE ID", "List the counters of a document", cli.NonEmptyArgs(2, 2),
+				func(cmd *cobra.Command, db cli.Remote, args []string) error {
+					counters, err := getCounters(cmd, db, args[0])
+					if err != nil {
+						return err
+					}
+					return cli.ShowAll(cmd, cli.NoteIfEmpty(cmd, counters, "No counters. Create one with rookery document counter increment."))
+				}))),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/counters", increment),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/counters",
 			cli.DatabaseCommand("delete URL/DATABASE ID NAME", "Delete a counter", cli.NonEmptyArgs(3, 3), deleteCounter)),

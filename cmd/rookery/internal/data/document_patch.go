@@ -45,31 +45,32 @@ func (p *patchResult) printOutput(cmd *cobra.Command) {
 
 func newDocumentPatchCommand() *cobra.Command {
 	var dryRun bool
-	cmd := cli.DatabaseCommand("patch URL/DATABASE ID SCRIPT", "Change a document with a script", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		values, err := parseParameters(cmd)
-		if err != nil {
-			return err
-		}
-		script, err := cli.ReadScript(cmd, args[1])
-		if err != nil {
-			return err
-		}
-		var resp patchResult
-		params := cli.Params("id", args[0], "debug", "true", "test", strconv.FormatBool(dryRun))
-		err = db.Exchange(cmd.Context(), http.MethodPatch, "/docs", params,
-			cli.Object{"Patch": cli.Object{"Script": script, "Values": values}}, &resp)
-		switch resp.printOutput(cmd); {
-		case err != nil:
-			return err
-		case resp.Status == "DocumentDoesNotExist":
-			return fmt.Errorf("document %q does not exist", args[0])
-		case dryRun:
-			return cli.PrintJSON(cmd, resp.ModifiedDocument)
-		case resp.Status == "NotModified":
-			return cli.PrintIfOK(cmd, nil, "Document %q unchanged.", args[0])
-		}
-		return cli.PrintIfOK(cmd, nil, "Document %q patched.", args[0])
-	})
+	cmd := cli.DatabaseCommand("patch URL/DATABASE ID SCRIPT", "Change a document with a script", cli.NonEmptyArgs(3, 3),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			values, err := parseParameters(cmd)
+			if err != nil {
+				return err
+			}
+			script, err := cli.ReadScript(cmd, args[1])
+			if err != nil {
+				return err
+			}
+			var resp patchResult
+			params := cli.Params("id", args[0], "debug", "true", "test", strconv.FormatBool(dryRun))
+			err = db.Exchange(cmd.Context(), http.MethodPatch, "/docs", params,
+				cli.Object{"Patch": cli.Object{"Script": script, "Values": values}}, &resp)
+			switch resp.printOutput(cmd); {
+			case err != nil:
+				return err
+			case resp.Status == "DocumentDoesNotExist":
+				return fmt.Errorf("document %q does not exist", args[0])
+			case dryRun:
+				return cli.PrintJSON(cmd, resp.ModifiedDocument)
+			case resp.Status == "NotModified":
+				return cli.PrintIfOK(cmd, nil, "Document %q unchanged.", args[0])
+			}
+			return cli.PrintIfOK(cmd, nil, "Document %q patched.", args[0])
+		})
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "print the changed document without saving it")
 	return cli.Requires(access.WriteDatabase, "PATCH /databases/{db}/docs",
 		cli.WithLongHelp(withParamFlag(cmd),
@@ -134,47 +135,50 @@ func (flags *byQueryFlags) run(cmd *cobra.Command, o cli.Operation, count func()
 func newPatchByQueryCommand() *cobra.Command {
 	var flags byQueryFlags
 	return cli.Requires(access.WriteDatabase, "PATCH /databases/{db}/queries",
-		flags.newCommand("patch-by-query", "Change all documents that match a query", "count the matches and print the first one as changed, without saving", func(cmd *cobra.Command, db cli.Remote, query cli.Object) error {
-			var preview struct {
-				TotalResults int64
-				Patched      *patchResult
-			}
-			runPreview := func() (int64, error) {
-				err := db.Exchange(cmd.Context(), http.MethodPatch, "/queries/test", nil, cli.Object{"Query": query}, &preview)
-				return preview.TotalResults, err
-			}
-			if !flags.dryRun {
-				return flags.run(cmd, cli.Operation{Name: "patch", Remote: db, Method: http.MethodPatch, Body: cli.Object{"Query": query}},
-					runPreview, "patched")
-			}
-			if _, err := runPreview(); err != nil {
-				return err
-			}
-			if cli.Notef(cmd, "Matching documents: %d. Nothing was saved.", preview.TotalResults); preview.Patched == nil {
-				return nil
-			}
-			preview.Patched.printOutput(cmd)
-			return cli.PrintJSON(cmd, preview.Patched.ModifiedDocument)
-		}))
+		flags.newCommand("patch-by-query", "Change all documents that match a query",
+			"count the matches and print the first one as changed, without saving",
+			func(cmd *cobra.Command, db cli.Remote, query cli.Object) error {
+				var preview struct {
+					TotalResults int64
+					Patched      *patchResult
+				}
+				runPreview := func() (int64, error) {
+					err := db.Exchange(cmd.Context(), http.MethodPatch, "/queries/test", nil, cli.Object{"Query": query}, &preview)
+					return preview.TotalResults, err
+				}
+				if !flags.dryRun {
+					return flags.run(cmd, cli.Operation{Name: "patch", Remote: db, Method: http.MethodPatch, Body: cli.Object{"Query": query}},
+						runPreview, "patched")
+				}
+				if _, err := runPreview(); err != nil {
+					return err
+				}
+				if cli.Notef(cmd, "Matching documents: %d. Nothing was saved.", preview.TotalResults); preview.Patched == nil {
+					return nil
+				}
+				preview.Patched.printOutput(cmd)
+				return cli.PrintJSON(cmd, preview.Patched.ModifiedDocument)
+			}))
 }
 
 func newDeleteByQueryCommand() *cobra.Command {
 	var flags byQueryFlags
 	return cli.Requires(access.WriteDatabase, "DELETE /databases/{db}/queries",
-		flags.newCommand("delete-by-query", "Delete all documents that match a query", "count the matches without deleting them", func(cmd *cobra.Command, db cli.Remote, query cli.Object) error {
-			count := func() (int64, error) {
-				var resp struct{ TotalResults int64 }
-				countQuery := cli.Object{
-					"Query": query["Query"], "QueryParameters": query["QueryParameters"], "PageSize": 0,
-					"WaitForNonStaleResults": !flags.allowStale,
+		flags.newCommand("delete-by-query", "Delete all documents that match a query", "count the matches without deleting them",
+			func(cmd *cobra.Command, db cli.Remote, query cli.Object) error {
+				count := func() (int64, error) {
+					var resp struct{ TotalResults int64 }
+					countQuery := cli.Object{
+						"Query": query["Query"], "QueryParameters": query["QueryParameters"], "PageSize": 0,
+						"WaitForNonStaleResults": !flags.allowStale,
+					}
+					err := db.Exchange(cmd.Context(), http.MethodPost, "/queries", cli.Params("metadataOnly", "true"), countQuery, &resp)
+					return resp.TotalResults, err
 				}
-				err := db.Exchange(cmd.Context(), http.MethodPost, "/queries", cli.Params("metadataOnly", "true"), countQuery, &resp)
-				return resp.TotalResults, err
-			}
-			if flags.dryRun {
-				n, err := count()
-				return cli.PrintIfOK(cmd, err, "Matching documents: %d. Nothing was deleted.", n)
-			}
-			return flags.run(cmd, cli.Operation{Name: "delete", Remote: db, Method: http.MethodDelete, Body: query}, count, "deleted")
-		}))
+				if flags.dryRun {
+					n, err := count()
+					return cli.PrintIfOK(cmd, err, "Matching documents: %d. Nothing was deleted.", n)
+				}
+				return flags.run(cmd, cli.Operation{Name: "delete", Remote: db, Method: http.MethodDelete, Body: query}, count, "deleted")
+			}))
 }

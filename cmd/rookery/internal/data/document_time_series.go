@@ -70,62 +70,66 @@ func getTimeSeriesEntries(
 func newEntriesCommand() *cobra.Command {
 	var r timeRange
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/timeseries",
-		r.register(cli.WithLimit(cli.DatabaseCommand("get URL/DATABASE ID NAME", "List the entries of a time series, oldest first", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			entries, _, err := getTimeSeriesEntries(cmd, db, args[0], args[1], &r, cli.PageSize(cmd))
-			if err != nil {
-				return err
-			}
-			return cli.ShowAll(cmd, cli.ApplyLimit(cmd, entries, "No entries in this range."))
-		}))))
+		r.register(cli.WithLimit(cli.DatabaseCommand("get URL/DATABASE ID NAME", "List the entries of a time series, oldest first", cli.NonEmptyArgs(3, 3),
+			func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				entries, _, err := getTimeSeriesEntries(cmd, db, args[0], args[1], &r, cli.PageSize(cmd))
+				if err != nil {
+					return err
+				}
+				return cli.ShowAll(cmd, cli.ApplyLimit(cmd, entries, "No entries in this range."))
+			}))))
 }
 
 func newAppendCommand() *cobra.Command {
 	var timestamp cli.TimeFlag
 	var tag string
-	cmd := cli.DatabaseCommand("append URL/DATABASE ID NAME VALUE…", "Add an entry to a time series", cli.NonEmptyArgs(4, cli.Unlimited), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		var values []float64
-		for _, text := range args[2:] {
-			value, err := strconv.ParseFloat(text, 64)
-			if err != nil || math.IsNaN(value) || math.IsInf(value, 0) {
-				return cli.Usagef("%q is not a number such as 18.5", text)
+	cmd := cli.DatabaseCommand("append URL/DATABASE ID NAME VALUE…", "Add an entry to a time series", cli.NonEmptyArgs(4, cli.Unlimited),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			var values []float64
+			for _, text := range args[2:] {
+				value, err := strconv.ParseFloat(text, 64)
+				if err != nil || math.IsNaN(value) || math.IsInf(value, 0) {
+					return cli.Usagef("%q is not a number such as 18.5", text)
+				}
+				values = append(values, value)
 			}
-			values = append(values, value)
-		}
-		if timestamp.IsZero() {
-			timestamp.Time = time.Now()
-		}
-		entry, property := cli.Object{"Timestamp": &timestamp, "Values": values}, "Appends"
-		if tag != "" {
-			entry["Tag"] = tag
-		}
-		if strings.HasPrefix(strings.ToUpper(args[1]), "INC:") {
-			property = "Increments"
-		}
-		return cli.PrintIfOK(cmd,
-			db.Exchange(cmd.Context(), http.MethodPost, "/timeseries", cli.Params("docId", args[0]),
-				cli.Object{"Name": args[1], property: []cli.Object{entry}}, nil),
-			"Entry saved.")
-	})
+			if timestamp.IsZero() {
+				timestamp.Time = time.Now()
+			}
+			entry, property := cli.Object{"Timestamp": &timestamp, "Values": values}, "Appends"
+			if tag != "" {
+				entry["Tag"] = tag
+			}
+			if strings.HasPrefix(strings.ToUpper(args[1]), "INC:") {
+				property = "Increments"
+			}
+			return cli.PrintIfOK(cmd,
+				db.Exchange(cmd.Context(), http.MethodPost, "/timeseries", cli.Params("docId", args[0]),
+					cli.Object{"Name": args[1], property: []cli.Object{entry}}, nil),
+				"Entry saved.")
+		})
 	cmd.Flags().Var(&timestamp, "time", "time of the entry, "+cli.TimeFlagHelp+" (default: now)")
 	cmd.Flags().StringVar(&tag, "tag", "", "tag of the entry")
 	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/timeseries",
-		cli.WithLongHelp(cmd, "It replaces an entry with the same time; in an incremental time series (INC:NAME), it adds to it. Put -- before negative values."))
+		cli.WithLongHelp(cmd, "It replaces an entry with the same time; in an incremental time series "+
+			"(INC:NAME), it adds to it. Put -- before negative values."))
 }
 
 func newEntriesDeleteCommand() *cobra.Command {
 	var r timeRange
 	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/timeseries",
-		r.register(cli.WithConfirmation(cli.DatabaseCommand("delete URL/DATABASE ID NAME", "Delete a time series, or a range of it", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			_, count, err := getTimeSeriesEntries(cmd, db, args[0], args[1], &r, "1")
-			if err != nil {
-				return err
-			}
-			if err := cli.Confirm(cmd, "delete entries of the time series %q (now %d)", args[1], count); err != nil {
-				return err
-			}
-			body := cli.Object{"Name": args[1], "Deletes": []*timeRange{&r}}
-			return cli.PrintIfOK(cmd,
-				db.Exchange(cmd.Context(), http.MethodPost, "/timeseries", cli.Params("docId", args[0]), body, nil),
-				"Entries deleted: %d.", count)
-		}))))
+		r.register(cli.WithConfirmation(cli.DatabaseCommand("delete URL/DATABASE ID NAME", "Delete a time series, or a range of it", cli.NonEmptyArgs(3, 3),
+			func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				_, count, err := getTimeSeriesEntries(cmd, db, args[0], args[1], &r, "1")
+				if err != nil {
+					return err
+				}
+				if err := cli.Confirm(cmd, "delete entries of the time series %q (now %d)", args[1], count); err != nil {
+					return err
+				}
+				body := cli.Object{"Name": args[1], "Deletes": []*timeRange{&r}}
+				return cli.PrintIfOK(cmd,
+					db.Exchange(cmd.Context(), http.MethodPost, "/timeseries", cli.Params("docId", args[0]), body, nil),
+					"Entries deleted: %d.", count)
+			}))))
 }

@@ -39,7 +39,9 @@ var importParameters = []struct {
 	{name: "id", usage: "field to use as the document ID when a document has none"},
 	{name: "idPrefix", usage: "prefix for IDs that are generated, or taken from --id or from another database"},
 	{
-		name: "from", usage: "database that wrote the file: mongodb, couchdb, dynamodb, elasticsearch, postgresql, postgresql-copy, ravendb, or json to convert nothing (default: detected)",
+		name: "from",
+		usage: "database that wrote the file: mongodb, couchdb, dynamodb, elasticsearch, postgresql, " +
+			"postgresql-copy, ravendb, or json to convert nothing (default: detected)",
 	},
 	{name: "path", usage: "property that holds the array of documents, e.g. data or hits.hits"},
 	{name: "key", usage: "property that is part of the ID, e.g. DynamoDB's partition key; can be repeated", repeated: true},

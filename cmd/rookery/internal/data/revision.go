@@ -33,13 +33,14 @@ func newRevisionCommand() *cobra.Command {
 			cli.WithLimit(cli.DatabaseCommand("list URL/DATABASE ID", "List the revisions of a document, newest first",
 				cli.NonEmptyArgs(2, 2), listRevisions))),
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/revisions",
-			cli.WithLongHelp(cli.DatabaseCommand("get URL/DATABASE ID REVISION", "Print a revision as JSON", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-				text, _, err := getRevision(cmd, db, args[0], args[1])
-				if err != nil {
-					return err
-				}
-				return cli.PrintJSON(cmd, text)
-			}), revisionHelp)),
+			cli.WithLongHelp(cli.DatabaseCommand("get URL/DATABASE ID REVISION", "Print a revision as JSON", cli.NonEmptyArgs(3, 3),
+				func(cmd *cobra.Command, db cli.Remote, args []string) error {
+					text, _, err := getRevision(cmd, db, args[0], args[1])
+					if err != nil {
+						return err
+					}
+					return cli.PrintJSON(cmd, text)
+				}), revisionHelp)),
 		cli.Requires(access.WriteDatabase, "POST /databases/{db}/revisions/revert/docs",
 			cli.WithLongHelp(cli.DatabaseCommand("restore URL/DATABASE ID REVISION",
 				"Make a revision the current version of its document", cli.NonEmptyArgs(3, 3), restoreRevision),
@@ -170,17 +171,19 @@ func withCollectionAndYesFlags(cmd *cobra.Command, names *[]string) *cobra.Comma
 func newRevertCommand() *cobra.Command {
 	var pointInTime cli.TimeFlag
 	var collections []string
-	cmd := cli.DatabaseCommand("revert URL/DATABASE", "Revert all documents that have revisions to a point in time", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-		if err := cli.Confirm(cmd, "revert %s of %q to %s, and delete documents that were created later",
-			cmp.Or(strings.Join(collections, ", "), "all collections"), db.Name, cli.FormatTime(pointInTime.Time)); err != nil {
-			return err
-		}
-		var result struct{ RevertedDocuments int64 }
-		err := cli.Operation{
-			Name: "revert", Remote: db, Path: "/revisions/revert", Body: cli.Object{"Time": &pointInTime, "Collections": collections},
-		}.Run(cmd, &result)
-		return cli.PrintIfOK(cmd, err, "Documents reverted: %d.", result.RevertedDocuments)
-	})
+	cmd := cli.DatabaseCommand("revert URL/DATABASE",
+		"Revert all documents that have revisions to a point in time", cobra.ExactArgs(1),
+		func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+			if err := cli.Confirm(cmd, "revert %s of %q to %s, and delete documents that were created later",
+				cmp.Or(strings.Join(collections, ", "), "all collections"), db.Name, cli.FormatTime(pointInTime.Time)); err != nil {
+				return err
+			}
+			var result struct{ RevertedDocuments int64 }
+			err := cli.Operation{
+				Name: "revert", Remote: db, Path: "/revisions/revert", Body: cli.Object{"Time": &pointInTime, "Collections": collections},
+			}.Run(cmd, &result)
+			return cli.PrintIfOK(cmd, err, "Documents reverted: %d.", result.RevertedDocuments)
+		})
 	cmd.Flags().Var(&pointInTime, "time", "the point in time, "+cli.TimeFlagHelp)
 	_ = cmd.MarkFlagRequired("time") // This cannot fail, because the flag exists.
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/revisions/revert",
@@ -189,18 +192,19 @@ func newRevertCommand() *cobra.Command {
 
 func newEnforceCommand() *cobra.Command {
 	var collections []string
-	cmd := cli.DatabaseCommand("enforce URL/DATABASE", "Delete all revisions beyond the configured limits now", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-		if err := cli.Confirm(cmd,
-			"delete the revisions in %s of %q that exceed the limits, and all in collections without a configuration",
-			cmp.Or(strings.Join(collections, ", "), "all collections"), db.Name); err != nil {
-			return err
-		}
-		var result struct{ RemovedRevisions int64 }
-		err := cli.Operation{
-			Name: "cleanup", Remote: db, Path: "/admin/revisions/config/enforce", Body: cli.Object{"Collections": collections},
-		}.Run(cmd, &result)
-		return cli.PrintIfOK(cmd, err, "Revisions deleted: %d.", result.RemovedRevisions)
-	})
+	cmd := cli.DatabaseCommand("enforce URL/DATABASE", "Delete all revisions beyond the configured limits now", cobra.ExactArgs(1),
+		func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+			if err := cli.Confirm(cmd,
+				"delete the revisions in %s of %q that exceed the limits, and all in collections without a configuration",
+				cmp.Or(strings.Join(collections, ", "), "all collections"), db.Name); err != nil {
+				return err
+			}
+			var result struct{ RemovedRevisions int64 }
+			err := cli.Operation{
+				Name: "cleanup", Remote: db, Path: "/admin/revisions/config/enforce", Body: cli.Object{"Collections": collections},
+			}.Run(cmd, &result)
+			return cli.PrintIfOK(cmd, err, "Revisions deleted: %d.", result.RemovedRevisions)
+		})
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/revisions/config/enforce",
 		cli.WithLongHelp(withCollectionAndYesFlags(cmd, &collections), "Otherwise, the revisions of a document are only deleted when it changes."))
 }
@@ -208,13 +212,14 @@ func newEnforceCommand() *cobra.Command {
 func newRevisionDeleteCommand() *cobra.Command {
 	var r timeRange
 	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/revisions",
-		r.register(cli.WithConfirmation(cli.DatabaseCommand("delete URL/DATABASE ID…", "Delete the revisions of documents", cli.NonEmptyArgs(2, cli.Unlimited), func(cmd *cobra.Command, db cli.Remote, ids []string) error {
-			if err := cli.Confirm(cmd, "delete revisions of %s for good", strings.Join(ids, ", ")); err != nil {
-				return err
-			}
-			var result struct{ TotalDeletes int64 }
-			err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/revisions", nil,
-				cli.Object{"DocumentIds": ids, "From": &r.From, "To": &r.To}, &result)
-			return cli.PrintIfOK(cmd, err, "Revisions deleted: %d.", result.TotalDeletes)
-		}))))
+		r.register(cli.WithConfirmation(cli.DatabaseCommand("delete URL/DATABASE ID…", "Delete the revisions of documents", cli.NonEmptyArgs(2, cli.Unlimited),
+			func(cmd *cobra.Command, db cli.Remote, ids []string) error {
+				if err := cli.Confirm(cmd, "delete revisions of %s for good", strings.Join(ids, ", ")); err != nil {
+					return err
+				}
+				var result struct{ TotalDeletes int64 }
+				err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/revisions", nil,
+					cli.Object{"DocumentIds": ids, "From": &r.From, "To": &r.To}, &result)
+				return cli.PrintIfOK(cmd, err, "Revisions deleted: %d.", result.TotalDeletes)
+			}))))
 }

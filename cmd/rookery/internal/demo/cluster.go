@@ -184,13 +184,15 @@ func (d *clusterDemo) createDatabases(ctx context.Context, startTime time.Time) 
 		fmt.Fprintf(d.out, "  %s  %s/studio/#/db/%s/documents\n", node.tag, node.url, demoDatabase)
 	}
 	if n > sessionsReplicas {
-		fmt.Fprintf(d.out, "\nThe database %s is on nodes A and B only, and the cluster replaces a replica that it loses. One of its documents expires each second.\n",
+		fmt.Fprintf(d.out, "\nThe database %s is on nodes A and B only, and the cluster replaces a replica that "+
+			"it loses. One of its documents expires each second.\n",
 			sessionsDatabase)
 	}
 	fmt.Fprintf(d.out, "\nNodes and replication: %s/studio/#/cluster\n", seedURL)
 	if pfx := d.adminCertFile(); pfx != "" {
 		ca := filepath.Join(filepath.Dir(pfx), security.AuthoritiesFile)
-		fmt.Fprintf(d.out, "\nFor the Studio, import %s into your browser, and trust %s. For commands:\n\n  export ROOKERY_CERT=%[1]s\n  %[3]s cluster status %s\n",
+		fmt.Fprintf(d.out, "\nFor the Studio, import %s into your browser, and trust %s. For commands:\n\n  "+
+			"export ROOKERY_CERT=%[1]s\n  %[3]s cluster status %s\n",
 			pfx, ca, os.Args[0], seedURL)
 	}
 	return nil

@@ -60,7 +60,8 @@ var demoQueries = []string{
 	"from Orders where ShipTo.Country = 'Spain' and Freight > 100 order by Freight as double desc select Freight, ShipTo.City as City limit 3",
 	"from Orders group by Company order by count() as long desc select key() as Company, count() as Orders limit 3",
 	"from Employees where search(Notes, 'crate order') select FirstName, Notes",
-	"from Orders as o where o.Lines.Discount > 0.1 select { company: o.Company, total: o.Lines.reduce((sum, l) => sum + l.Quantity * l.PricePerUnit, 0) } limit 3",
+	"from Orders as o where o.Lines.Discount > 0.1 select { company: o.Company, total: o.Lines.reduce((sum, l) " +
+		"=> sum + l.Quantity * l.PricePerUnit, 0) } limit 3",
 	"from Orders where id() = 'orders/830-A' include Company",
 }
 
@@ -95,7 +96,10 @@ func runSingleServerDemo(cmd *cobra.Command, address string, once bool) error {
 	if once {
 		return n.Stop()
 	}
-	fmt.Fprintf(out, "\nThe server keeps running until you stop it; its data is then deleted. Open the Studio:\n\n  %s/studio/#/db/%s/documents\n\nor try:\n\n  %s shell %s/%s\n  %s subscribe %s/%s 'from Orders' --from now    # prints each order that you save\n  curl '%s/databases/%s/docs?id=orders/1-A'\n\nStop with Ctrl-C.\n",
+	fmt.Fprintf(out, "\nThe server keeps running until you stop it; its data is then deleted. Open the "+
+		"Studio:\n\n  %s/studio/#/db/%s/documents\n\nor try:\n\n  %s shell %s/%s\n  %s subscribe %s/%s 'from "+
+		"Orders' --from now    # prints each order that you save\n  curl "+
+		"'%s/databases/%s/docs?id=orders/1-A'\n\nStop with Ctrl-C.\n",
 		n.URL, demoDatabase, os.Args[0], n.URL, demoDatabase, os.Args[0], n.URL, demoDatabase, n.URL, demoDatabase)
 	if _, err := stopper.Wait(n); err != nil {
 		return errors.Join(err, n.Server.Close())

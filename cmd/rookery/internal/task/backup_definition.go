@@ -38,13 +38,14 @@ func (f *backupFlags) definition(cmd *cobra.Command, db cli.Remote, locations []
 
 func newBackupCreateCommand() *cobra.Command {
 	var flags backupFlags
-	cmd := cli.DatabaseCommand("create URL/DATABASE TARGET...", "Back up a database once", cobra.MinimumNArgs(2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		body, err := flags.definition(cmd, db, args)
-		if err != nil {
-			return err
-		}
-		return runBackup(cmd, cli.Operation{Name: "backup", Remote: db, Path: "/admin/backup", Body: body})
-	})
+	cmd := cli.DatabaseCommand("create URL/DATABASE TARGET...", "Back up a database once", cobra.MinimumNArgs(2),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			body, err := flags.definition(cmd, db, args)
+			if err != nil {
+				return err
+			}
+			return runBackup(cmd, cli.Operation{Name: "backup", Remote: db, Path: "/admin/backup", Body: body})
+		})
 	flags.register(cmd)
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/backup", cmd)
 }

@@ -26,23 +26,24 @@ func newServerWideCommand() *cobra.Command {
 	}, `Each database, also one that is created later, gets its own subfolder. "rookery backup status" shows the state of its backups.`)
 	var f scheduleFlags
 	var excluded []string
-	schedule := cli.ServerCommand("schedule URL NAME TARGET...", "Create or replace a schedule for all databases", cli.NonEmptyArgs(3, cli.Unlimited), func(cmd *cobra.Command, server cli.Remote, args []string) error {
-		body, err := f.scheduleDefinition(cmd, server, args[0], args[1:])
-		if err != nil {
-			return err
-		}
-		exists, err := hasServerWideBackup(cmd, server, args[0])
-		if err != nil {
-			return err
-		}
-		if exists && !f.replace {
-			return scheduleExistsError(args[0])
-		}
-		body["ExcludedDatabases"] = excluded
-		return cli.PrintIfOK(cmd,
-			server.Exchange(cmd.Context(), http.MethodPut, serverWidePath+"/backup", nil, body, nil),
-			"Schedule %q saved.", args[0])
-	})
+	schedule := cli.ServerCommand("schedule URL NAME TARGET...", "Create or replace a schedule for all databases", cli.NonEmptyArgs(3, cli.Unlimited),
+		func(cmd *cobra.Command, server cli.Remote, args []string) error {
+			body, err := f.scheduleDefinition(cmd, server, args[0], args[1:])
+			if err != nil {
+				return err
+			}
+			exists, err := hasServerWideBackup(cmd, server, args[0])
+			if err != nil {
+				return err
+			}
+			if exists && !f.replace {
+				return scheduleExistsError(args[0])
+			}
+			body["ExcludedDatabases"] = excluded
+			return cli.PrintIfOK(cmd,
+				server.Exchange(cmd.Context(), http.MethodPut, serverWidePath+"/backup", nil, body, nil),
+				"Schedule %q saved.", args[0])
+		})
 	f.register(schedule)
 	schedule.Flags().StringArrayVar(&excluded, "exclude", nil, "do not back up this `database`; can be repeated")
 	cmd.AddCommand(

@@ -91,26 +91,28 @@ func (b *backupStatus) rows() (rows []any) {
 
 func newBackupStatusCommand() *cobra.Command {
 	var check bool
-	cmd := cli.WithOutput(cli.DatabaseCommand("status URL/DATABASE", "Show the schedules of a database, their targets and warnings", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-		var text json.RawMessage
-		var status backupStatus
-		if err := db.Get(cmd.Context(), "/admin/backups", nil, &text); err != nil {
-			return err
-		}
-		if err := json.Unmarshal(text, &status); err != nil {
-			return err
-		}
-		if err := cli.ShowResponse(cmd, text, status.rows()); err != nil {
-			return err
-		}
-		for _, w := range status.Warnings {
-			cli.PrintWarnings(cmd.ErrOrStderr(), []string{cli.OneLine(w.Text)})
-		}
-		if check && len(status.Warnings) > 0 {
-			return errors.New("the backups need attention")
-		}
-		return nil
-	}))
+	cmd := cli.WithOutput(cli.DatabaseCommand("status URL/DATABASE",
+		"Show the schedules of a database, their targets and warnings", cobra.ExactArgs(1),
+		func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+			var text json.RawMessage
+			var status backupStatus
+			if err := db.Get(cmd.Context(), "/admin/backups", nil, &text); err != nil {
+				return err
+			}
+			if err := json.Unmarshal(text, &status); err != nil {
+				return err
+			}
+			if err := cli.ShowResponse(cmd, text, status.rows()); err != nil {
+				return err
+			}
+			for _, w := range status.Warnings {
+				cli.PrintWarnings(cmd.ErrOrStderr(), []string{cli.OneLine(w.Text)})
+			}
+			if check && len(status.Warnings) > 0 {
+				return errors.New("the backups need attention")
+			}
+			return nil
+		}))
 	cmd.Flags().BoolVar(&check, "check", false, "exit with status 1 if there is a warning")
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/backups", cmd)
 }

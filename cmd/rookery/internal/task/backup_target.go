@@ -40,7 +40,9 @@ func (f *targetFlags) destination(address, location string) (objstore.Destinatio
 		// Make a relative path absolute, because the server has a different working directory.
 		dest.Local.FolderPath, err = filepath.Abs(dest.Local.FolderPath)
 	case dest.S3 != nil:
-		dest.S3.AwsAccessKey, dest.S3.AwsSecretKey, dest.S3.AwsSessionToken = os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SECRET_ACCESS_KEY"), os.Getenv("AWS_SESSION_TOKEN")
+		dest.S3.AwsAccessKey = os.Getenv("AWS_ACCESS_KEY_ID")
+		dest.S3.AwsSecretKey = os.Getenv("AWS_SECRET_ACCESS_KEY")
+		dest.S3.AwsSessionToken = os.Getenv("AWS_SESSION_TOKEN")
 		dest.S3.AwsRegionName = cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
 		dest.S3.CustomServerURL = cmp.Or(os.Getenv("AWS_ENDPOINT_URL_S3"), os.Getenv("AWS_ENDPOINT_URL"))
 		dest.S3.ForcePathStyle = dest.S3.CustomServerURL != ""

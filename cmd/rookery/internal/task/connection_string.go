@@ -19,7 +19,8 @@ const connectionStringsPath = "/admin/connection-strings"
 func newConnectionStringCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "connection-string", Short: "Manage the addresses and credentials that ETL, queue sinks and replication use",
-		Long: "Manage connection strings. Tasks only name them, so the same task can lead to another system in each environment. You cannot read a secret back.",
+		Long: "Manage connection strings. Tasks only name them, so the same task can lead to another system in " +
+			"each environment. You cannot read a secret back.",
 		Example: `  printenv DW_PASSWORD | rookery connection-string put http://127.0.0.1:8080/Northwind dw --postgres 'Host=db.example.com;Database=dw' --user etl --password-file -
   rookery connection-string put http://127.0.0.1:8080/Northwind events --kafka kafka.example.com:9092
   rookery connection-string list http://127.0.0.1:8080/Northwind
@@ -39,11 +40,12 @@ func newConnectionStringCommand() *cobra.Command {
 		newConnectionStringPutCommand(),
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/connection-strings/test", test),
 		cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/connection-strings",
-			newConnectionStringActionCommand("delete", "Delete a connection string that no task uses", func(cmd *cobra.Command, db cli.Remote, name, kind string) error {
-				return cli.PrintIfOK(cmd,
-					db.Exchange(cmd.Context(), http.MethodDelete, connectionStringsPath, cli.Params("name", name, "type", kind), nil, nil),
-					"Connection string %q deleted.", name)
-			})),
+			newConnectionStringActionCommand("delete", "Delete a connection string that no task uses",
+				func(cmd *cobra.Command, db cli.Remote, name, kind string) error {
+					return cli.PrintIfOK(cmd,
+						db.Exchange(cmd.Context(), http.MethodDelete, connectionStringsPath, cli.Params("name", name, "type", kind), nil, nil),
+						"Connection string %q deleted.", name)
+				})),
 	)
 	return cmd
 }
@@ -52,7 +54,8 @@ func newConnectionStringActionCommand(
 	verb, short string, action func(cmd *cobra.Command, db cli.Remote, name, kind string) error,
 ) *cobra.Command {
 	var kind string
-	cmd := cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error { return action(cmd, db, args[0], kind) })
+	cmd := cli.DatabaseCommand(verb+" URL/DATABASE NAME", short, cli.NonEmptyArgs(2, 2),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error { return action(cmd, db, args[0], kind) })
 	cmd.Flags().StringVar(&kind, "type", "", "Raven, Sql, Olap, ElasticSearch or Queue, if two have the name")
 	return cmd
 }

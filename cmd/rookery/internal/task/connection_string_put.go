@@ -44,9 +44,10 @@ func connectionSystems() []connectionSystem {
 	loginFlags := []string{"user", "password-file"}
 	sqlSystem := func(flag, product, factory, userKey string) connectionSystem {
 		usage := fmt.Sprintf("a %s database: `text` such as 'Server=HOST;Database=NAME', or %s://HOST/NAME", product, flag)
-		return connectionSystem{flag, usage, append(loginFlags, "option"), func(f *connectionFlags, _ *cobra.Command, _ cli.Remote, text string) (connection.String, error) {
-			return f.buildSQL(text, factory, userKey)
-		}}
+		return connectionSystem{flag, usage, append(loginFlags, "option"),
+			func(f *connectionFlags, _ *cobra.Command, _ cli.Remote, text string) (connection.String, error) {
+				return f.buildSQL(text, factory, userKey)
+			}}
 	}
 	return []connectionSystem{
 		sqlSystem("postgres", "PostgreSQL", "Npgsql", "Username"),
@@ -70,18 +71,19 @@ func connectionSystems() []connectionSystem {
 
 func newConnectionStringPutCommand() *cobra.Command {
 	var f connectionFlags
-	cmd := cli.DatabaseCommand("put URL/DATABASE NAME", "Create or replace a connection string", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		c, err := f.connectionString(cmd, db)
-		if err != nil {
-			return err
-		}
-		c.Name = args[0]
-		if err := c.Validate(); err != nil {
-			return cli.Usagef("%v", err)
-		}
-		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, connectionStringsPath, nil, c.JSON(), nil),
-			"Connection string %q saved: %s", c.Name, c.Location())
-	})
+	cmd := cli.DatabaseCommand("put URL/DATABASE NAME", "Create or replace a connection string", cli.NonEmptyArgs(2, 2),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			c, err := f.connectionString(cmd, db)
+			if err != nil {
+				return err
+			}
+			c.Name = args[0]
+			if err := c.Validate(); err != nil {
+				return cli.Usagef("%v", err)
+			}
+			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, connectionStringsPath, nil, c.JSON(), nil),
+				"Connection string %q saved: %s", c.Name, c.Location())
+		})
 	cmd.Long = "Create or replace a connection string, without connecting. Tasks that use it start again with it.\n\n" +
 		"Other users can read the arguments of a process, so give secrets in a file, on standard input, or in " +
 		connectionPasswordVariable + " or " + connectionKeyVariable + ".\n" +

@@ -153,47 +153,50 @@ func newETLActionCommand(verb, short string, action func(cmd *cobra.Command, db 
 
 func newETLListCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/etl/stats",
-		cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List ETL tasks with their owners and lag", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-			var resp struct{ Results []json.RawMessage }
-			if err := db.Get(cmd.Context(), "/etl/stats", nil, &resp); err != nil {
-				return err
-			}
-			return cli.ShowResults(cmd,
-				cli.NoteIfEmpty(cmd, resp.Results, "No ETL tasks. Create one with rookery etl put."), (*etlStatus).row,
-				cli.FullTable)
-		})))
+		cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List ETL tasks with their owners and lag", cobra.ExactArgs(1),
+			func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+				var resp struct{ Results []json.RawMessage }
+				if err := db.Get(cmd.Context(), "/etl/stats", nil, &resp); err != nil {
+					return err
+				}
+				return cli.ShowResults(cmd,
+					cli.NoteIfEmpty(cmd, resp.Results, "No ETL tasks. Create one with rookery etl put."), (*etlStatus).row,
+					cli.FullTable)
+			})))
 }
 
 func newETLShowCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/task",
-		newETLActionCommand("show", "Print the definition of an ETL task, as put --file takes it", func(cmd *cobra.Command, db cli.Remote, task etlStatus) error {
-			text, err := getETLConfiguration(cmd.Context(), db, task)
-			if err != nil {
-				return err
-			}
-			return cli.PrintJSON(cmd, cli.EscapeControls(cli.UnescapeHTML(text)))
-		}))
+		newETLActionCommand("show", "Print the definition of an ETL task, as put --file takes it",
+			func(cmd *cobra.Command, db cli.Remote, task etlStatus) error {
+				text, err := getETLConfiguration(cmd.Context(), db, task)
+				if err != nil {
+					return err
+				}
+				return cli.PrintJSON(cmd, cli.EscapeControls(cli.UnescapeHTML(text)))
+			}))
 }
 
 func newETLStatusCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/etl/stats",
-		cli.WithOutput(cli.DatabaseCommand("status URL/DATABASE NAME", "Show how each transform of an ETL task stands", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			var resp struct{ Transforms []json.RawMessage }
-			if err := getETLStats(cmd.Context(), db, args[0], &resp); err != nil {
-				return err
-			}
-			var notes []string
-			err := cli.ShowResults(cmd, resp.Transforms, func(t *transformStatus) any {
-				if t.Note != "" {
-					notes = append(notes, t.Name+": "+t.Note)
+		cli.WithOutput(cli.DatabaseCommand("status URL/DATABASE NAME", "Show how each transform of an ETL task stands", cli.NonEmptyArgs(2, 2),
+			func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				var resp struct{ Transforms []json.RawMessage }
+				if err := getETLStats(cmd.Context(), db, args[0], &resp); err != nil {
+					return err
 				}
-				return t.row()
-			}, cli.FullTable)
-			for _, text := range notes {
-				cli.Notef(cmd, "%s", text)
-			}
-			return err
-		})))
+				var notes []string
+				err := cli.ShowResults(cmd, resp.Transforms, func(t *transformStatus) any {
+					if t.Note != "" {
+						notes = append(notes, t.Name+": "+t.Note)
+					}
+					return t.row()
+				}, cli.FullTable)
+				for _, text := range notes {
+					cli.Notef(cmd, "%s", text)
+				}
+				return err
+			})))
 }
 
 func newETLResetCommand() *cobra.Command {
@@ -214,9 +217,10 @@ func newETLResetCommand() *cobra.Command {
 
 func newETLDeleteCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks",
-		newETLActionCommand("delete", "Delete an ETL task with its dead letters; what it has sent stays", func(cmd *cobra.Command, db cli.Remote, task etlStatus) error {
-			params := url.Values{"id": {strconv.FormatUint(task.TaskID, 10)}, "type": {task.TaskType}}
-			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", params, nil, nil),
-				"ETL task %q deleted.", task.TaskName)
-		}))
+		newETLActionCommand("delete", "Delete an ETL task with its dead letters; what it has sent stays",
+			func(cmd *cobra.Command, db cli.Remote, task etlStatus) error {
+				params := url.Values{"id": {strconv.FormatUint(task.TaskID, 10)}, "type": {task.TaskType}}
+				return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", params, nil, nil),
+					"ETL task %q deleted.", task.TaskName)
+			}))
 }

@@ -129,17 +129,18 @@ func (f *etlFlags) findOrAddTransform(def etlObject) (etlObject, error) {
 func newETLPutCommand() *cobra.Command {
 	var flags etlFlags
 	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/etl",
-		flags.register(cli.DatabaseCommand("put URL/DATABASE NAME", "Create or change an ETL task", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			def, id, err := flags.definition(cmd, db, args[0])
-			if err != nil {
-				return err
-			}
-			if id == 0 {
-				return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, "/admin/etl", nil, def, nil),
-					"ETL task %q created.", args[0])
-			}
-			err = db.Exchange(cmd.Context(), http.MethodPut, "/admin/etl", url.Values{"id": {strconv.FormatUint(id, 10)}}, def, nil)
-			return cli.PrintIfOK(cmd, err,
-				"ETL task %q changed. It goes on where it was; rookery etl reset sends all documents again.", args[0])
-		})))
+		flags.register(cli.DatabaseCommand("put URL/DATABASE NAME", "Create or change an ETL task", cli.NonEmptyArgs(2, 2),
+			func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				def, id, err := flags.definition(cmd, db, args[0])
+				if err != nil {
+					return err
+				}
+				if id == 0 {
+					return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, "/admin/etl", nil, def, nil),
+						"ETL task %q created.", args[0])
+				}
+				err = db.Exchange(cmd.Context(), http.MethodPut, "/admin/etl", url.Values{"id": {strconv.FormatUint(id, 10)}}, def, nil)
+				return cli.PrintIfOK(cmd, err,
+					"ETL task %q changed. It goes on where it was; rookery etl reset sends all documents again.", args[0])
+			})))
 }

@@ -46,43 +46,44 @@ func newETLTestCommand() *cobra.Command {
 	var flags etlFlags
 	var files []string
 	var deleted, asJSON bool
-	cmd := cli.DatabaseCommand("test URL/DATABASE NAME [ID...]", "Show what an ETL task would send, without sending it", cli.NonEmptyArgs(2, 102), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		def, _, err := flags.definition(cmd, db, args[0])
-		if err != nil {
-			return err
-		}
-		documents := make([]json.RawMessage, len(files))
-		for i, file := range files {
-			if documents[i], err = cli.ReadJSON(cmd, file); err != nil {
+	cmd := cli.DatabaseCommand("test URL/DATABASE NAME [ID...]", "Show what an ETL task would send, without sending it", cli.NonEmptyArgs(2, 102),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			def, _, err := flags.definition(cmd, db, args[0])
+			if err != nil {
 				return err
 			}
-		}
-		var text json.RawMessage
-		request := etlObject{
-			"Configuration": def, "Transform": flags.transform, "DocumentIds": args[1:], "Documents": documents, "Deleted": deleted,
-		}
-		if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/etl/test", nil, request, &text); err != nil {
+			documents := make([]json.RawMessage, len(files))
+			for i, file := range files {
+				if documents[i], err = cli.ReadJSON(cmd, file); err != nil {
+					return err
+				}
+			}
+			var text json.RawMessage
+			request := etlObject{
+				"Configuration": def, "Transform": flags.transform, "DocumentIds": args[1:], "Documents": documents, "Deleted": deleted,
+			}
+			if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/etl/test", nil, request, &text); err != nil {
+				return err
+			}
+			var resp struct{ Results []etlDryRunResult }
+			if err := json.Unmarshal(text, &resp); err != nil {
+				return err
+			}
+			var buf bytes.Buffer
+			failed := 0
+			for i := range resp.Results {
+				failed += resp.Results[i].writeTo(&buf)
+			}
+			if asJSON {
+				err = cli.PrintJSON(cmd, cli.EscapeControls(cli.UnescapeHTML(text)))
+			} else if _, err = buf.WriteTo(cli.TerminalSafe(cmd.OutOrStdout())); err == nil {
+				cli.Notef(cmd, "Dry run: nothing was sent.")
+			}
+			if err == nil && failed > 0 {
+				err = fmt.Errorf("documents that would become dead letters: %d", failed)
+			}
 			return err
-		}
-		var resp struct{ Results []etlDryRunResult }
-		if err := json.Unmarshal(text, &resp); err != nil {
-			return err
-		}
-		var buf bytes.Buffer
-		failed := 0
-		for i := range resp.Results {
-			failed += resp.Results[i].writeTo(&buf)
-		}
-		if asJSON {
-			err = cli.PrintJSON(cmd, cli.EscapeControls(cli.UnescapeHTML(text)))
-		} else if _, err = buf.WriteTo(cli.TerminalSafe(cmd.OutOrStdout())); err == nil {
-			cli.Notef(cmd, "Dry run: nothing was sent.")
-		}
-		if err == nil && failed > 0 {
-			err = fmt.Errorf("documents that would become dead letters: %d", failed)
-		}
-		return err
-	})
+		})
 	flags.register(cmd).Long += "\nWithout IDs it takes the first three documents. It ends with 1 if one of them fails."
 	cmd.Flags().StringArrayVar(&files, "document", nil,
 		"try the document in this JSON `file`, with @id and @collection in its @metadata; repeat for more")
@@ -154,35 +155,37 @@ func indent(text, prefix string) string {
 func newETLCheckCommand() *cobra.Command {
 	var flags etlFlags
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/etl/check",
-		flags.register(cli.DatabaseCommand("check URL/DATABASE NAME", "Check that the destination of an ETL task answers and has what the task needs", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			def, _, err := flags.definition(cmd, db, args[0])
-			if err != nil {
+		flags.register(cli.DatabaseCommand("check URL/DATABASE NAME",
+			"Check that the destination of an ETL task answers and has what the task needs", cli.NonEmptyArgs(2, 2),
+			func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				def, _, err := flags.definition(cmd, db, args[0])
+				if err != nil {
+					return err
+				}
+				var resp struct {
+					Results []struct {
+						Transform, Server, Error, Guarantee, Note string
+						Reachable                                 bool
+						Missing                                   []string
+					}
+				}
+				if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/etl/check", nil, def, &resp); err != nil {
+					return err
+				}
+				w := cli.TerminalSafe(cmd.OutOrStdout())
+				for _, r := range resp.Results {
+					if !r.Reachable {
+						return fmt.Errorf("the destination is not reachable: %s", r.Error)
+					}
+					fmt.Fprintf(w, "Transform %s: %s answers. Guarantee: %s.\n", r.Transform, cmp.Or(r.Server, "the destination"), r.Guarantee)
+					if r.Note != "" {
+						fmt.Fprintln(w, indent(r.Note, "  "))
+					}
+					for _, text := range r.Missing {
+						fmt.Fprintln(w, indent("Missing: "+text, "  "))
+						err = errors.New("the destination lacks something that the task needs")
+					}
+				}
 				return err
-			}
-			var resp struct {
-				Results []struct {
-					Transform, Server, Error, Guarantee, Note string
-					Reachable                                 bool
-					Missing                                   []string
-				}
-			}
-			if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/etl/check", nil, def, &resp); err != nil {
-				return err
-			}
-			w := cli.TerminalSafe(cmd.OutOrStdout())
-			for _, r := range resp.Results {
-				if !r.Reachable {
-					return fmt.Errorf("the destination is not reachable: %s", r.Error)
-				}
-				fmt.Fprintf(w, "Transform %s: %s answers. Guarantee: %s.\n", r.Transform, cmp.Or(r.Server, "the destination"), r.Guarantee)
-				if r.Note != "" {
-					fmt.Fprintln(w, indent(r.Note, "  "))
-				}
-				for _, text := range r.Missing {
-					fmt.Fprintln(w, indent("Missing: "+text, "  "))
-					err = errors.New("the destination lacks something that the task needs")
-				}
-			}
-			return err
-		})))
+			})))
 }

@@ -112,26 +112,29 @@ func getQueueSinkDefinition(ctx context.Context, db cli.Remote, name string) (js
 
 func newQueueSinkListCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/tasks/status",
-		cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List queue sinks with their owners and lag", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-			sinks, _, err := getQueueSinks(cmd.Context(), db, "")
-			if err != nil {
-				return err
-			}
-			return cli.ShowResults(cmd,
-				cli.NoteIfEmpty(cmd, sinks, "No queue sinks. Create one with rookery queue-sink put."),
-				(*queueSinkStatus).row, cli.FullTable)
-		})))
+		cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List queue sinks with their owners and lag", cobra.ExactArgs(1),
+			func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+				sinks, _, err := getQueueSinks(cmd.Context(), db, "")
+				if err != nil {
+					return err
+				}
+				return cli.ShowResults(cmd,
+					cli.NoteIfEmpty(cmd, sinks, "No queue sinks. Create one with rookery queue-sink put."),
+					(*queueSinkStatus).row, cli.FullTable)
+			})))
 }
 
 func newQueueSinkShowCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/task",
-		cli.DatabaseCommand("show URL/DATABASE NAME", "Print the definition of a queue sink, as put --file takes it", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			text, err := getQueueSinkDefinition(cmd.Context(), db, args[0])
-			if err != nil {
-				return err
-			}
-			return cli.PrintJSON(cmd, cli.EscapeControls(cli.UnescapeHTML(text)))
-		}))
+		cli.DatabaseCommand("show URL/DATABASE NAME",
+			"Print the definition of a queue sink, as put --file takes it", cli.NonEmptyArgs(2, 2),
+			func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				text, err := getQueueSinkDefinition(cmd.Context(), db, args[0])
+				if err != nil {
+					return err
+				}
+				return cli.PrintJSON(cmd, cli.EscapeControls(cli.UnescapeHTML(text)))
+			}))
 }
 
 func newQueueSinkDeleteCommand() *cobra.Command {

@@ -93,27 +93,28 @@ func (f *queueSinkFlags) findOrAddScript(def map[string]any) (map[string]any, er
 func newQueueSinkPutCommand() *cobra.Command {
 	var flags queueSinkFlags
 	var disabled bool
-	cmd := cli.DatabaseCommand("put URL/DATABASE NAME", "Create or change a queue sink", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		def, id, err := flags.definition(cmd, db, args[0])
-		if err != nil {
-			return err
-		}
-		if def["ConnectionStringName"] == nil {
-			return cli.Usagef("name the connection string of the broker with --from")
-		}
-		if cmd.Flags().Changed("disabled") {
-			def["Disabled"] = disabled
-		}
-		outcome, params := "created", url.Values{}
-		if id != 0 {
-			outcome, params["id"] = "changed", []string{strconv.FormatUint(id, 10)}
-		}
-		if def["Disabled"] == true {
-			outcome += ". It is paused until rookery task resume"
-		}
-		return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, "/admin/queue-sink", params, def, nil),
-			"Queue sink %q %s.", args[0], outcome)
-	})
+	cmd := cli.DatabaseCommand("put URL/DATABASE NAME", "Create or change a queue sink", cli.NonEmptyArgs(2, 2),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			def, id, err := flags.definition(cmd, db, args[0])
+			if err != nil {
+				return err
+			}
+			if def["ConnectionStringName"] == nil {
+				return cli.Usagef("name the connection string of the broker with --from")
+			}
+			if cmd.Flags().Changed("disabled") {
+				def["Disabled"] = disabled
+			}
+			outcome, params := "created", url.Values{}
+			if id != 0 {
+				outcome, params["id"] = "changed", []string{strconv.FormatUint(id, 10)}
+			}
+			if def["Disabled"] == true {
+				outcome += ". It is paused until rookery task resume"
+			}
+			return cli.PrintIfOK(cmd, db.Exchange(cmd.Context(), http.MethodPut, "/admin/queue-sink", params, def, nil),
+				"Queue sink %q %s.", args[0], outcome)
+		})
 	cmd.Flags().BoolVar(&disabled, "disabled", false, "leave it paused, so that it takes no messages yet")
 	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/queue-sink", flags.register(cmd))
 }
@@ -123,27 +124,29 @@ func newQueueSinkTestCommand() *cobra.Command {
 	var message, id, key string
 	var headers map[string]string
 	var tombstone bool
-	cmd := cli.DatabaseCommand("test URL/DATABASE NAME", "Show what a queue sink would write for a message, without writing it", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		if tombstone == (message != "") {
-			return cli.Usagef("pass either --message or --tombstone")
-		}
-		def, _, err := flags.definition(cmd, db, args[0])
-		if err == nil {
-			message, err = cli.ReadScript(cmd, message)
-		}
-		if err != nil {
-			return err
-		}
-		var result queueSinkDryRunResult
-		request := map[string]any{
-			"Configuration": def, "Script": flags.scriptName, "Message": message, "Id": id, "Key": key,
-			"Headers": headers, "Tombstone": tombstone,
-		}
-		if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/queue-sink/test", nil, request, &result); err != nil {
-			return err
-		}
-		return result.print(cmd)
-	})
+	cmd := cli.DatabaseCommand("test URL/DATABASE NAME",
+		"Show what a queue sink would write for a message, without writing it", cli.NonEmptyArgs(2, 2),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			if tombstone == (message != "") {
+				return cli.Usagef("pass either --message or --tombstone")
+			}
+			def, _, err := flags.definition(cmd, db, args[0])
+			if err == nil {
+				message, err = cli.ReadScript(cmd, message)
+			}
+			if err != nil {
+				return err
+			}
+			var result queueSinkDryRunResult
+			request := map[string]any{
+				"Configuration": def, "Script": flags.scriptName, "Message": message, "Id": id, "Key": key,
+				"Headers": headers, "Tombstone": tombstone,
+			}
+			if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/queue-sink/test", nil, request, &result); err != nil {
+				return err
+			}
+			return result.print(cmd)
+		})
 	flags.register(cmd).Long += "\nIt ends with 1 if the message would become a dead letter."
 	cmd.Flags().StringVar(&message, "message", "", "the `text` of the message, @FILE, or - for standard input")
 	cmd.Flags().StringVar(&id, "id", "", "the `ID` of the message")

@@ -148,23 +148,25 @@ func newReplicationListCommand() *cobra.Command {
 }
 
 func newReplicationDeleteCommand() *cobra.Command {
-	cmd := cli.DatabaseCommand("delete URL/DATABASE TASK", "Delete an external replication, a hub or a sink", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		t, err := findReplicationTask(cmd, db, args[0])
-		if err != nil {
+	cmd := cli.DatabaseCommand("delete URL/DATABASE TASK", "Delete an external replication, a hub or a sink", cli.NonEmptyArgs(2, 2),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			t, err := findReplicationTask(cmd, db, args[0])
+			if err != nil {
+				return err
+			}
+			if err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks",
+				url.Values{"type": {t.Kind}, "id": {strconv.FormatUint(t.TaskID, 10)}}, nil, nil); err != nil {
+				return err
+			}
+			suffix := ""
+			// The server refuses to delete a connection string that another task uses.
+			if t.ConnectionString == t.Name && deletePeerConnection(cmd, db, t.Name) == nil {
+				suffix = ", with its connection string"
+			}
+			_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s deleted%s. The documents stay on both sides.\n", t.Name, suffix)
 			return err
-		}
-		if err := db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks",
-			url.Values{"type": {t.Kind}, "id": {strconv.FormatUint(t.TaskID, 10)}}, nil, nil); err != nil {
-			return err
-		}
-		suffix := ""
-		// The server refuses to delete a connection string that another task uses.
-		if t.ConnectionString == t.Name && deletePeerConnection(cmd, db, t.Name) == nil {
-			suffix = ", with its connection string"
-		}
-		_, err = fmt.Fprintf(cmd.OutOrStdout(), "Task %s deleted%s. The documents stay on both sides.\n", t.Name, suffix)
-		return err
-	})
-	cmd.Long = cmd.Short + ".\nThe connection string that was created with it goes too, unless another task uses it. A hub takes the access of its sinks with it."
+		})
+	cmd.Long = cmd.Short + ".\nThe connection string that was created with it goes too, unless another task uses " +
+		"it. A hub takes the access of its sinks with it."
 	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks", cmd)
 }

@@ -210,32 +210,34 @@ func findHubCertificates(cmd *cobra.Command, db cli.Remote, hub, name string) (f
 
 func newHubAccessCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/tasks/pull-replication/hub/access",
-		cli.WithOutput(cli.DatabaseCommand("access URL/DATABASE HUB", "List the certificates that a hub lets in", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			raw, err := listHubCertificates(cmd, db, args[0])
-			if err != nil {
-				return err
-			}
-			return cli.ShowResults(cmd, raw, (*hubAccess).row, cli.FullTable)
-		})))
+		cli.WithOutput(cli.DatabaseCommand("access URL/DATABASE HUB", "List the certificates that a hub lets in", cli.NonEmptyArgs(2, 2),
+			func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				raw, err := listHubCertificates(cmd, db, args[0])
+				if err != nil {
+					return err
+				}
+				return cli.ShowResults(cmd, raw, (*hubAccess).row, cli.FullTable)
+			})))
 }
 
 func newHubRevokeCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks/pull-replication/hub/access",
-		cli.DatabaseCommand("revoke URL/DATABASE HUB NAME|THUMBPRINT", "Lock a sink out, and end its connection", cli.NonEmptyArgs(3, 3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			found, err := findHubCertificates(cmd, db, args[0], args[1])
-			if err != nil {
-				return err
-			}
-			if len(found) == 0 {
-				return fmt.Errorf("hub %s has no access %q: 'rookery replication hub access' shows the names", args[0], args[1])
-			}
-			for _, a := range found {
-				if err := db.Exchange(cmd.Context(), http.MethodDelete, hubAccessPath,
-					url.Values{"name": args[:1], "thumbprint": {a.Thumbprint}}, nil, nil); err != nil {
+		cli.DatabaseCommand("revoke URL/DATABASE HUB NAME|THUMBPRINT", "Lock a sink out, and end its connection", cli.NonEmptyArgs(3, 3),
+			func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				found, err := findHubCertificates(cmd, db, args[0], args[1])
+				if err != nil {
 					return err
 				}
-				fmt.Fprintf(cmd.OutOrStdout(), "Certificate %s of %s revoked.\n", a.Thumbprint, a.Name)
-			}
-			return nil
-		}))
+				if len(found) == 0 {
+					return fmt.Errorf("hub %s has no access %q: 'rookery replication hub access' shows the names", args[0], args[1])
+				}
+				for _, a := range found {
+					if err := db.Exchange(cmd.Context(), http.MethodDelete, hubAccessPath,
+						url.Values{"name": args[:1], "thumbprint": {a.Thumbprint}}, nil, nil); err != nil {
+						return err
+					}
+					fmt.Fprintf(cmd.OutOrStdout(), "Certificate %s of %s revoked.\n", a.Thumbprint, a.Name)
+				}
+				return nil
+			}))
 }

@@ -130,14 +130,15 @@ func (s *connectedSink) row() any {
 
 func newHubSinksCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/tasks/pull-replication/hub",
-		cli.WithOutput(cli.DatabaseCommand("sinks URL/DATABASE HUB", "List the sinks that are connected to a hub", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			info, err := getHub(cmd, db, args[0])
-			if err != nil {
-				return err
-			}
-			if len(info.OngoingTasks) == 0 {
-				fmt.Fprintln(cmd.ErrOrStderr(), "No sink is connected. On a sink's side, 'rookery replication list' shows why.")
-			}
-			return cli.ShowResults(cmd, info.OngoingTasks, (*connectedSink).row, "table")
-		})))
+		cli.WithOutput(cli.DatabaseCommand("sinks URL/DATABASE HUB", "List the sinks that are connected to a hub", cli.NonEmptyArgs(2, 2),
+			func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				info, err := getHub(cmd, db, args[0])
+				if err != nil {
+					return err
+				}
+				if len(info.OngoingTasks) == 0 {
+					fmt.Fprintln(cmd.ErrOrStderr(), "No sink is connected. On a sink's side, 'rookery replication list' shows why.")
+				}
+				return cli.ShowResults(cmd, info.OngoingTasks, (*connectedSink).row, "table")
+			})))
 }

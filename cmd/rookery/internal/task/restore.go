@@ -151,14 +151,15 @@ func (f *restoreFlags) restoreDocuments(cmd *cobra.Command, db cli.Remote, body 
 }
 
 func newResumeRestoredCommand() *cobra.Command {
-	cmd := cli.DatabaseCommand("resume-restored URL/DATABASE", "Resume all that a restore has paused", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-		var result struct{ Resumed []string }
-		if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/restore/resume-tasks", nil, nil, &result); err != nil {
+	cmd := cli.DatabaseCommand("resume-restored URL/DATABASE", "Resume all that a restore has paused", cobra.ExactArgs(1),
+		func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+			var result struct{ Resumed []string }
+			if err := db.Exchange(cmd.Context(), http.MethodPost, "/admin/restore/resume-tasks", nil, nil, &result); err != nil {
+				return err
+			}
+			_, err := fmt.Fprintf(cmd.OutOrStdout(), "Resumed tasks: %s.\n", cli.OneLine(cli.JoinOrNone(result.Resumed)))
 			return err
-		}
-		_, err := fmt.Fprintf(cmd.OutOrStdout(), "Resumed tasks: %s.\n", cli.OneLine(cli.JoinOrNone(result.Resumed)))
-		return err
-	})
+		})
 	cmd.Example = "  rookery task resume-restored http://127.0.0.1:8080/Northwind-copy"
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/restore/resume-tasks", cmd)
 }

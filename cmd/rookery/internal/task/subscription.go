@@ -97,30 +97,32 @@ func (s *subscriptionStatus) row() any {
 
 func newSubscriptionListCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/subscriptions/status",
-		cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List subscriptions with their owners, workers and lag", cobra.ExactArgs(1), func(cmd *cobra.Command, db cli.Remote, _ []string) error {
-			var resp struct{ Results []json.RawMessage }
-			if err := db.Get(cmd.Context(), "/subscriptions/status", nil, &resp); err != nil {
-				return err
-			}
-			if len(resp.Results) == 0 {
-				fmt.Fprintln(cmd.ErrOrStderr(), "No subscriptions. Create one with rookery subscription create.")
-			}
-			return cli.ShowResults(cmd, resp.Results, (*subscriptionStatus).row, cli.FullTable)
-		})))
+		cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE", "List subscriptions with their owners, workers and lag", cobra.ExactArgs(1),
+			func(cmd *cobra.Command, db cli.Remote, _ []string) error {
+				var resp struct{ Results []json.RawMessage }
+				if err := db.Get(cmd.Context(), "/subscriptions/status", nil, &resp); err != nil {
+					return err
+				}
+				if len(resp.Results) == 0 {
+					fmt.Fprintln(cmd.ErrOrStderr(), "No subscriptions. Create one with rookery subscription create.")
+				}
+				return cli.ShowResults(cmd, resp.Results, (*subscriptionStatus).row, cli.FullTable)
+			})))
 }
 
 func newSubscriptionShowCommand() *cobra.Command {
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/subscriptions/status",
-		newSubscriptionActionCommand("show", "Print the definition, workers and recent errors of a subscription", func(cmd *cobra.Command, db cli.Remote, name string) error {
-			var resp struct{ Results []json.RawMessage }
-			if err := db.Get(cmd.Context(), "/subscriptions/status", url.Values{"name": {name}}, &resp); err != nil {
-				return err
-			}
-			if len(resp.Results) != 1 {
-				return fmt.Errorf("there is no subscription %q", name)
-			}
-			return cli.PrintJSON(cmd, cli.EscapeControls(resp.Results[0]))
-		}))
+		newSubscriptionActionCommand("show", "Print the definition, workers and recent errors of a subscription",
+			func(cmd *cobra.Command, db cli.Remote, name string) error {
+				var resp struct{ Results []json.RawMessage }
+				if err := db.Get(cmd.Context(), "/subscriptions/status", url.Values{"name": {name}}, &resp); err != nil {
+					return err
+				}
+				if len(resp.Results) != 1 {
+					return fmt.Errorf("there is no subscription %q", name)
+				}
+				return cli.PrintJSON(cmd, cli.EscapeControls(resp.Results[0]))
+			}))
 }
 
 func newSubscriptionDeleteCommand() *cobra.Command {

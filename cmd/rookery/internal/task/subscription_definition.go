@@ -96,18 +96,19 @@ func subscriptionFlagValue(cmd *cobra.Command, name string, zero any) (any, erro
 
 func newSubscriptionCreateCommand() *cobra.Command {
 	return cli.Requires(access.WriteDatabase, "PUT /databases/{db}/subscriptions",
-		withSubscriptionFlags(cli.DatabaseCommand("create URL/DATABASE NAME QUERY", "Create a subscription", cobra.ExactArgs(3), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			definition, webhook, err := definitionFromFlags(cmd)
-			if err != nil {
-				return err
-			}
-			if definition["Name"], definition["Query"] = args[0], args[1]; len(webhook) > 0 {
-				definition["Webhook"] = webhook
-			}
-			var resp struct{ Name string }
-			err = db.Exchange(cmd.Context(), http.MethodPut, "/subscriptions", nil, definition, &resp)
-			return cli.PrintIfOK(cmd, err, "Subscription %q created.", resp.Name)
-		})))
+		withSubscriptionFlags(cli.DatabaseCommand("create URL/DATABASE NAME QUERY", "Create a subscription", cobra.ExactArgs(3),
+			func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				definition, webhook, err := definitionFromFlags(cmd)
+				if err != nil {
+					return err
+				}
+				if definition["Name"], definition["Query"] = args[0], args[1]; len(webhook) > 0 {
+					definition["Webhook"] = webhook
+				}
+				var resp struct{ Name string }
+				err = db.Exchange(cmd.Context(), http.MethodPut, "/subscriptions", nil, definition, &resp)
+				return cli.PrintIfOK(cmd, err, "Subscription %q created.", resp.Name)
+			})))
 }
 
 func newSubscriptionUpdateCommand() *cobra.Command {

@@ -111,7 +111,8 @@ func newTaskListCommand() *cobra.Command {
 			}
 			if len(resp.Tasks) == 0 {
 				fmt.Fprintln(cmd.ErrOrStderr(),
-					"No tasks. Create a subscription, a backup or an ETL task, or configure expiration, refresh, time series policies or conflict resolution to get one.")
+					"No tasks. Create a subscription, a backup or an ETL task, or configure expiration, refresh, "+
+						"time series policies or conflict resolution to get one.")
 			}
 			return cli.ShowResults(cmd, resp.Tasks, (*taskStatus).row, "table")
 		},

@@ -13,15 +13,17 @@ import (
 )
 
 func newTaskDeleteCommand() *cobra.Command {
-	cmd := cli.DatabaseCommand("delete URL/DATABASE TASK", "Delete an ETL, queue sink, replication, backup or subscription task", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-		t, err := findOngoingTask(cmd, db, args[0])
-		if err != nil {
-			return err
-		}
-		return cli.PrintIfOK(cmd,
-			db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", cli.Params("type", t.Kind, "taskName", t.Name), nil, nil),
-			"Task %s deleted.", t.Name)
-	})
+	cmd := cli.DatabaseCommand("delete URL/DATABASE TASK",
+		"Delete an ETL, queue sink, replication, backup or subscription task", cli.NonEmptyArgs(2, 2),
+		func(cmd *cobra.Command, db cli.Remote, args []string) error {
+			t, err := findOngoingTask(cmd, db, args[0])
+			if err != nil {
+				return err
+			}
+			return cli.PrintIfOK(cmd,
+				db.Exchange(cmd.Context(), http.MethodDelete, "/admin/tasks", cli.Params("type", t.Kind, "taskName", t.Name), nil, nil),
+				"Task %s deleted.", t.Name)
+		})
 	cmd.Long = cmd.Short + ", with its position and its dead letters.\nWhat it has sent or written stays, and so does its connection string."
 	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks", cmd)
 }
@@ -55,11 +57,13 @@ func findOngoingTask(cmd *cobra.Command, db cli.Remote, name string) (found task
 
 func newTaskHistoryCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/tasks/history",
-		cli.DatabaseCommand("history URL/DATABASE TASK", "Print the last definitions of an ETL, queue sink or replication task", cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, db cli.Remote, args []string) error {
-			var resp struct{ Results json.RawMessage }
-			if err := db.Get(cmd.Context(), "/admin/tasks/history", cli.Params("name", args[0]), &resp); err != nil {
-				return err
-			}
-			return cli.PrintJSON(cmd, resp.Results)
-		}))
+		cli.DatabaseCommand("history URL/DATABASE TASK",
+			"Print the last definitions of an ETL, queue sink or replication task", cli.NonEmptyArgs(2, 2),
+			func(cmd *cobra.Command, db cli.Remote, args []string) error {
+				var resp struct{ Results json.RawMessage }
+				if err := db.Get(cmd.Context(), "/admin/tasks/history", cli.Params("name", args[0]), &resp); err != nil {
+					return err
+				}
+				return cli.PrintJSON(cmd, resp.Results)
+			}))
 }

@@ -35,7 +35,8 @@ func (h *handler) nodeRoutes() []web.Route {
 			Summary: "Returns the server version.",
 			Query:   []openapi.Param{{"health", "string", "check: fail on a node that its cluster refuses"}},
 			Responses: []string{
-				"200 {ProductVersion: string, BuildVersion: int, CommitHash: string, FullVersion: string, AssemblyVersion: string, Product: string, RookeryVersion: string}",
+				"200 {ProductVersion: string, BuildVersion: int, CommitHash: string, FullVersion: string, " +
+					"AssemblyVersion: string, Product: string, RookeryVersion: string}",
 			},
 		},
 		{
@@ -84,7 +85,8 @@ func (h *handler) nodeRoutes() []web.Route {
 			Handler: h.getNodeInfo,
 			Summary: "Describes this node.",
 			Responses: []string{
-				"200 {NodeTag: string, TopologyId: string, CurrentState: string, ServerRole: string, Production: bool, NumberOfCores: int, BuildInfo: object, OsInfo: object, ...}",
+				"200 {NodeTag: string, TopologyId: string, CurrentState: string, ServerRole: string, Production: " +
+					"bool, NumberOfCores: int, BuildInfo: object, OsInfo: object, ...}",
 			},
 		},
 		{
@@ -97,7 +99,8 @@ func (h *handler) nodeRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/admin/cluster/status", Permission: access.Operate,
 			Handler: h.getClusterStatus,
-			Summary: "Returns the state of the whole cluster: nodes with their health and load, replicas with their replication lag, and recent events. Any node can answer; the data is about a second old.",
+			Summary: "Returns the state of the whole cluster: nodes with their health and load, replicas with " +
+				"their replication lag, and recent events. Any node can answer; the data is about a second old.",
 			Responses: []string{`200 {NodeTag: string, Leader: string | null, Term: int, ObserverSuspended: bool, Upgrade: Upgrade,
 				Nodes: {Tag: string, Url: string, Role: 'Leader' | 'Member' | 'Promotable' | 'Watcher', Responds: bool, LastHeard: time | null, Error: string | null,
 				AwaySince: time | null, Draining: bool, Started: time | null, Version: string, Problems: {Kind: string, Database?: string, Text: string}[],
@@ -227,8 +230,9 @@ func (h *handler) nodeRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/admin/cluster/upgrade", Permission: access.AdminCluster,
-			Handler:   h.finishUpgrade,
-			Summary:   "Finishes an upgrade: raises the cluster version, which switches on new features. Older builds cannot run afterwards. Fails with 409 unless every node is reachable and able.",
+			Handler: h.finishUpgrade,
+			Summary: "Finishes an upgrade: raises the cluster version, which switches on new features. Older " +
+				"builds cannot run afterwards. Fails with 409 unless every node is reachable and able.",
 			Responses: []string{"200 Upgrade"},
 		},
 		{

@@ -67,7 +67,8 @@ func (h *handler) getInfoPackage(r *web.Request) error {
 	return h.serveDebugPackage(r, "node", func(p *debugPackage) {
 		p.addRoutes("", "", nodeDebugFiles)
 		p.addFile("log.txt", "recent log messages", func(w io.Writer) error { return h.writeLog(w, time.Time{}, h.now().Add(time.Hour)) })
-		p.addFile("queries.json", "running queries, without parameter values", func(w io.Writer) error { return json.NewEncoder(w).Encode(h.queriesWithoutValues()) })
+		p.addFile("queries.json", "running queries, without parameter values",
+			func(w io.Writer) error { return json.NewEncoder(w).Encode(h.queriesWithoutValues()) })
 		p.addFile("goroutines.txt", "stack traces of all goroutines", func(w io.Writer) error { return pprof.Lookup("goroutine").WriteTo(w, 1) })
 		p.addFile("heap.pprof", "heap profile", func(w io.Writer) error { return pprof.Lookup("heap").WriteTo(w, 0) })
 		for _, name := range names {

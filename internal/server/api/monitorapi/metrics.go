@@ -216,7 +216,9 @@ func (c *metricsCache) sampleRequests(metrics *requestMetrics, t *Traffic, secon
 	if n > 0 {
 		metrics.AverageDuration = web.Milliseconds(cur.duration-prev.duration) / float64(n)
 	}
-	metrics.P50, metrics.P95, metrics.P99 = web.Milliseconds(cur.histogram.Quantile(0.5)), web.Milliseconds(cur.histogram.Quantile(0.95)), web.Milliseconds(cur.histogram.Quantile(0.99))
+	metrics.P50 = web.Milliseconds(cur.histogram.Quantile(0.5))
+	metrics.P95 = web.Milliseconds(cur.histogram.Quantile(0.95))
+	metrics.P99 = web.Milliseconds(cur.histogram.Quantile(0.99))
 }
 
 // sampleIO computes the disk I/O rates of the open databases since the previous sample. The I/O of

@@ -260,7 +260,8 @@ func (h *handler) diagnosticRoutes() []web.Route {
 		{
 			Method: "GET", Path: "/databases/{db}/debug/txinfo", Permission: access.AdminDatabase,
 			Handler: h.getTransactionInfo,
-			Summary: "Lists open transactions, and the requests and snapshots that have held a state for long, with the bytes of journals that stay on the disk for them.",
+			Summary: "Lists open transactions, and the requests and snapshots that have held a state for long, " +
+				"with the bytes of journals that stay on the disk for them.",
 			Responses: []string{`200 {Environments: {Name: string, Type: string,
 				Transactions: {Kind: 'Read' | 'Write' | 'Commit', Id: int, Count?: int, Age: number, ReplacedAge?: number, PagesHeld?: int, HeldBytes?: int}[]}[],
 				Readers: {Request: string, Since: time, TransactionId: int, HeldBytes: int}[]}`},

@@ -67,7 +67,8 @@ func (h *handler) indexRoutes() []web.Route {
 			Handler: h.postIndexTest,
 			Summary: "Tests an index definition on some documents, without saving anything.",
 			Bodies: []string{
-				"{Definition: IndexDefinition, Documents?: int | null, Ids?: string[] | null, Query?: string | null, QueryParameters?: object | null, Start?: int | null, PageSize?: int | null}",
+				"{Definition: IndexDefinition, Documents?: int | null, Ids?: string[] | null, Query?: string | " +
+					"null, QueryParameters?: object | null, Start?: int | null, PageSize?: int | null}",
 			},
 			Responses: []string{"200 IndexTest"},
 		},

@@ -95,7 +95,8 @@ func (h *handler) queryRoutes() []web.Route {
 	}
 	field := openapi.Param{"field", "string", "a column of the table, given once for each; all that the rows have unless given"}
 	stream := []string{
-		"200 {Results: Document[], ResultEtag: int, IsStale: bool, IndexName: string, TotalResults: int, IndexTimestamp: string, Includes?: {[id]: Document}, ...} | Document[]",
+		"200 {Results: Document[], ResultEtag: int, IsStale: bool, IndexName: string, TotalResults: int, " +
+			"IndexTimestamp: string, Includes?: {[id]: Document}, ...} | Document[]",
 		"200 application/x-ndjson", "200 text/csv",
 	}
 	debug := openapi.Param{

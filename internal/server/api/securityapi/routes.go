@@ -37,7 +37,8 @@ func Routes(env *web.Env) []web.Route {
 func (h *handler) certificateRoutes() []web.Route {
 	const grant = "Name: string, SecurityClearance: string, Permissions?: object | null"
 	const token = "Id: string, Name: string, Role: string, CreatedBy: string, NotAfter: string, MaxUses: int, Uses: int"
-	const authority = "200 {Authorities: {Id: string, State: string, NotAfter: string, Certificate: string}[], Nodes: {NodeTag: string, Authority: string, NotAfter: string | null, Current: bool}[]}"
+	const authority = "200 {Authorities: {Id: string, State: string, NotAfter: string, Certificate: string}[], " +
+		"Nodes: {NodeTag: string, Authority: string, NotAfter: string | null, Current: bool}[]}"
 	requestID := []openapi.Param{web.RequestIDParam}
 	return web.InGroup("Certificates", []web.Route{
 		{
@@ -139,7 +140,8 @@ func (h *handler) serverCertificateRoutes() []web.Route {
 			Handler: h.getServerCertificates,
 			Summary: "Lists the certificates that this node shows to clients, in the order of preference.",
 			Responses: []string{
-				"200 {Results: {Source: string, Thumbprint: string, Names: string[], Issuer: string, NotBefore: string, NotAfter: string, RenewAt: string | null}[], AcmeError: string | null}",
+				"200 {Results: {Source: string, Thumbprint: string, Names: string[], Issuer: string, NotBefore: " +
+					"string, NotAfter: string, RenewAt: string | null}[], AcmeError: string | null}",
 			},
 		},
 		{
@@ -161,8 +163,9 @@ func (h *handler) serverCertificateRoutes() []web.Route {
 
 func (h *handler) apiKeyRoutes() []web.Route {
 	const (
-		grant    = "Name?: string, SecurityClearance: string, Permissions?: object | null"
-		listed   = "Id: string, Account: string, Name: string, SecurityClearance: string, Permissions: object, CreatedAt: string, NotAfter: string | null, LastUsed: string | null"
+		grant  = "Name?: string, SecurityClearance: string, Permissions?: object | null"
+		listed = "Id: string, Account: string, Name: string, SecurityClearance: string, Permissions: object, " +
+			"CreatedAt: string, NotAfter: string | null, LastUsed: string | null"
 		loginKey = "{PublicKey: string}"
 	)
 	requestID := []openapi.Param{web.RequestIDParam}

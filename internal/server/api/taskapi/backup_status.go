@@ -53,7 +53,8 @@ func (h *handler) getBackups(r *web.Request) error {
 		result := &tasks[i]
 		if timetable, err := def.Timetable(); err == nil && !def.Disabled {
 			next := s.AfterRunning()
-			result.NextFull, result.NextIncremental = web.NilIfZero(next.Due(timetable, schedule.Full)), web.NilIfZero(next.Due(timetable, schedule.Incremental))
+			result.NextFull = web.NilIfZero(next.Due(timetable, schedule.Full))
+			result.NextIncremental = web.NilIfZero(next.Due(timetable, schedule.Incremental))
 			if result.DelayUntil = web.NilIfZero(next.DelayUntil); next.Failures > 0 {
 				result.RetryAt = web.NilIfZero(next.RetryAt)
 			}

@@ -74,7 +74,9 @@ func (d deployment) parseSubscription(name string, text []byte) (state.Subscript
 	if address, _ := doc.Root().Path("Webhook.Url"); strings.HasSuffix(address.Str(), redactedPath) {
 		if old.Webhook == nil || web.WebhookOrigin(old.Webhook.URL)+redactedPath != address.Str() {
 			return old, &state.InvalidCommandError{
-				Field: "Webhook.Url", Reason: "has *** in the place of its path, which may be a credential: create the subscription here once, with the whole address",
+				Field: "Webhook.Url",
+				Reason: "has *** in the place of its path, which may be a credential: create the subscription " +
+					"here once, with the whole address",
 			}
 		}
 		if doc, err = jsondoc.Set(doc, []string{"Webhook", "Url"}, jsondoc.AppendString(nil, old.Webhook.URL)); err != nil {

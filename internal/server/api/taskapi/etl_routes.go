@@ -89,7 +89,8 @@ func (h *handler) etlRoutes() []web.Route {
 			Summary: "Shows what an ETL task would send for some documents, and sends nothing.",
 			Query:   []openapi.Param{stored},
 			Bodies: []string{
-				"{Configuration?: EtlDefinition | null, Transform?: string | null, DocumentIds?: string[] | null, Documents?: object[] | null, Deleted?: bool | null}",
+				"{Configuration?: EtlDefinition | null, Transform?: string | null, DocumentIds?: string[] | " +
+					"null, Documents?: object[] | null, Deleted?: bool | null}",
 			},
 			Responses: []string{"200 {Results: EtlTrial[]}", missing},
 		},
@@ -141,7 +142,8 @@ func (h *handler) queueSinkRoutes() []web.Route {
 	const (
 		selection, missing = "{Ids?: string[] | null, All?: bool | null}", "404 Failure"
 
-		sink = "{Name?: string | null, BrokerType?: string | null, ConnectionStringName: string, Disabled?: bool | null, MentorNode?: string | null, DeduplicationWindow?: string | null, " +
+		sink = "{Name?: string | null, BrokerType?: string | null, ConnectionStringName: string, Disabled?: bool " +
+			"| null, MentorNode?: string | null, DeduplicationWindow?: string | null, " +
 			"Scripts: {Name?: string | null, Queues: string[], Script: string, Disabled?: bool | null, Tombstones?: bool | null, ...}[], ...}"
 	)
 	name := openapi.Param{"name!", "string", "the name of the sink"}
@@ -162,10 +164,12 @@ func (h *handler) queueSinkRoutes() []web.Route {
 			Summary: "Shows what a script of a queue sink would write for a message, and writes nothing.",
 			Query:   []openapi.Param{{"name", "string", "the name of a stored sink, in the place of a Configuration"}},
 			Bodies: []string{
-				"{Configuration?: object | null, Script?: string | null, Message?: any, Queue?: string, Id?: string, Key?: string, Headers?: object | null, Tombstone?: bool}",
+				"{Configuration?: object | null, Script?: string | null, Message?: any, Queue?: string, Id?: " +
+					"string, Key?: string, Headers?: object | null, Tombstone?: bool}",
 			},
 			Responses: []string{
-				"200 {Commands: {Type: string, Id: string, Document?: object, Args?: any[]}[], Output: string[], Error: {Message: string, Line: int, Column: int} | null}",
+				"200 {Commands: {Type: string, Id: string, Document?: object, Args?: any[]}[], Output: string[], " +
+					"Error: {Message: string, Line: int, Column: int} | null}",
 				missing,
 			},
 		},

@@ -116,7 +116,9 @@ func addDestination(info map[string]any, d *state.Database, def state.OngoingTas
 	info["ConnectionStringName"], info["ConnectionStringDefined"] = def.ConnectionString.Name, defined
 	switch connection.Type(def.ConnectionString.Type) {
 	case connection.Raven:
-		info["DestinationUrl"], info["DestinationDatabase"], info["TopologyDiscoveryUrls"] = nil, web.NilIfEmpty(conn.Database), append([]string{}, conn.URLs...)
+		info["DestinationUrl"] = nil
+		info["DestinationDatabase"] = web.NilIfEmpty(conn.Database)
+		info["TopologyDiscoveryUrls"] = append([]string{}, conn.URLs...)
 	case connection.SQL:
 		host, database := conn.Location(), ""
 		if i := strings.LastIndexByte(host, '/'); i > 0 {

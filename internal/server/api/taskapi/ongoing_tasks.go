@@ -20,7 +20,8 @@ import (
 // unsupportedTaskTypes are the task types that clients know and this version does not have.
 var unsupportedTaskTypes = []string{"SnowflakeEtl", "EmbeddingsGeneration", "GenAi"}
 
-const validTaskTypes = "Subscription, Backup, RavenEtl, SqlEtl, OlapEtl, ElasticSearchEtl, QueueEtl, QueueSink, Replication, PullReplicationAsHub or PullReplicationAsSink"
+const validTaskTypes = "Subscription, Backup, RavenEtl, SqlEtl, OlapEtl, ElasticSearchEtl, QueueEtl, QueueSink, " +
+	"Replication, PullReplicationAsHub or PullReplicationAsSink"
 
 // subscriptionTask is the JSON form of a subscription in the ongoing task routes.
 type subscriptionTask struct {

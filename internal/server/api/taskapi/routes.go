@@ -188,7 +188,8 @@ func (h *handler) diagnosticRoutes() []web.Route {
 			Handler: h.getReplication,
 			Summary: "Lists the links to the other members of the database group, with their lag.",
 			Responses: []string{
-				"200 {Links: {Node: string, Connected: bool, ConfirmedEtag: int, Pending: int, PendingBytes: int, LagInMs: int, TombstonesHeldBack: int, Overdue: bool, Error: string | null}[]}",
+				"200 {Links: {Node: string, Connected: bool, ConfirmedEtag: int, Pending: int, PendingBytes: " +
+					"int, LagInMs: int, TombstonesHeldBack: int, Overdue: bool, Error: string | null}[]}",
 			},
 		},
 	})
@@ -243,7 +244,8 @@ func (h *handler) transferRoutes() []web.Route {
 		{"format", "'dump' | 'lines' | 'csv'", "dump: all kinds of items; lines (JSON lines) and csv: documents alone"},
 		{"compression", "'none' | 'gzip' | 'zstd'", "dumps have gzip unless asked otherwise, the others none"},
 		{
-			"columns", "string", "of csv: names with commas between them, as @id,Name,Address.City; without them there is one for all that documents have, and documents are read twice",
+			"columns", "string", "of csv: names with commas between them, as @id,Name,Address.City; without them " +
+				"there is one for all that documents have, and documents are read twice",
 		},
 		{"delimiter", "string", "CSV delimiter"},
 		render.SpreadsheetParam, render.DecimalParam, collections, kinds,
@@ -291,7 +293,8 @@ func (h *handler) transferRoutes() []web.Route {
 				{"dateOrder", "'dmy' | 'mdy'", "order of day and month in CSV dates such as 01/02/2024"},
 				{"null", "string", "CSV cell that stands for null, such as NULL"},
 				{
-					"column", "string[]", "HEADER=TYPE sets the type of a CSV column: text, number, boolean, date, json, array, mixed or skip; #3 is the third column",
+					"column", "string[]", "HEADER=TYPE sets the type of a CSV column: text, number, boolean, " +
+						"date, json, array, mixed or skip; #3 is the third column",
 				},
 				{"rename", "string[]", "HEADER=NAME sets the field name of a CSV column"},
 				{
@@ -303,7 +306,8 @@ func (h *handler) transferRoutes() []web.Route {
 				{"collection", "string", "collection for documents without one"},
 				{"id", "string", "the property whose text or number is the id of documents that have no @metadata.@id"},
 				{
-					"idPrefix", "string", "prefix for IDs taken from `id` or from another database's keys (default: none), or created by the server (default: the collection, such as users/)",
+					"idPrefix", "string", "prefix for IDs taken from `id` or from another database's keys " +
+						"(default: none), or created by the server (default: the collection, such as users/)",
 				},
 			},
 			Bodies:    []string{"multipart/form-data", "*/*"},

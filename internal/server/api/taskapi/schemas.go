@@ -53,7 +53,9 @@ func ETLTypes() []openapi.Type {
 			Transforms: {Name?: string | null, Disabled?: bool | null, Collections?: string[] | null, ApplyToAllDocuments?: bool | null, Script?: string | null, Revisions?: bool | null, ...}[], ...}`,
 		},
 		{
-			Name: "EtlTrial", Description: "Steps are all that a batch of these documents sends, in order. Line is 0 if the error is at no place in the script.",
+			Name: "EtlTrial",
+			Description: "Steps are all that a batch of these documents sends, in order. Line is 0 if the error " +
+				"is at no place in the script.",
 			Definition: `{Transform: string, Steps: {Action: string, Target: string, Text?: string, Parameters?: any[], Headers?: object, Columns?: string[], Rows?: any[][]}[],
 			Documents: {Id: string, Rows: int, Output: string[], Error: {Message: string, Line: int, Column: int} | null}[]}`,
 		},
@@ -119,8 +121,9 @@ func RestoreTypes() []openapi.Type {
 			` + backupSourceProperties + "}",
 		},
 		{
-			Name:        "DocumentsRestoreRequest",
-			Description: "A BackupSource, either Ids or Collection, and the database Into. A preview needs no Into. With OnlyMissing, documents that exist stay as they are.",
+			Name: "DocumentsRestoreRequest",
+			Description: "A BackupSource, either Ids or Collection, and the database Into. A preview needs no " +
+				"Into. With OnlyMissing, documents that exist stay as they are.",
 			Definition: `{Ids?: string[] | null, Collection?: string | null, Into?: string | null, Preview?: bool | null, OnlyMissing?: bool | null, ` +
 				backupSourceProperties + "}",
 		},
@@ -131,7 +134,9 @@ func RestoreTypes() []openapi.Type {
 			Documents: {Id: string, Backup: object | null, Current: object | null, BackupInConflict?: bool, CurrentInConflict?: bool}[]}`,
 		},
 		{
-			Name: "RestorePoints", Description: "Every transaction in a span can be restored, and none inside a gap. List has the backups in the form of RavenDB's API.",
+			Name: "RestorePoints",
+			Description: "Every transaction in a span can be restored, and none inside a gap. List has the " +
+				"backups in the form of RavenDB's API.",
 			Definition: `{Location: string, NeedsKey: bool, Problems: string[], Databases: {Name: string, Id: string, Encrypted: bool, Spans: TransactionSpan[], Gaps: TransactionSpan[],
 			Backups: {Chain: string, FileName: string, Kind: 'Snapshot' | 'Logical', Full: bool, Encrypted: bool, Time: time, Timeline: string, Transaction: int, NodeTag: string,
 			TaskId: int, Bytes: int, Problem?: string}[], Timelines: {Id: string, NodeTag: string, Parent: {DatabaseId: string, Timeline: string, Transaction: int} | null}[]}[],
@@ -174,7 +179,9 @@ func SubscriptionTypes() []openapi.Type {
 			Errors: {At: time, Node: string, Id: string, Message: string}[]}`,
 		},
 		{
-			Name: "OngoingTask", Description: "A subscription also has all properties of SubscriptionState, a backup task its last and next backups, and all others their definition in `Configuration`.",
+			Name: "OngoingTask",
+			Description: "A subscription also has all properties of SubscriptionState, a backup task its last " +
+				"and next backups, and all others their definition in `Configuration`.",
 			Definition: `{TaskId: int, TaskType: string, TaskName: string, TaskState: 'Enabled' | 'Disabled' | 'PartiallyEnabled', TaskConnectionStatus: 'None' | 'Active' | 'NotActive' | 'Reconnect' | 'NotOnThisNode',
 			ResponsibleNode: {NodeTag: string | null, NodeUrl: string | null, ResponsibleNode: string | null}, Error: string | null, ...}`,
 		},

@@ -94,7 +94,8 @@ func (h *handler) subscriptionRoutes() []web.Route {
 			Query:   []openapi.Param{{"pageSize", "int", "how many items to return: 10 by default, at most 1,024"}},
 			Bodies:  []string{"{Query: string, ChangeVector?: string | null, Deletes?: bool | null, Ids?: string[] | null, ...}"},
 			Responses: []string{
-				"200 {Results: object[], Includes: object, CounterIncludes?: object, IncludedCounterNames?: object, TimeSeriesIncludes?: object, Scanned: int, Complete: bool}",
+				"200 {Results: object[], Includes: object, CounterIncludes?: object, IncludedCounterNames?: " +
+					"object, TimeSeriesIncludes?: object, Scanned: int, Complete: bool}",
 			},
 		},
 	})
@@ -145,7 +146,9 @@ func (h *handler) workerRoutes() []web.Route {
 				{"wait", "string", "how long to wait for documents: seconds, or a time span such as 00:00:30; no wait by default"},
 			},
 			Bodies: []string{failuresBody},
-			Responses: withWorkerErrors("200 {Batch: string, Items: {Item: object, Try: int, Exception?: string}[], Includes?: object, CounterIncludes?: object, IncludedCounterNames?: object, TimeSeriesIncludes?: object}",
+			Responses: withWorkerErrors("200 {Batch: string, Items: {Item: object, Try: int, Exception?: "+
+				"string}[], Includes?: object, CounterIncludes?: object, IncludedCounterNames?: object, "+
+				"TimeSeriesIncludes?: object}",
 				"204"),
 		},
 		{
@@ -178,7 +181,8 @@ func (h *handler) workerRoutes() []web.Route {
 				{"pageSize", "int", "how many to return, at most 10,000"},
 			},
 			Responses: []string{
-				"200 {TotalResults: int, Results: {Id: string, ChangeVector: string, State: 'Dead' | 'Retrying', Tries: int, Error: string, FailedAt: string | null, NextTry: string | null}[]}",
+				"200 {TotalResults: int, Results: {Id: string, ChangeVector: string, State: 'Dead' | 'Retrying', " +
+					"Tries: int, Error: string, FailedAt: string | null, NextTry: string | null}[]}",
 			},
 		},
 		{

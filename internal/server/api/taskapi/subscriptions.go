@@ -86,7 +86,8 @@ func (h *handler) deleteSubscription(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	_, err = h.subscriptions.Delete(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ref, func(def state.Subscription) error { return checkWebhookPermission(r, def) })
+	_, err = h.subscriptions.Delete(r.HTTP.Context(), r.RaftRequestID(), r.DBName, ref,
+		func(def state.Subscription) error { return checkWebhookPermission(r, def) })
 	if err != nil && !web.IsError[*state.SubscriptionMissingError](err) {
 		return err
 	}

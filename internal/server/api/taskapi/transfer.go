@@ -54,7 +54,8 @@ func (h *handler) export(r *web.Request, options []byte) (err error) {
 		return err
 	}
 	if !r.Caller.May(access.AdminDatabase, r.DBName) {
-		opts.OperateOnDatabaseRecordType = slices.DeleteFunc(opts.OperateOnDatabaseRecordType, func(part string) bool { return !slices.Contains(readableRecordParts, part) })
+		opts.OperateOnDatabaseRecordType = slices.DeleteFunc(opts.OperateOnDatabaseRecordType,
+			func(part string) bool { return !slices.Contains(readableRecordParts, part) })
 	}
 	if opts.Form, opts.Delimiter, err = readFileFormat(r); err != nil {
 		return err

@@ -16,8 +16,12 @@ import (
 // The URL parameters and body properties that identify the target of a request. Other values may be
 // secrets, and are kept out of the audit log.
 var (
-	targetParams     = strings.Fields("name configurationName transformationName thumbprint database collection collections node nodeTag moveReplicas tag watcher now mentor enabled enable taskName workerId connectionString disable taskId duration hub")
-	targetProperties = strings.Fields("DatabaseName DatabaseNames FromNodes HardDelete Name Names IndexNames Thumbprint Id Account SecurityClearance Permissions Role Mode All Into Collection Preview OnlyMissing TaskId ConnectionStringName ExcludedDatabases WithFiltering HubName")
+	targetParams = strings.Fields("name configurationName transformationName thumbprint database collection " +
+		"collections node nodeTag moveReplicas tag watcher now mentor enabled enable taskName workerId " +
+		"connectionString disable taskId duration hub")
+	targetProperties = strings.Fields("DatabaseName DatabaseNames FromNodes HardDelete Name Names IndexNames " +
+		"Thumbprint Id Account SecurityClearance Permissions Role Mode All Into Collection Preview OnlyMissing " +
+		"TaskId ConnectionStringName ExcludedDatabases WithFiltering HubName")
 )
 
 // auditedBodyBytesMax limits the bodies that are parsed a second time to find their target.

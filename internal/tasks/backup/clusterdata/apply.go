@@ -147,7 +147,8 @@ func (a *applier) restoreValues(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			cmd.Exchanges, size = append(cmd.Exchanges, values.ExchangeWrite{Key: list[0].Key, Value: value.Value, Expires: value.Expires}), size+len(list[0].Value)
+			cmd.Exchanges = append(cmd.Exchanges, values.ExchangeWrite{Key: list[0].Key, Value: value.Value, Expires: value.Expires})
+			size += len(list[0].Value)
 		}
 		if err := a.Cluster.Propose(ctx, cmd); err != nil {
 			return err

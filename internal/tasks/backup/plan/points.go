@@ -100,7 +100,9 @@ func Points(c *archive.Catalog) Overview {
 			info.Parent = t.log.Timeline.Parent
 		}
 		spans := t.spans()
-		overview.Timelines, overview.Spans, overview.Gaps = append(overview.Timelines, info), append(overview.Spans, spans...), append(overview.Gaps, t.gaps(spans)...)
+		overview.Timelines = append(overview.Timelines, info)
+		overview.Spans = append(overview.Spans, spans...)
+		overview.Gaps = append(overview.Gaps, t.gaps(spans)...)
 	}
 	return overview
 }

@@ -119,7 +119,8 @@ func (b *Backup) DatabaseKey(p plan.Path, key *[archive.KeyBytes]byte) error {
 		return b.Key.Unwrap(key, wrapped)
 	}
 	if b.source.BackupEncryptionSettings.Key == "" {
-		return Invalidf("this is a snapshot of an encrypted database, and does not contain its key: give the key of database %q as BackupEncryptionSettings.Key",
+		return Invalidf("this is a snapshot of an encrypted database, and does not contain its key: give the key "+
+			"of database %q as BackupEncryptionSettings.Key",
 			p.Last().Database)
 	}
 	return ParseKey(key, b.source.BackupEncryptionSettings.Key, "BackupEncryptionSettings.Key")

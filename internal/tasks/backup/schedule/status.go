@@ -271,7 +271,10 @@ func (s *Status) mergeRunnerStatus(runnerStatus backup.Status, at time.Time) {
 }
 
 func (t *Target) mergeTargetStatus(reported backup.TargetStatus) {
-	t.Target, t.Location, t.SentBytes, t.LastProven = reported.Target, truncate(reported.Location), reported.SentBytes, maxTime(t.LastProven, reported.LastProven)
+	t.Target = reported.Target
+	t.Location = truncate(reported.Location)
+	t.SentBytes = reported.SentBytes
+	t.LastProven = maxTime(t.LastProven, reported.LastProven)
 	if !TimeOf(reported.LastFull).Before(TimeOf(t.LastFull)) {
 		t.LastFull = reported.LastFull
 	}

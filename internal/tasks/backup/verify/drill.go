@@ -346,7 +346,8 @@ func (d *drill) summarize(err error) {
 			action = fmt.Sprintf("Read a sample, 1/%d, of", sampleFraction)
 		}
 		d.Proven = true
-		d.Summary = fmt.Sprintf("%s %s. Equal to the database: %d documents, %d other items, %d attachment contents, %d compare-exchange values. Changed since, and not compared: %d.",
+		d.Summary = fmt.Sprintf("%s %s. Equal to the database: %d documents, %d other items, %d attachment "+
+			"contents, %d compare-exchange values. Changed since, and not compared: %d.",
 			action, d.Point, c.Documents, c.Other, c.Attachments, c.Values, d.ChangedSince)
 	}
 }

@@ -129,7 +129,8 @@ func (d *drill) compareWindow(ctx context.Context, after, upTo, backupEtag int64
 			return nil
 		})
 		for err == nil && after < reached {
-			after, err = visitChanges(d.DB, after, reached, bundle.AllKinds, func(_ *storage.ReadTx, c *bundle.Change) error { return d.matchRow(copied, digestRow(h, c)) })
+			after, err = visitChanges(d.DB, after, reached, bundle.AllKinds,
+				func(_ *storage.ReadTx, c *bundle.Change) error { return d.matchRow(copied, digestRow(h, c)) })
 		}
 		if err == nil {
 			err = d.checkUnmatched(copied, backupEtag)

@@ -112,7 +112,8 @@ func (c *consumer) assign(
 			})
 		}
 		if next > end[tp] {
-			return fmt.Errorf("partition %d of topic %q ends at offset %d, but the sink has stored it up to %d, so Kafka has lost records: restart the task from beginning or latest",
+			return fmt.Errorf("partition %d of topic %q ends at offset %d, but the sink has stored it up to %d, "+
+				"so Kafka has lost records: restart the task from beginning or latest",
 				tp.partition, tp.topic, end[tp], next)
 		}
 		if next < first[tp] {

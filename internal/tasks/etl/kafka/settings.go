@@ -68,7 +68,8 @@ func (s *settings) configureTLS(useNodeCertificate bool) error {
 		case useNodeCertificate || authority+certificate+key != "":
 			return cloudevent.Invalidf("ConnectionOptions: certificates need security.protocol SSL or SASL_SSL")
 		case s.node.RequireTLS:
-			return cloudevent.Invalidf("the database is encrypted, and this connection is not: set security.protocol to SSL or SASL_SSL, or AllowEtlOnNonEncryptedChannel in the task")
+			return cloudevent.Invalidf("the database is encrypted, and this connection is not: set " +
+				"security.protocol to SSL or SASL_SSL, or AllowEtlOnNonEncryptedChannel in the task")
 		}
 		return nil
 	}
@@ -99,7 +100,8 @@ func (s *settings) nodeCertificate(*tls.CertificateRequestInfo) (*tls.Certificat
 			return own, nil
 		}
 	}
-	return nil, errors.New("UseRavenCertificate needs a secured server, and a connection string that an operator has put: or use ssl.certificate.pem and ssl.key.pem")
+	return nil, errors.New("UseRavenCertificate needs a secured server, and a connection string that an operator " +
+		"has put: or use ssl.certificate.pem and ssl.key.pem")
 }
 
 func (s *settings) configureSASL() error {

@@ -20,7 +20,8 @@ const createPosition = "CREATE TABLE " + sql.PositionTable + " (task varchar(128
 
 // sessionSetup makes the server reject values that it would otherwise truncate or replace. Its
 // wait_timeout disconnects an owner that has stalled while holding the lock on its position row.
-const sessionSetup = "SET NAMES utf8mb4, SESSION sql_mode = 'STRICT_ALL_TABLES,NO_ZERO_DATE,NO_ZERO_IN_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION', " +
+const sessionSetup = "SET NAMES utf8mb4, SESSION sql_mode = " +
+	"'STRICT_ALL_TABLES,NO_ZERO_DATE,NO_ZERO_IN_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION', " +
 	"SESSION time_zone = '+00:00', SESSION wait_timeout = 40, SESSION autocommit = 1"
 
 // New is the load.Driver for MySQL and MariaDB.

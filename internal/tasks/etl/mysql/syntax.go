@@ -14,7 +14,8 @@ var syntax = sql.Syntax{
 	Port:    3306, NeedsDatabase: true,
 	Keys: map[sql.Key]string{
 		protocol: "protocol connectionprotocol", sql.SSLMode: "sslmode", sql.RootCertificate: "sslca cacertificatefile",
-		sql.File: "certificatefile certificatepassword certificatestorelocation certificatethumbprint sslcert sslkey serverrsapublickeyfile pipe pipename socket",
+		sql.File: "certificatefile certificatepassword certificatestorelocation certificatethumbprint sslcert " +
+			"sslkey serverrsapublickeyfile pipe pipename socket",
 		sql.Ignored: `charset characterset allowpublickeyretrieval allowuservariables allowzerodatetime convertzerodatetime treattinyasboolean oldguids guidformat
 			datetimekind useaffectedrows usecompression compress usexatransactions autoenlist ignorecommandtransaction ignoreprepare interactive interactivesession
 			loadbalance nobackslashescapes pipelining`,

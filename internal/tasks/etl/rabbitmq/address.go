@@ -31,7 +31,8 @@ func parseAddress(settings *connection.RabbitMQSettings, node connection.Node) (
 	uri, err := amqp.ParseURI(settings.ConnectionString)
 	parsed, urlErr := url.Parse(settings.ConnectionString)
 	if err != nil || urlErr != nil || parsed.Hostname() == "" {
-		return nil, cloudevent.Invalidf("RabbitMqConnectionSettings.ConnectionString: write amqp://user:password@host:5672/vhost, or amqps:// for TLS, and percent-encode special characters")
+		return nil, cloudevent.Invalidf("RabbitMqConnectionSettings.ConnectionString: write " +
+			"amqp://user:password@host:5672/vhost, or amqps:// for TLS, and percent-encode special characters")
 	}
 	if node.RequireTLS && uri.Scheme != "amqps" {
 		return nil, cloudevent.Invalidf("the database is encrypted, and this connection is not: use amqps://, or set AllowEtlOnNonEncryptedChannel in the task")
@@ -48,10 +49,12 @@ func parseAddress(settings *connection.RabbitMQSettings, node connection.Node) (
 			}
 		case "server_name_indication", "connection_timeout", "channel_max":
 		case "cacertfile", "certfile", "keyfile":
-			return nil, cloudevent.Invalidf("ConnectionString: %s names a file of the node, which a connection string may not read: add the broker's authority to those that the node's system trusts",
+			return nil, cloudevent.Invalidf("ConnectionString: %s names a file of the node, which a connection "+
+				"string may not read: add the broker's authority to those that the node's system trusts",
 				name)
 		default:
-			return nil, cloudevent.Invalidf("ConnectionString: the parameter %.40q is not supported: there are heartbeat, connection_timeout, channel_max, auth_mechanism and server_name_indication",
+			return nil, cloudevent.Invalidf("ConnectionString: the parameter %.40q is not supported: there are "+
+				"heartbeat, connection_timeout, channel_max, auth_mechanism and server_name_indication",
 				name)
 		}
 	}

@@ -70,7 +70,10 @@ func (events rendered) Steps() []load.Step {
 	for i := range events {
 		p := newPublishing(&events[i])
 		headers := headerStrings(p.Headers)
-		headers["routing-key"], headers["message-id"], headers["content-type"], headers["delivery-mode"] = events[i].RoutingKey, p.MessageId, p.ContentType, "persistent"
+		headers["routing-key"] = events[i].RoutingKey
+		headers["message-id"] = p.MessageId
+		headers["content-type"] = p.ContentType
+		headers["delivery-mode"] = "persistent"
 		steps[i] = load.Step{Action: "publish", Target: events[i].Target, Text: string(p.Body), Headers: headers}
 	}
 	return steps

@@ -76,7 +76,8 @@ func (d *destination) guarantee() (_ load.Guarantee, note string) {
 	if len(d.nodes) == 1 {
 		return load.ExactlyOnce, ""
 	}
-	return load.Idempotent, "The destination has several nodes, and each checks the position by itself. After a switch to another node, a batch may be written twice."
+	return load.Idempotent, "The destination has several nodes, and each checks the position by itself. After a " +
+		"switch to another node, a batch may be written twice."
 }
 
 // Check verifies that the database exists, that the credentials may write to it, and that the

@@ -132,7 +132,8 @@ func (syn *Syntax) Parse(o load.Options) (*Settings, error) {
 
 // ErrNeedsTLS is returned for a connection string that would send the data of an encrypted database
 // in the clear.
-var ErrNeedsTLS = connection.Invalidf("ConnectionString turns TLS off, but the database is encrypted: turn it on, or set AllowEtlOnNonEncryptedChannel for the task")
+var ErrNeedsTLS = connection.Invalidf("ConnectionString turns TLS off, but the database is encrypted: turn it " +
+	"on, or set AllowEtlOnNonEncryptedChannel for the task")
 
 func (syn *Syntax) parsePairs(text string) ([]connection.Pair, error) {
 	scheme, rest, isURL := strings.Cut(text, "://")

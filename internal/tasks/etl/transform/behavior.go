@@ -48,7 +48,8 @@ func (t *Transformer) resolveBehaviors(info *scriptInfo) error {
 		t.behaviors, info.behaviors = append(t.behaviors, b), append(info.behaviors, function)
 	}
 	for name, at := range info.first {
-		if behaviorNamePattern.MatchString(name) && !slices.ContainsFunc(info.behaviors, func(function javascript.Token) bool { return function.Text == name }) {
+		if behaviorNamePattern.MatchString(name) &&
+			!slices.ContainsFunc(info.behaviors, func(function javascript.Token) bool { return function.Text == name }) {
 			return t.errorAt(at, "declare it outside of all brackets, as: function %s(id, ...) { ... }", name)
 		}
 	}

@@ -32,7 +32,8 @@ var (
 	patchFunctions = strings.Fields("put del cmpxchg include incrementCounter deleteCounter counterRaw timeseries attachments attachmentContent")
 	// callLikeKeywords are the JavaScript keywords that can precede a parenthesis, and so look like
 	// calls.
-	callLikeKeywords = strings.Fields("if for while switch catch function return typeof void delete throw new in of instanceof do else case await yield async super import with default extends")
+	callLikeKeywords = strings.Fields("if for while switch catch function return typeof void delete throw new in " +
+		"of instanceof do else case await yield async super import with default extends")
 )
 
 // errorAt returns a *script.ParseError for a token of the script.

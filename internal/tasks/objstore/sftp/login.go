@@ -64,7 +64,8 @@ func (f *Folder) hostKeyError(s *objstore.SFTPSettings, presentedKeys string) er
 	case presentedKeys == "":
 		return objstore.Invalidf("%s has no host key of a current type: give it an Ed25519 key", f.Location())
 	case s.HostKeyFingerprint == "":
-		return objstore.Invalidf("%s shows the host key %s. Compare it with what ssh-keygen -l prints on that server, then set SftpSettings.HostKeyFingerprint to it",
+		return objstore.Invalidf("%s shows the host key %s. Compare it with what ssh-keygen -l prints on that "+
+			"server, then set SftpSettings.HostKeyFingerprint to it",
 			f.Location(), presentedKeys)
 	}
 	return objstore.Invalidf("%s shows the host key %s, but SftpSettings.HostKeyFingerprint is %s. Another server may be answering in its place: "+

@@ -110,7 +110,8 @@ func ConvertError(err error) error {
 		return refused
 	}
 	if certErr, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return objstore.Invalidf("the certificate of the backup target is not trusted (%v). Check its host name, or add its certificate authority to those of this machine",
+		return objstore.Invalidf("the certificate of the backup target is not trusted (%v). Check its host name, "+
+			"or add its certificate authority to those of this machine",
 			certErr.Err)
 	}
 	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok || errors.Is(err, http.ErrSchemeMismatch) {
