@@ -320,11 +320,10 @@ func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 				var joins sync.WaitGroup
 				for _, n := range tc.nodes[1:] { // all nodes join concurrently
 					joins.Go(func() {
-						result, err := first.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}})
+						_, err := first.ChangeMembers(t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: n.address}})
 						if err != nil {
 							t.Errorf("add node at %s: %v", n.address, err)
 						}
-						_ = result
 					})
 				}
 				joins.Wait()

@@ -173,7 +173,7 @@ func (sr *seriesReader) appendRaw(dst []byte, id string, entries iter.Seq2[times
 		if err != nil {
 			return dst, err
 		}
-		dst = appendItemSeparator(dst, n)
+		dst = appendComma(dst, n)
 		n++
 		dst = appendInstant(append(dst, `{"Timestamp":`...), e.At)
 		dst = appendTag(append(dst, `,"Tag":`...), e.Tag)
@@ -194,7 +194,7 @@ func (sr *seriesReader) appendBuckets(dst []byte, id string, buckets iter.Seq2[t
 		if err != nil {
 			return dst, err
 		}
-		dst = appendItemSeparator(dst, n)
+		dst = appendComma(dst, n)
 		n++
 		entries += b.Entries
 		dst = sr.appendBucket(dst, &b)
@@ -208,7 +208,7 @@ func (sr *seriesReader) appendBucket(dst []byte, b *timeseries.Bucket) []byte {
 	dst = appendTag(append(dst, `,"Key":`...), b.Key)
 	dst = append(dst, `,"Count":[`...)
 	for i, n := range b.Counts {
-		dst = strconv.AppendInt(appendItemSeparator(dst, i), int64(n), 10)
+		dst = strconv.AppendInt(appendComma(dst, i), int64(n), 10)
 	}
 	dst = append(dst, ']')
 	for i, m := range sr.plan.query.Measures {
@@ -221,14 +221,6 @@ var measureNames = [...]string{
 	timeseries.Min: "Min", timeseries.Max: "Max", timeseries.Total: "Sum", timeseries.Average: "Average", timeseries.First: "First",
 	timeseries.Last: "Last", timeseries.Count: "Count", timeseries.Percentile: "Percentile", timeseries.Slope: "Slope",
 	timeseries.StandardDeviation: "StandardDeviation",
-}
-
-// appendItemSeparator appends a comma unless i is the first item.
-func appendItemSeparator(dst []byte, i int) []byte {
-	if i > 0 {
-		dst = append(dst, ',')
-	}
-	return dst
 }
 
 func appendInstant(dst []byte, at timeseries.Instant) []byte {
@@ -247,7 +239,7 @@ func appendTag(dst []byte, tag string) []byte {
 func appendValues(dst []byte, values []float64, scale float64) []byte {
 	dst = append(dst, '[')
 	for i, v := range values {
-		dst = appendItemSeparator(dst, i)
+		dst = appendComma(dst, i)
 		switch v *= scale; {
 		case math.IsNaN(v):
 			dst = append(dst, `"NaN"`...)

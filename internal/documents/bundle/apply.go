@@ -51,7 +51,7 @@ func (s *Store) SyncExtensionLists(tx *storage.WriteTx, id string) error {
 	if err != nil || !ok {
 		return err
 	}
-	found, err := s.ExistingExtensions(tx, appendFolded(nil, id))
+	found, err := s.ExistingExtensions(tx, foldID(id))
 	if err != nil || bytes.Equal(found.Counters, doc.Extensions.Counters) && bytes.Equal(found.TimeSeries, doc.Extensions.TimeSeries) {
 		return err
 	}
@@ -73,12 +73,12 @@ func (s *Store) adoptSeriesNames(tx *storage.WriteTx, id string, names []byte) e
 	if err != nil {
 		return InvalidItem("its time series: %v", err)
 	}
-	collection := string(foldedID(doc.Collection))
+	collection := string(foldID(doc.Collection))
 	for name := range list.Root().Items() {
 		if err := timeseries.CheckWritable(name.Str()); err != nil {
 			return InvalidItem("its time series: %v", err)
 		}
-		if _, err := s.series.MergeName(tx, foldedID(id), collection, name.Str()); err != nil {
+		if _, err := s.series.MergeName(tx, foldID(id), collection, name.Str()); err != nil {
 			return err
 		}
 	}

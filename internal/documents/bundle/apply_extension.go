@@ -30,7 +30,7 @@ func (s *Store) adoptSeriesName(tx *storage.WriteTx, id, name string) error {
 	if err != nil {
 		return err
 	}
-	renamed, err := s.series.MergeName(tx, foldedID(id), string(foldedID(doc.Collection)), name)
+	renamed, err := s.series.MergeName(tx, foldID(id), string(foldID(doc.Collection)), name)
 	if err != nil || !renamed {
 		return err
 	}

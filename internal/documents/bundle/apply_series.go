@@ -51,7 +51,7 @@ func (s *Store) applySeries(
 		return false, err
 	}
 	doc.Data = nil // Data points into a page, which the first write invalidates
-	out, err := apply(tx, r, string(foldedID(doc.Collection)))
+	out, err := apply(tx, r, string(foldID(doc.Collection)))
 	if err != nil || !out.Changed {
 		return false, err
 	}

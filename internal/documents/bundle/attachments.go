@@ -239,7 +239,8 @@ func (s *Store) AttachmentStats(tx storage.Tx) (attachment.Stats, error) {
 	return s.attachments.Stats(tx)
 }
 
-// foldID returns the lower-case ID by which the extension stores identify a document.
+// foldID returns the lower-case ID by which the extension stores identify a document. Counter names
+// are compared in the same form.
 func foldID(id string) []byte { return docrow.AppendFolded(nil, id) }
 
 // SameID reports whether two IDs identify the same document.

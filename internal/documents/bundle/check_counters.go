@@ -26,7 +26,7 @@ func (s *Store) checkCounters(tx storage.Tx) iter.Seq[error] {
 			if err != nil {
 				return
 			}
-			names, err := s.counterNames(tx, appendFolded(nil, doc.ID))
+			names, err := s.counterNames(tx, foldID(doc.ID))
 			if err == nil && !bytes.Equal(names, doc.Extensions.Counters) {
 				err = fault.Errorf(fault.Corrupt, "document %q: it tells of the counters %s, there are %s",
 					doc.ID, doc.Extensions.Counters, names)

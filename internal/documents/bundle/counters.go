@@ -9,7 +9,6 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 	"github.com/rookerydb/rookery/internal/documents/counter"
 	"github.com/rookerydb/rookery/internal/documents/docstore"
-	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
@@ -40,7 +39,7 @@ func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op)
 		return CountersResult{}, err
 	}
 	result := CountersResult{ID: doc.ID, ChangeVector: doc.ChangeVector, Outcomes: make([]counter.Outcome, len(ops))}
-	key, namesChanged := appendFolded(nil, id), false
+	key, namesChanged := foldID(id), false
 	for i, op := range ops {
 		out, err := s.counters.Do(tx, key, op, func() (int64, []byte, error) { return s.AllocateEtag(tx) })
 		if err != nil {
@@ -87,7 +86,7 @@ func (s *Store) recordCounterChanges(doc *docstore.Document, outcomes []counter.
 		if !out.Changed {
 			continue
 		}
-		name := string(appendFolded(nil, out.Name))
+		name := string(foldID(out.Name))
 		index, ok := indexByName[name]
 		if !ok {
 			index = len(events)
@@ -116,7 +115,7 @@ func (s *Store) recordCounterChanges(doc *docstore.Document, outcomes []counter.
 // Counter returns a counter of a document. The ID and the name are case-insensitive. The counters
 // of a missing document are hidden.
 func (s *Store) Counter(tx storage.Tx, id, name string) (counter.Counter, bool, error) {
-	key := appendFolded(nil, id)
+	key := foldID(id)
 	c, ok, err := s.counters.Get(tx, key, name)
 	if ok {
 		ok, err = s.Exists(tx, key)
@@ -127,7 +126,7 @@ func (s *Store) Counter(tx storage.Tx, id, name string) (counter.Counter, bool, 
 // Counters yields the counters of a document, sorted by lower-case name. It yields nothing if the
 // document does not exist. The sequence ends at the first error.
 func (s *Store) Counters(tx storage.Tx, id string) iter.Seq2[counter.Counter, error] {
-	key := appendFolded(nil, id)
+	key := foldID(id)
 	return ifDocumentExists(s, tx, key, s.counters.All(tx, key))
 }
 
@@ -171,6 +170,3 @@ func (s *Store) counterValues(tx storage.Tx, key []byte) (object []byte, err err
 	}
 	return object, nil
 }
-
-// appendFolded appends the lower-case form in which document IDs and extension names are compared.
-func appendFolded(dst []byte, name string) []byte { return docrow.AppendFolded(dst, name) }

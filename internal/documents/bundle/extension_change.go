@@ -44,7 +44,7 @@ func (s *Store) ChangedCounters(c *Change) iter.Seq2[counter.Counter, error] {
 // StoredSeries is like Series, but does not require the document to exist. A document in conflict
 // keeps its time series.
 func (s *Store) StoredSeries(tx storage.Tx, id, name string) (view timeseries.View, storedName string, ok bool, err error) {
-	key := foldedID(id)
+	key := foldID(id)
 	r, ok, err := s.series.Record(tx, key, name)
 	return s.series.View(tx, key, name), r.Name, ok, err
 }
@@ -52,5 +52,5 @@ func (s *Store) StoredSeries(tx storage.Tx, id, name string) (view timeseries.Vi
 // SeriesWrittenBefore reports whether a time series has a segment that was last written before the
 // given etag.
 func (s *Store) SeriesWrittenBefore(tx storage.Tx, id, name string, etag int64) (bool, error) {
-	return s.series.WrittenBefore(tx, foldedID(id), name, etag)
+	return s.series.WrittenBefore(tx, foldID(id), name, etag)
 }

@@ -139,7 +139,7 @@ func (s *Store) revertCounters(tx *storage.WriteTx, key, snapshot []byte) ([]cou
 		}
 		for name, value := range values.Root().Fields() {
 			n, _ := value.Int64()
-			want[string(appendFolded(nil, name))] = true
+			want[string(foldID(name))] = true
 			ops = append(ops, counter.Op{Kind: counter.Put, Name: name, Value: n})
 		}
 	}
@@ -147,7 +147,7 @@ func (s *Store) revertCounters(tx *storage.WriteTx, key, snapshot []byte) ([]cou
 		if err != nil {
 			return nil, err
 		}
-		if !want[string(appendFolded(nil, c.Name))] {
+		if !want[string(foldID(c.Name))] {
 			ops = append(ops, counter.Op{Kind: counter.Delete, Name: c.Name})
 		}
 	}

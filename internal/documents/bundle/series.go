@@ -70,7 +70,7 @@ func (s *Store) CopySeries(tx *storage.WriteTx, in SeriesCopy) (SeriesResult, er
 	if kind != timeseries.KindOf(in.TargetName) {
 		return SeriesResult{}, &timeseries.InvalidError{Reason: "a time series and an incremental one cannot be copied into each other"}
 	}
-	from, source := in.Range.From, s.series.View(tx, foldedID(in.ID), in.Name)
+	from, source := in.Range.From, s.series.View(tx, foldID(in.ID), in.Name)
 	for more := true; more && w.err == nil; {
 		var batch []timeseries.Entry
 		if batch, more, w.err = nextCopyBatch(source, &from, in.Range.To); w.err != nil {
@@ -131,7 +131,7 @@ func (s *Store) startSeries(tx *storage.WriteTx, id, name string) (*seriesWrite,
 
 func (s *Store) newSeriesWrite(tx *storage.WriteTx, doc docstore.Document, name string) (*seriesWrite, error) {
 	w := &seriesWrite{store: s, tx: tx, document: doc}
-	w.seriesID = seriesstore.SeriesID{Document: foldedID(doc.ID), Collection: string(foldedID(doc.Collection)), Name: name}
+	w.seriesID = seriesstore.SeriesID{Document: foldID(doc.ID), Collection: string(foldID(doc.Collection)), Name: name}
 	var r seriesstore.Record
 	if r, w.existed, w.err = s.series.Record(tx, w.seriesID.Document, name); w.existed {
 		w.seriesID.Name = r.Name

@@ -45,13 +45,13 @@ func (s *Store) ApplySeriesPolicies(
 	// The delete of the document removed its series, except for the records of series that had been
 	// deleted earlier. Any other series are hidden.
 	if !ok {
-		return false, s.series.DropEmptyRecords(tx, foldedID(id))
+		return false, s.series.DropEmptyRecords(tx, foldID(id))
 	}
 	before, err := s.extensionSnapshot(tx, &doc)
 	policies, namesChanged := config.Collection(doc.Collection), false
 	for name != "" && !more && err == nil {
 		var result seriesstore.PolicyResult
-		seriesID := seriesstore.SeriesID{Document: foldedID(doc.ID), Name: name}
+		seriesID := seriesstore.SeriesID{Document: foldID(doc.ID), Name: name}
 		result, err = s.series.ApplyPolicy(tx, seriesID, policies, now)
 		if result.Rollup.Changed || result.Retention.Changed {
 			s.MarkTouched(doc.Collection)
@@ -68,7 +68,7 @@ func (s *Store) ApplySeriesPolicies(
 	if err != nil || !namesChanged {
 		return more, err
 	}
-	names, err := s.seriesNames(tx, foldedID(doc.ID))
+	names, err := s.seriesNames(tx, foldID(doc.ID))
 	if err == nil {
 		_, err = s.UpdateExtensionsFrom(tx, doc.ID, before, func(e *docstore.Extensions) { e.TimeSeries = names })
 	}

@@ -5,7 +5,6 @@ import (
 	"strconv"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/documents/docstore"
 	"github.com/rookerydb/rookery/internal/documents/seriesstore"
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -14,7 +13,7 @@ import (
 // Series returns a view of a raw or rollup time series, and its record. It returns false if the
 // series or the document does not exist.
 func (s *Store) Series(tx storage.Tx, id, name string) (timeseries.View, seriesstore.Record, bool, error) {
-	key := foldedID(id)
+	key := foldID(id)
 	r, ok, err := s.series.Record(tx, key, name)
 	if ok {
 		ok, err = s.Exists(tx, key)
@@ -28,7 +27,7 @@ func (s *Store) Series(tx storage.Tx, id, name string) (timeseries.View, seriess
 // SeriesRecords yields the records of a document's time series, sorted by name. It yields nothing if the
 // document does not exist. The sequence ends at the first error.
 func (s *Store) SeriesRecords(tx storage.Tx, id string) iter.Seq2[seriesstore.Record, error] {
-	key := foldedID(id)
+	key := foldID(id)
 	return ifDocumentExists(s, tx, key, s.series.Records(tx, key))
 }
 
@@ -92,6 +91,3 @@ func (s *Store) seriesSnapshot(tx storage.Tx, document []byte) ([]byte, error) {
 	list[0] = '{'
 	return append(list, '}'), nil
 }
-
-// foldedID returns the lower-case ID by which the time series store identifies a document.
-func foldedID(id string) []byte { return docstore.Folded(id) }

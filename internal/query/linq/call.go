@@ -135,8 +135,8 @@ func (c *compiler) staticCall(n *callNode, class, name string) expr {
 	if f, ok := statics[qualified]; ok {
 		return c.builtinCall(n, qualified, f, nil)
 	}
-	if target, ok := lookupConversion(class); ok && name == "Parse" {
-		return c.staticParseCall(n, class, target)
+	if _, ok := lookupConversion(class); ok && name == "Parse" {
+		return c.staticParseCall(n, class)
 	}
 	return c.fail(n.offset(), "'"+qualified+"' is not known", "only what is built in can be called: "+suggestClass(class))
 }

@@ -146,7 +146,7 @@ func (c *compiler) tryConvert(n *callNode, e expr) expr {
 }
 
 // staticParseCall compiles int.Parse and similar calls.
-func (c *compiler) staticParseCall(n *callNode, class string, _ conversion) expr {
+func (c *compiler) staticParseCall(n *callNode, class string) expr {
 	if len(n.args) == 0 {
 		return c.fail(n.offset(), class+".Parse needs a text", "")
 	}

@@ -51,7 +51,7 @@ func CompileReduce(text string, fields []string) (*Reduce, error) {
 			"it is written from r in results group r by r.Key into g select new { … }")
 	default:
 		red.compile(c, clauses, groupIndex)
-		red.checkFields(c, clauses, groupIndex, fields)
+		red.checkFields(c, clauses, fields)
 	}
 	if c.err != nil {
 		return nil, c.err
@@ -123,7 +123,7 @@ func (red *Reduce) compileKey(c *compiler, n node) {
 
 // checkFields verifies that the results can be reduced again: they need the same fields as the
 // maps' rows, including the fields of the key.
-func (red *Reduce) checkFields(c *compiler, clauses []clause, groupIndex int, fields []string) {
+func (red *Reduce) checkFields(c *compiler, clauses []clause, fields []string) {
 	end := clauses[len(clauses)-1].offset()
 	for _, k := range red.keys {
 		if k.path == nil || k.path.slot != 0 || len(k.path.members) == 0 {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/rookerydb/rookery/internal/base/retry"
 	"github.com/rookerydb/rookery/internal/cluster"
 	"github.com/rookerydb/rookery/internal/cluster/state"
 	"github.com/rookerydb/rookery/internal/database"
@@ -193,7 +194,7 @@ func LongPass(run func(ctx context.Context) error) Plan {
 		if time.Since(start) > RestartPauseMax {
 			pause = 0
 		}
-		pause = min(max(2*pause, restartPauseMin), RestartPauseMax)
+		pause = retry.Backoff{Min: restartPauseMin, Max: RestartPauseMax}.Next(pause)
 		return 0, err
 	}
 	return Plan{Pass: pass, Next: func() time.Duration { return pause }}

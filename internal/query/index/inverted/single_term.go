@@ -52,7 +52,7 @@ func (s *searcher) countPostings(key []byte) (int, error) {
 		if err != nil {
 			return 0, err
 		}
-		rows, blocks = rows+blockCardinality(b.rows), blocks+1
+		rows, blocks = rows+countBlockRows(b.rows), blocks+1
 	}
 	if blocks > 1 { // caching rare terms would evict the terms that are expensive to count
 		s.totals.put(key, s.txID, rows)
@@ -133,20 +133,6 @@ func (b postingBlock) yieldRows(yield func(uint32, error) bool) bool {
 		}
 	}
 	return true
-}
-
-// blockCardinality returns the number of rows in a stored block.
-func blockCardinality(block []byte) (n int) {
-	switch len(block) {
-	case 1:
-		return blockRows
-	case bitmapBytes:
-		for ; len(block) > 0; block = block[8:] {
-			n += bits.OnesCount64(binary.LittleEndian.Uint64(block))
-		}
-		return n
-	}
-	return len(block) / 2
 }
 
 // matchSet returns the matching rows as a set, building it now if the search took the fast path.
