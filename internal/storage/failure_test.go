@@ -136,6 +136,24 @@ func TestClose_HoldsLockUntilLastReaderCloses(t *testing.T) {
 	storagetest.Open(t, disk)
 }
 
+// Releasing a page version also wipes it if the environment is encrypted.
+func TestClose_ReleasesPageVersionsAfterLastReader(t *testing.T) {
+	env, err := storage.Open(storagetest.Options(memfs.New(memfs.WithoutCrashes())))
+	must(t, err)
+	must(t, put(env, "key", "first"))
+	reader, err := env.Read()
+	must(t, err)
+	must(t, put(env, "key", "second")) // cannot be flushed while the reader is open
+	must(t, env.Close())
+	if got := get(t, reader, "key"); got != "first" {
+		t.Errorf("after Close, the reader sees %q, want first", got)
+	}
+	reader.Close()
+	if got := env.Stats().HeldBytes; got != 0 {
+		t.Errorf("HeldBytes = %d after the last reader closed, want 0", got)
+	}
+}
+
 // Here all commits are only in the journals, and the headers still record the first transaction.
 func TestOpen_DetectsMissingDataFileBeforeFirstSync(t *testing.T) {
 	disk := memfs.New()

@@ -179,7 +179,7 @@ func (c *snapshotChain) removeLocked(s *snapshot, dead *reapList) {
 	}
 	if newer == nil { // s is the newest snapshot, so the chain is closed
 		for b := range s.table.all() {
-			if older == nil {
+			if older == nil || b.firstSnapshot > older.number { // the rest is released with older
 				dead.buffers = append(dead.buffers, b)
 			}
 		}
