@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
 func TestField(t *testing.T) {
@@ -126,6 +127,9 @@ func TestField_FindsLongNamesInLargeObject(t *testing.T) {
 }
 
 func TestField_DoesNotAllocate(t *testing.T) {
+	if tiertest.Race {
+		t.Skip("the race build does not inline iterators, so they allocate")
+	}
 	doc := mustParse(t, `{"first":1,"second":{"third":[1,2,3]}}`)
 	allocs := testing.AllocsPerRun(100, func() {
 		v, _ := doc.Root().Field("second")

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
@@ -116,6 +117,9 @@ func TestFind_AcceptsAllNameForms(t *testing.T) {
 }
 
 func TestTerms_AllocatesOneBufferPerText(t *testing.T) {
+	if tiertest.Race {
+		t.Skip("the race build does not inline iterators, so they allocate")
+	}
 	in := []byte(strings.Repeat("The Herons, seen AT dawn: Ana@mail.example 40719. ", 20))
 	for _, name := range []string{"Standard", "Simple", "Whitespace", "LowerCaseWhitespace", "NGram"} {
 		a := mustFind(t, name)
