@@ -47,21 +47,21 @@
   let searchMode = $state<"" | "everything" | "databases">("");
   let showShortcuts = $state(false); // the shortcuts dialog is open
   let showAccount = $state(false); // the account dialog is open
-  // set once the view's module is loaded
+  // loadedView is set once the module of the view has loaded.
   let loadedView = $state.raw<{ view: View; Component: Component }>();
   let failure = $state<unknown>(null);
   let menuOpen = $state(false); // the menu drawer of narrow windows is open
   let main: HTMLElement;
 
-  // the same breakpoint as in the styles below and in the views
-  const narrow = new MediaQuery("max-width: 760px");
+  // The styles below and the views use the same breakpoint.
+  const narrowScreen = new MediaQuery("max-width: 760px");
 
   const me = $derived(session.me!);
   const securityWarning = $derived(exposureWarning(me));
   const view = $derived(findView(currentRoute.view, currentRoute.database));
   const database = $derived(findDatabase(currentRoute.database));
-  const stale = $derived(currentDatabase.stats?.Indexes.filter((i) => i.IsStale).length ?? 0);
-  const running = $derived(operations.list.filter(isRunning).length);
+  const staleCount = $derived(currentDatabase.stats?.Indexes.filter((i) => i.IsStale).length ?? 0);
+  const runningCount = $derived(operations.list.filter(isRunning).length);
 
   if (currentRoute.database) selectDatabase(currentRoute.database);
   else void refreshState();
@@ -98,7 +98,7 @@
   });
 
   $effect(() => {
-    void [currentRoute.database, currentRoute.view, narrow.current];
+    void [currentRoute.database, currentRoute.view, narrowScreen.current];
     menuOpen = false;
   });
 
@@ -115,7 +115,7 @@
     currentTarget.target = hasUnsaved() ? "_blank" : "";
   }
 
-  const leave = () => {
+  const confirmLeave = () => {
     const { to } = blockedNavigation;
     guardUnsaved(undefined);
     navigate(to);
@@ -125,19 +125,19 @@
 <a class="skip" href={location.hash || "#"} onclick={(event) => (event.preventDefault(), main.focus())}> Skip to content </a>
 
 <div class="frame">
-  {#if !narrow.current}
+  {#if !narrowScreen.current}
     <div class="side"><Menu {view} switchDatabase={() => (searchMode = "databases")} /></div>
   {/if}
 
   <header>
-    {#if narrow.current}
+    {#if narrowScreen.current}
       <button class="button bare icon" aria-label="Menu" aria-haspopup="dialog" onclick={() => (menuOpen = true)}>
         <MenuIcon size={18} />
       </button>
     {/if}
     <div class="title">
       <h1>{view?.title ?? "Not found"}</h1>
-      {#if narrow.current && currentRoute.database}<p class="soft small">{currentRoute.database}</p>{/if}
+      {#if narrowScreen.current && currentRoute.database}<p class="soft small">{currentRoute.database}</p>{/if}
     </div>
     <button class="search" aria-label="Search" onclick={() => (searchMode = "everything")}>
       <Search size={14} /> <span>Search</span> <kbd>{formatShortcut("mod+k")}</kbd>
@@ -151,7 +151,7 @@
       popovertarget="notifications"
     >
       <Bell size={16} />
-      {#if running || notices.unread}<b class:busy={running}>{running || notices.unread}</b>{/if}
+      {#if runningCount || notices.unread}<b class:busy={runningCount}>{runningCount || notices.unread}</b>{/if}
     </button>
     <button class="button bare icon" aria-label={theme.current === "dark" ? "Light theme" : "Dark theme"} onclick={toggleTheme}>
       {#if theme.current === "dark"}<Sun size={16} />{:else}<Moon size={16} />{/if}
@@ -208,7 +208,7 @@
     {#if currentDatabase.stats}
       <span>{pluralize(currentDatabase.stats.CountOfDocuments, "document")}</span>
       <span>
-        {pluralize(currentDatabase.stats.CountOfIndexes, "index", "indexes")}{#if stale}, <b class="warn">{stale} stale</b>{/if}
+        {pluralize(currentDatabase.stats.CountOfIndexes, "index", "indexes")}{#if staleCount}, <b class="warn">{staleCount} stale</b>{/if}
       </span>
       <span>{formatBytes(currentDatabase.stats.SizeOnDisk.SizeInBytes)} on disk</span>
       {#if currentDatabase.stats.CountOfDocumentsConflicts}<b class="bad">
@@ -241,7 +241,7 @@
 {#if showAccount}<AccountDialog {me} close={() => (showAccount = false)} />{/if}
 <Notifications />
 {#if blockedNavigation.to}
-  <Confirm title="Leave without saving?" confirmLabel="Leave" onConfirm={leave} close={() => (blockedNavigation.to = "")}>
+  <Confirm title="Leave without saving?" confirmLabel="Leave" onConfirm={confirmLeave} close={() => (blockedNavigation.to = "")}>
     <p>Your unsaved changes will be lost.</p>
   </Confirm>
 {/if}

@@ -1,7 +1,7 @@
 <!-- Shows the signed-in user and their permissions, with a button to sign out. -->
 <script lang="ts">
   import { errorMessage, sendOnce } from "../lib/api";
-  import { CLEARANCES } from "../lib/grants";
+  import { CLEARANCE_LABELS } from "../lib/grants";
   import { guardUnsaved, hasUnsaved } from "../lib/router.svelte";
   import type { Caller } from "../lib/session.svelte";
   import GrantedDatabases from "./GrantedDatabases.svelte";
@@ -28,7 +28,7 @@
     <dt>{me.Via === "certificate" ? "Thumbprint" : "Key ID"}</dt>
     <dd class="mono">{me.Thumbprint}</dd>
     <dt>Clearance</dt>
-    <dd>{CLEARANCES[me.SecurityClearance]}</dd>
+    <dd>{CLEARANCE_LABELS[me.SecurityClearance]}</dd>
     <dt>Databases</dt>
     <dd><GrantedDatabases grant={me} /></dd>
   </dl>

@@ -5,17 +5,17 @@
   let { existing, add }: { existing: string[]; add: (collection: string) => void } = $props();
 
   const id = $props.id();
-  let typed = $state("");
+  let inputText = $state("");
 
   const collections = $derived(Object.keys(currentDatabase.collections).filter((name) => name[0] !== "@"));
   const findName = (names: string[], name: string) => names.find((n) => n.toLowerCase() === name.toLowerCase());
-  const name = $derived(findName(collections, typed.trim()) ?? typed.trim());
+  const name = $derived(findName(collections, inputText.trim()) ?? inputText.trim());
   const isDuplicate = $derived(findName(existing, name) !== undefined);
 
   function submit() {
     if (!name || isDuplicate) return;
     add(name);
-    typed = "";
+    inputText = "";
   }
 </script>
 
@@ -25,7 +25,7 @@
     list={id}
     placeholder="Collection"
     aria-label="Collection to add"
-    bind:value={typed}
+    bind:value={inputText}
     onkeydown={(event) => event.key === "Enter" && (event.preventDefault(), submit())}
   />
   <datalist {id}>

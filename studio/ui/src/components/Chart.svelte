@@ -9,15 +9,12 @@
     value?: (v: number) => string; // formats a value for the legend
   }
 
-  const POWERS = Array.from({ length: 50 }, (_, i) => 2 ** i);
+  const POWERS_OF_TWO = Array.from({ length: 50 }, (_, i) => 2 ** i);
 
-  // TICK_FORMATS holds the label formats of the time axis, in uPlot's notation. Each one applies to
-  // tick steps of at least the given number of seconds. The first tick of a new day also shows the
-  // date.
-  const day = "\n{YYYY}-{MM}-{DD}";
-  const tickFormat = (from: number, text: string, year: string | null, date: string | null) => [
-    from,
-    text,
+  const DATE_LINE = "\n{YYYY}-{MM}-{DD}";
+  const tickFormat = (minStepSeconds: number, format: string, year: string | null, date: string | null) => [
+    minStepSeconds,
+    format,
     year,
     null,
     date,
@@ -26,13 +23,17 @@
     null,
     1,
   ];
+
+  // TICK_FORMATS holds the label formats of the time axis, in uPlot's notation. Each format applies
+  // to tick steps of at least the given number of seconds. The first tick of a new day also shows
+  // the date.
   const TICK_FORMATS = [
     tickFormat(365 * 86_400, "{YYYY}", null, null),
     tickFormat(28 * 86_400, "{YYYY}-{MM}", null, null),
     tickFormat(86_400, "{MM}-{DD}", "\n{YYYY}", null),
-    tickFormat(60, "{HH}:{mm}", day, day),
-    tickFormat(1, "{HH}:{mm}:{ss}", day, day),
-    tickFormat(0.001, "{HH}:{mm}:{ss}.{fff}", day, day),
+    tickFormat(60, "{HH}:{mm}", DATE_LINE, DATE_LINE),
+    tickFormat(1, "{HH}:{mm}:{ss}", DATE_LINE, DATE_LINE),
+    tickFormat(0.001, "{HH}:{mm}:{ss}.{fff}", DATE_LINE, DATE_LINE),
   ];
 </script>
 
@@ -75,12 +76,12 @@
   const isWithinDay = () => (data[0]!.at(-1) ?? 0) - (data[0]![0] ?? 0) < 86_400;
 
   // legendValue makes the legend show the latest value while the pointer is outside the chart.
-  const legendValue = (text: (v: number) => string) => (u: uPlot, _: number | null, line: number, i: number | null) => {
+  const legendValue = (format: (v: number) => string) => (u: uPlot, _: number | null, line: number, i: number | null) => {
     const v = u.data[line]?.at(i ?? -1);
-    return v == null ? "–" : text(v);
+    return v == null ? "–" : format(v);
   };
 
-  function options(): uPlot.Options {
+  function plotOptions(): uPlot.Options {
     const axisStyle = {
       stroke: cssColor("--soft"),
       grid: { stroke: cssColor("--line"), width: 1 },
@@ -96,7 +97,7 @@
       ],
       axes: [
         { ...axisStyle, space: 84, values: TICK_FORMATS as uPlot.Axis.Values },
-        { ...axisStyle, size: 72, values: (_, ticks) => ticks.map(axis), ...(binary && { incrs: POWERS }) },
+        { ...axisStyle, size: 72, values: (_, ticks) => ticks.map(axis), ...(binary && { incrs: POWERS_OF_TWO }) },
       ],
       scales: {
         // with a single point, uPlot would show a range of years
@@ -105,9 +106,9 @@
       },
       cursor: {
         bind: {
-          dblclick: (_u, _target, all) => (event) => {
+          dblclick: (_u, _target, defaultHandler) => (event) => {
             isZoomed = false;
-            return all(event);
+            return defaultHandler(event);
           },
         },
       },
@@ -119,12 +120,12 @@
   }
 
   // Colors are painted on a canvas, not applied by CSS, so a change of the theme or the lines
-  // recreates the plot.
-  // unlike the prop, this does not change when the object that contains the array does
+  // recreates the plot. Unlike the prop, stableLines is not invalidated when only the object that
+  // holds the array changes.
   const stableLines = $derived(lines);
   $effect(() => {
     void [theme.current, stableLines];
-    plot = untrack(() => new uPlot(options(), data as uPlot.AlignedData, container));
+    plot = untrack(() => new uPlot(plotOptions(), data as uPlot.AlignedData, container));
     return () => plot?.destroy();
   });
   $effect(() => {

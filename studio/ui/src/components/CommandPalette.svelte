@@ -10,7 +10,7 @@
   import { currentDatabase, server } from "../lib/state.svelte";
   import { isOffered, views } from "../views";
 
-  // with databasesOnly, only databases are searched
+  // If databasesOnly is set, the palette searches only databases.
   let { databasesOnly, close }: { databasesOnly: boolean; close: () => void } = $props();
 
   interface SearchResult {
@@ -22,15 +22,20 @@
   const DOCUMENTS_MAX = 8;
   const DEBOUNCE_MS = 120; // delay after a keystroke before the server is queried
 
-  let typed = $state("");
-  let selected = $state(0);
+  let inputText = $state("");
+  let selectedIndex = $state(0);
   let documents = $state<SearchResult[]>([]);
   let subscriptions = $state.raw<string[]>([]); // subscription names
 
-  const all = $derived<SearchResult[]>([
+  const allCandidates = $derived<SearchResult[]>([
     ...views
       .filter((v) => (v.group !== undefined || v.of === "server" || v.path === "manual") && isOffered(v, currentRoute.database))
-      .map((v) => ({ kind: "View", text: v.title, to: link(v.path, {}, v.of === "server" ? "" : currentRoute.database), words: v.words })),
+      .map((v) => ({
+        kind: "View",
+        text: v.title,
+        to: link(v.path, {}, v.of === "server" ? "" : currentRoute.database),
+        keywords: v.keywords,
+      })),
     ...(server.databases ?? []).map((d) => ({ kind: "Database", text: d.Name, to: link("documents", {}, d.Name) })),
     ...Object.keys(currentDatabase.collections).map((name) => ({
       kind: "Collection",
@@ -41,23 +46,23 @@
     ...subscriptions.map((name) => ({ kind: "Subscription", text: name, to: link("subscription", { name }) })),
   ]);
 
-  const candidates = $derived(databasesOnly ? all.filter((thing) => thing.kind === "Database") : all);
+  const candidates = $derived(databasesOnly ? allCandidates.filter((candidate) => candidate.kind === "Database") : allCandidates);
 
-  function rank(thing: SearchResult & { words?: string }, words: string[]): number {
-    const name = thing.text.toLowerCase();
-    const all = `${name} ${thing.kind.toLowerCase()} ${thing.words ?? ""}`;
-    if (!words.every((w) => all.includes(w))) return 0;
+  function rank(candidate: SearchResult & { keywords?: string }, words: string[]): number {
+    const name = candidate.text.toLowerCase();
+    const searchText = `${name} ${candidate.kind.toLowerCase()} ${candidate.keywords ?? ""}`;
+    if (!words.every((w) => searchText.includes(w))) return 0;
     return name.startsWith(words[0] ?? "") ? 3 : name.includes(words[0] ?? "") ? 2 : 1;
   }
 
   const results = $derived.by(() => {
-    const words = typed.toLowerCase().split(/\s+/).filter(Boolean);
-    const matches = candidates.map((thing) => ({ thing, rank: rank(thing, words) })).filter((x) => x.rank > 0);
+    const words = inputText.toLowerCase().split(/\s+/).filter(Boolean);
+    const matches = candidates.map((candidate) => ({ candidate, rank: rank(candidate, words) })).filter((match) => match.rank > 0);
     return [
       ...matches
         .sort((a, b) => b.rank - a.rank)
         .slice(0, 20)
-        .map((x) => x.thing),
+        .map((match) => match.candidate),
       ...documents,
     ];
   });
@@ -75,16 +80,16 @@
   });
 
   $effect(() => {
-    const start = typed.trim();
-    selected = 0;
-    if (!start || !currentRoute.database || databasesOnly || !may("read")) {
+    const idPrefix = inputText.trim();
+    selectedIndex = 0;
+    if (!idPrefix || !currentRoute.database || databasesOnly || !may("read")) {
       documents = [];
       return;
     }
     const controller = new AbortController();
     const timer = setTimeout(async () => {
       try {
-        const query = { startsWith: start, pageSize: DOCUMENTS_MAX, metadataOnly: true };
+        const query = { startsWith: idPrefix, pageSize: DOCUMENTS_MAX, metadataOnly: true };
         const { Results } = await get(databasePath(currentRoute.database, "docs"), { query, signal: controller.signal });
         documents = Results.map((d: any) => ({
           kind: "Document",
@@ -108,12 +113,12 @@
   }
 
   function onKeydown(event: KeyboardEvent) {
-    if (event.key === "ArrowDown") selected = Math.min(selected + 1, results.length - 1);
-    else if (event.key === "ArrowUp") selected = Math.max(selected - 1, 0);
-    else if (event.key === "Enter") openResult(results[selected]);
+    if (event.key === "ArrowDown") selectedIndex = Math.min(selectedIndex + 1, results.length - 1);
+    else if (event.key === "ArrowUp") selectedIndex = Math.max(selectedIndex - 1, 0);
+    else if (event.key === "Enter") openResult(results[selectedIndex]);
     else return;
     event.preventDefault();
-    document.getElementById(`found-${selected}`)?.scrollIntoView({ block: "nearest" });
+    document.getElementById(`found-${selectedIndex}`)?.scrollIntoView({ block: "nearest" });
   }
 </script>
 
@@ -128,14 +133,14 @@
     role="combobox"
     aria-expanded="true"
     aria-controls="found"
-    aria-activedescendant={results.length ? `found-${selected}` : undefined}
+    aria-activedescendant={results.length ? `found-${selectedIndex}` : undefined}
     aria-label="Search"
     placeholder={databasesOnly
       ? "Search databases"
       : currentRoute.database
         ? "Search views, databases, collections, indexes, subscriptions, IDs"
         : "Search views and databases"}
-    bind:value={typed}
+    bind:value={inputText}
     onkeydown={onKeydown}
   />
   <ul id="found" role="listbox" aria-label="Results">
@@ -143,7 +148,13 @@
       <!--
         svelte-ignore a11y_click_events_have_key_events (the input above handles the keyboard)
       -->
-      <li id="found-{i}" role="option" aria-selected={i === selected} onclick={() => openResult(item)} onpointermove={() => (selected = i)}>
+      <li
+        id="found-{i}"
+        role="option"
+        aria-selected={i === selectedIndex}
+        onclick={() => openResult(item)}
+        onpointermove={() => (selectedIndex = i)}
+      >
         <span>{item.text}</span><span class="soft small">{item.kind}</span>
       </li>
     {:else}

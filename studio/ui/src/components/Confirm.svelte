@@ -20,18 +20,18 @@
     confirmLabel: string; // for example "Delete 3 documents"
     confirmText?: string;
     cancelLabel?: string; // label of the button that closes the dialog without acting
-    // may return a promise; on failure the dialog stays open and shows the error
+    // onConfirm may return a promise. If it fails, the dialog stays open and shows the error.
     onConfirm: () => unknown;
     close: () => void;
     children?: Snippet;
   } = $props();
 
-  let typed = $state("");
+  let inputText = $state("");
   let busy = $state(false);
   let failure = $state("");
 
   async function submit() {
-    if (busy || typed !== confirmText) return;
+    if (busy || inputText !== confirmText) return;
     busy = true;
     failure = "";
     try {
@@ -49,12 +49,12 @@
   {#if confirmText}
     <label class="field">
       <span>Type <code>{confirmText}</code> to confirm</span>
-      <input class="input" bind:value={typed} autocomplete="off" />
+      <input class="input" bind:value={inputText} autocomplete="off" />
     </label>
   {/if}
   {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
   {#snippet actions()}
     <button type="button" class="button" onclick={close}>{cancelLabel}</button>
-    <button type="submit" class="button danger" disabled={busy || typed !== confirmText}>{confirmLabel}</button>
+    <button type="submit" class="button danger" disabled={busy || inputText !== confirmText}>{confirmLabel}</button>
   {/snippet}
 </Dialog>

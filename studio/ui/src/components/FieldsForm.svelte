@@ -8,56 +8,56 @@
   import { SECRET_MASK, type Field } from "../lib/fields";
   import ListInput from "./ListInput.svelte";
 
-  let { fields: all, settings = $bindable() }: { fields: Field[]; settings: Record<string, any> } = $props();
+  let { fields: allFields, settings = $bindable() }: { fields: Field[]; settings: Record<string, any> } = $props();
 
-  const advanced = $derived(all.filter((f) => f.advanced));
-  let open = $state(untrack(() => advanced.some((f) => settings[f.name])));
+  const advancedFields = $derived(allFields.filter((field) => field.advanced));
+  let showAdvanced = $state(untrack(() => advancedFields.some((field) => settings[field.name])));
 </script>
 
 {#snippet fields(list: Field[])}
   <div class="fields">
-    {#each list as f (f.name)}
-      {@const stored = f.type && settings[f.name] === SECRET_MASK}
-      {#if f.type === "check"}
-        <label class="check" class:wide={f.wide}>
-          <input type="checkbox" checked={settings[f.name]} onchange={(e) => (settings[f.name] = e.currentTarget.checked)} />
-          {f.label}
+    {#each list as field (field.name)}
+      {@const isStoredSecret = field.type && settings[field.name] === SECRET_MASK}
+      {#if field.type === "check"}
+        <label class="check" class:wide={field.wide}>
+          <input type="checkbox" checked={settings[field.name]} onchange={(e) => (settings[field.name] = e.currentTarget.checked)} />
+          {field.label}
         </label>
-      {:else if stored}
+      {:else if isStoredSecret}
         <div class="field">
-          <span>{f.label}</span>
+          <span>{field.label}</span>
           <p class="stored soft">
             Stored
-            <button type="button" class="link" aria-label="Replace {f.label.toLowerCase()}" onclick={() => (settings[f.name] = "")}>
+            <button type="button" class="link" aria-label="Replace {field.label.toLowerCase()}" onclick={() => (settings[field.name] = "")}>
               Replace
             </button>
           </p>
         </div>
       {:else}
-        <label class="field" class:wide={f.wide || f.type === "lines" || f.type === "list" || list.length === 1}>
-          <span>{f.label}</span>
-          {#if f.type === "lines"}
-            <textarea class="input mono" rows="3" placeholder={f.hint} spellcheck="false" bind:value={settings[f.name]}></textarea>
-          {:else if f.type === "list"}
-            <ListInput lines placeholder={f.hint} required={f.required} bind:value={settings[f.name]} />
-          {:else if f.type === "number"}
+        <label class="field" class:wide={field.wide || field.type === "lines" || field.type === "list" || list.length === 1}>
+          <span>{field.label}</span>
+          {#if field.type === "lines"}
+            <textarea class="input mono" rows="3" placeholder={field.hint} spellcheck="false" bind:value={settings[field.name]}></textarea>
+          {:else if field.type === "list"}
+            <ListInput lines placeholder={field.hint} required={field.required} bind:value={settings[field.name]} />
+          {:else if field.type === "number"}
             <input
               class="input"
               type="number"
               min="1"
-              max={f.max}
-              placeholder={f.hint}
-              bind:value={() => settings[f.name] || null, (n) => (settings[f.name] = n)}
+              max={field.max}
+              placeholder={field.hint}
+              bind:value={() => settings[field.name] || null, (n) => (settings[field.name] = n)}
             />
           {:else}
             <input
               class="input"
-              type={f.type === "secret" ? "password" : "text"}
-              autocomplete={f.type === "secret" ? "new-password" : "off"}
+              type={field.type === "secret" ? "password" : "text"}
+              autocomplete={field.type === "secret" ? "new-password" : "off"}
               spellcheck="false"
-              required={f.required}
-              placeholder={f.hint}
-              bind:value={settings[f.name]}
+              required={field.required}
+              placeholder={field.hint}
+              bind:value={settings[field.name]}
             />
           {/if}
         </label>
@@ -66,11 +66,11 @@
   </div>
 {/snippet}
 
-{@render fields(all.filter((f) => !f.advanced))}
-{#if advanced.length}
-  <details bind:open>
+{@render fields(allFields.filter((field) => !field.advanced))}
+{#if advancedFields.length}
+  <details bind:open={showAdvanced}>
     <summary>More settings</summary>
-    {@render fields(advanced)}
+    {@render fields(advancedFields)}
   </details>
 {/if}
 

@@ -1,6 +1,6 @@
 <!-- Lists the databases that a certificate or an API key can access. -->
 <script lang="ts">
-  import { LEVELS } from "../lib/grants";
+  import { LEVEL_LABELS } from "../lib/grants";
   import type { Grant } from "../lib/session.svelte";
 
   let { grant }: { grant: Grant } = $props();
@@ -11,7 +11,7 @@
 {:else}
   <span class="tags">
     {#each Object.entries(grant.Permissions) as [name, level] (name)}
-      <span class="tag">{name} <b>{LEVELS[level].toLowerCase()}</b></span>
+      <span class="tag">{name} <b>{LEVEL_LABELS[level].toLowerCase()}</b></span>
     {:else}<span class="soft">None</span>{/each}
   </span>
 {/if}

@@ -41,10 +41,10 @@
     columns: Column[];
     count: number;
     row: (i: number) => Row | undefined;
-    onVisibleRange?: (from: number, to: number) => void; // the rows from ≤ i < to are visible
+    onVisibleRange?: (from: number, to: number) => void; // the visible rows are [from, to)
     cell: Snippet<[row: Row, column: Column, i: number, active: boolean]>;
     selected?: (i: number) => boolean; // if set, each row has a checkbox
-    // extendRange is true with Shift, and covers the rows from the last toggled one to i
+    // extendRange is true if Shift is held. The range runs from the last toggled row to row i.
     toggle?: (i: number, extendRange: boolean) => void;
     open?: (i: number) => void;
     openOnClick?: boolean; // a single click opens a row, instead of a double click
@@ -55,15 +55,15 @@
 
   const ROW_HEIGHT = 32; // in pixels
   const OVERSCAN_ROWS = 6; // extra rows rendered above and below the visible range
-  // In pixels. Browsers limit an element's height to between 17 and 33 million. For taller content,
+  // Browsers limit an element's height to between 17 and 33 million pixels. For taller content,
   // the scroll position is scaled to the full height.
   const SCROLL_HEIGHT_MAX = 15_000_000;
 
   let gridHeight = $state(432); // in pixels, including the header
   const height = $derived(Math.max(ROW_HEIGHT, gridHeight - ROW_HEIGHT));
   let scrollTop = $state(0);
-  let active = $state(0);
-  let view: HTMLDivElement;
+  let activeRow = $state(0);
+  let viewport: HTMLDivElement;
 
   const fullHeight = $derived(count * ROW_HEIGHT);
   const scrollHeight = $derived(Math.min(fullHeight, SCROLL_HEIGHT_MAX));
@@ -73,42 +73,49 @@
   const to = $derived(Math.min(count, Math.ceil((top + height) / ROW_HEIGHT) + OVERSCAN_ROWS));
   const indices = $derived(Array.from({ length: Math.max(0, to - from) }, (_, k) => from + k));
   const hasCheckboxes = $derived(selected !== undefined);
-  const widths = $derived(
+  const columnTemplate = $derived(
     (hasCheckboxes ? "38px " : "") + columns.map((c) => (c.fills ? `minmax(${c.width}px, 1fr)` : `${c.width}px`)).join(" "),
   );
   const width = $derived(columns.reduce((sum, c) => sum + c.width, hasCheckboxes ? 38 : 0));
 
   $effect(() => onVisibleRange?.(from, to));
 
-  // rewind scrolls to the first row. Call it when the rows have been replaced.
-  export function rewind() {
-    view.scrollTop = scrollTop = active = 0;
+  // scrollToTop scrolls to the first row. Call it when the rows have been replaced.
+  export function scrollToTop() {
+    viewport.scrollTop = scrollTop = activeRow = 0;
   }
 
-  function reveal(i: number) {
-    active = Math.max(0, Math.min(count - 1, i));
-    const at = active * ROW_HEIGHT;
+  function activateRow(i: number) {
+    activeRow = Math.max(0, Math.min(count - 1, i));
+    const rowTop = activeRow * ROW_HEIGHT;
     let newTop = top;
-    if (at < top) newTop = at;
-    else if (at + ROW_HEIGHT > top + height) newTop = at + ROW_HEIGHT - height;
+    if (rowTop < top) newTop = rowTop;
+    else if (rowTop + ROW_HEIGHT > top + height) newTop = rowTop + ROW_HEIGHT - height;
     else return;
-    view.scrollTop = fullHeight > height ? (newTop * (scrollHeight - height)) / (fullHeight - height) : 0;
+    viewport.scrollTop = fullHeight > height ? (newTop * (scrollHeight - height)) / (fullHeight - height) : 0;
   }
 
   function onKeydown(event: KeyboardEvent) {
-    const page = Math.max(1, Math.floor(height / ROW_HEIGHT) - 1);
-    const steps: Record<string, number> = { ArrowDown: 1, ArrowUp: -1, PageDown: page, PageUp: -page, Home: -count, End: count };
+    const rowsPerPage = Math.max(1, Math.floor(height / ROW_HEIGHT) - 1);
+    const steps: Record<string, number> = {
+      ArrowDown: 1,
+      ArrowUp: -1,
+      PageDown: rowsPerPage,
+      PageUp: -rowsPerPage,
+      Home: -count,
+      End: count,
+    };
     if (event.key in steps) {
-      view.focus(); // a focused link may be removed along with its row
-      reveal(active + steps[event.key]!);
-    } else if (event.key === " " && toggle && !(event.target instanceof HTMLButtonElement)) toggle(active, event.shiftKey);
-    else if (event.key === "Enter" && event.target === view && open) open(active);
+      viewport.focus(); // a focused link may be removed along with its row
+      activateRow(activeRow + steps[event.key]!);
+    } else if (event.key === " " && toggle && !(event.target instanceof HTMLButtonElement)) toggle(activeRow, event.shiftKey);
+    else if (event.key === "Enter" && event.target === viewport && open) open(activeRow);
     else return;
     event.preventDefault();
   }
 
   function onRowClick(i: number) {
-    active = i;
+    activeRow = i;
     // a user who has selected text wants to copy it, not open the row
     if (openOnClick && getSelection()?.isCollapsed !== false) open?.(i);
   }
@@ -128,11 +135,11 @@
   tabindex="0"
   aria-label={label}
   aria-rowcount={count + 1}
-  aria-activedescendant={count > 0 && active >= from && active < to ? `row-${active}` : undefined}
-  style:--columns={widths}
-  bind:this={view}
+  aria-activedescendant={count > 0 && activeRow >= from && activeRow < to ? `row-${activeRow}` : undefined}
+  style:--columns={columnTemplate}
+  bind:this={viewport}
   bind:clientHeight={gridHeight}
-  onscroll={() => (scrollTop = view.scrollTop)}
+  onscroll={() => (scrollTop = viewport.scrollTop)}
   onkeydown={onKeydown}
 >
   <div class="head" role="row" aria-rowindex={1} style:width="{width}px">
@@ -162,7 +169,7 @@
           role="row"
           tabindex="-1"
           class="row"
-          class:active={i === active}
+          class:active={i === activeRow}
           class:click={openOnClick}
           aria-rowindex={i + 2}
           aria-selected={hasCheckboxes ? selected!(i) : undefined}
@@ -185,7 +192,7 @@
           {/if}
           {#each columns as column (column.key)}
             <span role="gridcell" class:number={column.number}>
-              {#if value !== undefined}{@render cell(value, column, i, i === active)}{:else}<i class="pending"></i>{/if}
+              {#if value !== undefined}{@render cell(value, column, i, i === activeRow)}{:else}<i class="pending"></i>{/if}
             </span>
           {/each}
         </div>

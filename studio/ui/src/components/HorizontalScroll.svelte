@@ -8,11 +8,11 @@
   let { card = false, children }: { card?: boolean; children: Snippet } = $props();
 
   let isScrollable = $state(false);
-  let more = $state(false); // there is more content to the right; phones show no scroll bar for it
+  let overflowsRight = $state(false); // there is more content to the right; phones show no scroll bar for it
 
   function measure(box: HTMLElement) {
     isScrollable = box.scrollWidth > box.clientWidth;
-    more = box.scrollWidth - box.clientWidth - box.scrollLeft > 1;
+    overflowsRight = box.scrollWidth - box.clientWidth - box.scrollLeft > 1;
   }
 
   function observeSize(box: HTMLElement) {
@@ -27,7 +27,7 @@
   class="sideways"
   class:card
   class:flush={card}
-  class:more
+  class:more={overflowsRight}
   onscroll={(event) => measure(event.currentTarget)}
   tabindex={isScrollable ? 0 : undefined}
   {@attach observeSize}

@@ -5,7 +5,7 @@
 <script lang="ts" module>
   type Shape = [tag: string, attributes: Record<string, string | number>];
 
-  const markup = (shapes: Shape[]) =>
+  const toMarkup = (shapes: Shape[]) =>
     shapes
       .map(
         ([tag, attributes]) =>
@@ -33,5 +33,5 @@
   aria-label={label}
   aria-hidden={label ? undefined : "true"}
 >
-  {@html markup(icon.node)}
+  {@html toMarkup(icon.node)}
 </svg>

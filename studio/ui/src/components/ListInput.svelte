@@ -20,17 +20,17 @@
 
   let text = $state("");
 
-  const split = (typed: string) =>
-    typed
+  const parseItems = (input: string) =>
+    input
       .split(lines ? "\n" : ",")
       .map((item) => item.trim())
       .filter(Boolean);
 
   $effect.pre(() => {
-    if (JSON.stringify(value ?? []) !== JSON.stringify(untrack(() => split(text)))) text = (value ?? []).join(lines ? "\n" : ", ");
+    if (JSON.stringify(value ?? []) !== JSON.stringify(untrack(() => parseItems(text)))) text = (value ?? []).join(lines ? "\n" : ", ");
   });
 
-  const onInput = (typed: string) => (value = split((text = typed)));
+  const onInput = (input: string) => (value = parseItems((text = input)));
 </script>
 
 {#if lines}<textarea class="input mono" rows="3" spellcheck="false" {...rest} bind:value={() => text, onInput}></textarea>

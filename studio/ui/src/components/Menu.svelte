@@ -12,8 +12,8 @@
 
   const menu = $derived(
     groups
-      .map((name) => ({ name, list: views.filter((v) => v.group === name && isOffered(v, currentRoute.database)) }))
-      .filter((group) => group.list.length > 0),
+      .map((name) => ({ name, entries: views.filter((entry) => entry.group === name && isOffered(entry, currentRoute.database)) }))
+      .filter((group) => group.entries.length > 0),
   );
 
   $effect(() => {
@@ -39,19 +39,23 @@
       <b>{currentRoute.database}</b><ChevronDown size={14} />
     </button>
   {/if}
-  {#each menu as { name, list } (name)}
+  {#each menu as { name, entries } (name)}
     {#if name}<h2>{name}</h2>{/if}
     <ul>
-      {#each list as v (v.path)}
+      {#each entries as entry (entry.path)}
         <li>
           <a
-            href={link(v.path, {}, v.of === "server" ? "" : currentRoute.database)}
+            href={link(entry.path, {}, entry.of === "server" ? "" : currentRoute.database)}
             onclick={onNavigate}
-            aria-current={v === view ? "page" : v.path === view?.under && isInScope(v, currentRoute.database) ? "true" : undefined}
+            aria-current={entry === view
+              ? "page"
+              : entry.path === view?.parentPath && isInScope(entry, currentRoute.database)
+                ? "true"
+                : undefined}
           >
-            {#if v.icon}<v.icon size={15} />{/if}{v.title}
+            {#if entry.icon}<entry.icon size={15} />{/if}{entry.title}
           </a>
-          {#if v.path === "tasks" && attention.count}
+          {#if entry.path === "tasks" && attention.count}
             <b class="count">{attention.count}<span class="hidden-text">{attention.count === 1 ? " needs" : " need"} attention</span></b>
           {/if}
         </li>

@@ -11,17 +11,17 @@
   const [WIDTH, ITEM_HEIGHT, MARGIN] = [170, 30, 8]; // in pixels
 
   let button: HTMLButtonElement;
-  let list: HTMLElement;
+  let popover: HTMLElement;
 
   function positionMenu() {
     const { right, top, bottom } = button.getBoundingClientRect();
     const height = items.length * ITEM_HEIGHT + 2 * MARGIN;
-    list.style.left = `${Math.max(MARGIN, right - WIDTH)}px`;
-    list.style.top = `${bottom + height > innerHeight ? top - height : bottom}px`;
+    popover.style.left = `${Math.max(MARGIN, right - WIDTH)}px`;
+    popover.style.top = `${bottom + height > innerHeight ? top - height : bottom}px`;
   }
 
-  function choose(run: () => unknown) {
-    list.hidePopover();
+  function runAction(run: () => unknown) {
+    popover.hidePopover();
     button.focus(); // so that a dialog restores the focus to the button
     run();
   }
@@ -30,9 +30,9 @@
 <button type="button" class="button bare icon" aria-label={label} title="More actions" popovertarget={id} bind:this={button}>
   <Ellipsis size={16} />
 </button>
-<div {id} popover="auto" style:width="{WIDTH}px" onbeforetoggle={positionMenu} bind:this={list}>
+<div {id} popover="auto" style:width="{WIDTH}px" onbeforetoggle={positionMenu} bind:this={popover}>
   {#each items as { title, danger, run } (title)}
-    <button type="button" class="button bare" class:danger onclick={() => choose(run)}>{title}</button>
+    <button type="button" class="button bare" class:danger onclick={() => runAction(run)}>{title}</button>
   {/each}
 </div>
 

@@ -14,7 +14,7 @@
   const VISIBLE_MAX = 10; // number of operations to list
 
   let open = $state(false);
-  let center: HTMLElement;
+  let notificationCenter: HTMLElement;
 
   $effect(() => {
     if (open) notices.unread = 0;
@@ -40,7 +40,7 @@
   id="notifications"
   popover="auto"
   aria-label="Notifications"
-  bind:this={center}
+  bind:this={notificationCenter}
   ontoggle={(event) => (open = event.newState === "open")}
 >
   {#if open}
@@ -49,11 +49,11 @@
       <button class="button bare icon" aria-label="Close" popovertarget="notifications" popovertargetaction="hide"><X size={16} /></button>
     </header>
     <div class="list">
-      {#each operations.list.slice(0, VISIBLE_MAX) as o (`${o.database}/${o.Id}`)}
-        <OperationStatus operation={o} />
+      {#each operations.list.slice(0, VISIBLE_MAX) as operation (`${operation.database}/${operation.Id}`)}
+        <OperationStatus {operation} />
       {/each}
       {#if operations.list.length > 0 && may("read")}
-        <a href={link("operations")} onclick={() => center.hidePopover()}>All operations</a>
+        <a href={link("operations")} onclick={() => notificationCenter.hidePopover()}>All operations</a>
       {/if}
       {#if notices.history.length > 0}<button class="button" onclick={dismissAll}>Dismiss all</button>{/if}
       {#each notices.history as notice (notice.key)}

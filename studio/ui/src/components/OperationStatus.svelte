@@ -5,27 +5,27 @@
   import { operationProgress, statusText, operationTitle, elapsedText } from "../lib/operations";
   import { may } from "../lib/session.svelte";
 
-  let { operation: o }: { operation: Operation } = $props();
+  let { operation }: { operation: Operation } = $props();
 </script>
 
-<article aria-label={operationTitle(o)}>
+<article aria-label={operationTitle(operation)}>
   <h3>
-    {operationTitle(o)}{#if o.Description !== o.database}
-      <span class="soft">{o.Description}</span>{/if}
+    {operationTitle(operation)}{#if operation.Description !== operation.database}
+      <span class="soft">{operation.Description}</span>{/if}
   </h3>
-  {#if isRunning(o)}
-    <progress value={operationProgress(o)} max="1" aria-label="Progress of {operationTitle(o)}"></progress>
+  {#if isRunning(operation)}
+    <progress value={operationProgress(operation)} max="1" aria-label="Progress of {operationTitle(operation)}"></progress>
   {/if}
-  <p class="small" class:bad={o.State.Status === "Faulted"}>{statusText(o)}</p>
-  {#if isRunning(o)}
+  <p class="small" class:bad={operation.State.Status === "Faulted"}>{statusText(operation)}</p>
+  {#if isRunning(operation)}
     <p class="soft small">
-      Running for {elapsedText(o)}
-      {#if may("write", o.database)}<button class="button" disabled={o.Killed} onclick={() => cancelOperation(o)}>
-          {o.Killed ? "Canceling…" : "Cancel"}
+      Running for {elapsedText(operation)}
+      {#if may("write", operation.database)}<button class="button" disabled={operation.Killed} onclick={() => cancelOperation(operation)}>
+          {operation.Killed ? "Canceling…" : "Cancel"}
         </button>{/if}
     </p>
   {:else}
-    <p class="soft small">Took {elapsedText(o)}, started {formatAgo(o.StartTime)}</p>
+    <p class="soft small">Took {elapsedText(operation)}, started {formatAgo(operation.StartTime)}</p>
   {/if}
 </article>
 

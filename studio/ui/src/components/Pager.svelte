@@ -17,12 +17,12 @@
     onMove,
   }: { label: string; start: number; size: number; total: number; onMove: (start: number) => void } = $props();
 
-  const last = $derived(clampPageStart(total, size, total));
-  const steps = $derived([
+  const lastPageStart = $derived(clampPageStart(total, size, total));
+  const buttons = $derived([
     { name: "First", to: 0 },
     { name: "Previous", to: Math.max(0, start - size) },
-    { name: "Next", to: Math.min(last, start + size) },
-    { name: "Last", to: last },
+    { name: "Next", to: Math.min(lastPageStart, start + size) },
+    { name: "Last", to: lastPageStart },
   ]);
 </script>
 
@@ -33,7 +33,7 @@
       The buttons use aria-disabled, because a disabled button would lose the focus at the end of
       the list.
     -->
-    {#each steps as { name, to } (name)}
+    {#each buttons as { name, to } (name)}
       <button class="button bare" aria-disabled={to === start} onclick={() => onMove(to)}>{name}</button>
     {/each}
   </nav>

@@ -12,11 +12,11 @@
     parameters: string;
   }
 
-  export type Kind = "queries" | "patches";
+  export type HistoryKind = "queries" | "patches";
 
-  export const recentQueries = (kind: Kind, database: string) => loadPreference<SavedQuery[]>(`recent.${kind}.${database}`, []);
+  export const recentQueries = (kind: HistoryKind, database: string) => loadPreference<SavedQuery[]>(`recent.${kind}.${database}`, []);
 
-  export function recordRecent(kind: Kind, database: string, text: string, parameters: string) {
+  export function recordRecent(kind: HistoryKind, database: string, text: string, parameters: string) {
     const others = recentQueries(kind, database).filter((q) => q.text !== text || q.parameters !== parameters);
     savePreference(`recent.${kind}.${database}`, [{ name: "", text, parameters }, ...others].slice(0, RECENT_MAX));
   }
@@ -35,26 +35,26 @@
     parameters,
     onSelect,
     close,
-  }: { kind: Kind; text: string; parameters: string; onSelect: (q: SavedQuery) => void; close: () => void } = $props();
+  }: { kind: HistoryKind; text: string; parameters: string; onSelect: (q: SavedQuery) => void; close: () => void } = $props();
 
-  const key = $derived(`${kind}.${currentRoute.database}`);
+  const preferenceKey = $derived(`${kind}.${currentRoute.database}`);
   let saved = $state(
     loadPreference<SavedQuery[]>(
-      untrack(() => key),
+      untrack(() => preferenceKey),
       [],
     ),
   );
   let name = $state("");
   const recent = $derived(recentQueries(kind, currentRoute.database));
 
-  function store(list: SavedQuery[]) {
+  function updateSaved(list: SavedQuery[]) {
     saved = list;
-    savePreference(key, list);
+    savePreference(preferenceKey, list);
   }
 
   function save() {
     if (!name || !text.trim()) return;
-    store([{ name, text, parameters }, ...saved.filter((q) => q.name !== name)]);
+    updateSaved([{ name, text, parameters }, ...saved.filter((q) => q.name !== name)]);
     name = "";
   }
 </script>
@@ -68,7 +68,12 @@
         {#if q.parameters}<code class="small">{q.parameters}</code>{/if}
       </button>
       {#if q.name}
-        <button type="button" class="button bare icon" aria-label="Delete {q.name}" onclick={() => store(saved.filter((k) => k !== q))}>
+        <button
+          type="button"
+          class="button bare icon"
+          aria-label="Delete {q.name}"
+          onclick={() => updateSaved(saved.filter((other) => other !== q))}
+        >
           <Trash size={14} />
         </button>
       {/if}

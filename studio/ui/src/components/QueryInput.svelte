@@ -26,9 +26,9 @@
   } = $props();
 
   const markers = $derived.by((): ErrorMarker[] => {
-    const e = lastError?.error;
-    if (!e?.line || lastError!.text !== text) return [];
-    return [{ line: e.line, column: e.column!, message: e.message.replace(/^.*?line \d+, column \d+: /, "").split("\n")[0]! }];
+    const error = lastError?.error;
+    if (!error?.line || lastError!.text !== text) return [];
+    return [{ line: error.line, column: error.column!, message: error.message.replace(/^.*?line \d+, column \d+: /, "").split("\n")[0]! }];
   });
 </script>
 

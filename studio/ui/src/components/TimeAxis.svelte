@@ -6,16 +6,16 @@
   let { span }: { span: TimeRange } = $props();
 
   const TICK_SPACING_MIN = 110; // in pixels
-  // in milliseconds
-  const STEPS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1e3, 2e3, 5e3, 10e3, 30e3, 60e3, 120e3, 300e3, 600e3, 1800e3, 3600e3];
+  // The possible intervals between ticks.
+  const TICK_STEPS_MS = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1e3, 2e3, 5e3, 10e3, 30e3, 60e3, 120e3, 300e3, 600e3, 1800e3, 3600e3];
 
   let width = $state(0);
   const ticks = $derived.by(() => {
-    const perPixel = (span.to - span.from) / Math.max(1, width);
-    const step = STEPS.find((s) => s / perPixel >= TICK_SPACING_MIN) ?? 4 * 3600e3;
+    const msPerPixel = (span.to - span.from) / Math.max(1, width);
+    const step = TICK_STEPS_MS.find((s) => s / msPerPixel >= TICK_SPACING_MIN) ?? 4 * 3600e3;
     const list = [];
     for (let at = Math.ceil(span.from / step) * step; at < span.to; at += step) {
-      list.push({ at, x: (at - span.from) / perPixel, text: step < 1000 ? formatClock(at) : formatClock(at).slice(0, 8) });
+      list.push({ at, x: (at - span.from) / msPerPixel, text: step < 1000 ? formatClock(at) : formatClock(at).slice(0, 8) });
     }
     return list;
   });

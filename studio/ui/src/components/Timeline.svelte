@@ -26,7 +26,7 @@
     tooltip,
   }: {
     timeline: Timeline;
-    legend: [colour: string, name: string][]; // the colors are CSS variables from app.css
+    legend: [color: string, name: string][]; // the colors are CSS variables from app.css
     children: Snippet;
     hover: HoverPoint | null; // set by the parent while the pointer is over a row
     tooltip: Snippet; // describes what is under the pointer
@@ -39,8 +39,8 @@
     return (event.clientX - (box.right - timeline.width)) / timeline.width;
   };
 
-  // find returns the HoverPoint of a mouse event.
-  export const find = (event: MouseEvent): HoverPoint => ({
+  // hoverPointAt returns the HoverPoint of a mouse event.
+  export const hoverPointAt = (event: MouseEvent): HoverPoint => ({
     x: event.clientX,
     y: event.clientY,
     at: timeline.span.from + fractionAt(event) * timeline.length,
@@ -62,7 +62,7 @@
     actions[event.key]!();
   }
 
-  function wheel(event: WheelEvent) {
+  function onWheel(event: WheelEvent) {
     if (fractionAt(event) < 0) return; // over the row titles, the wheel scrolls the page
     event.preventDefault();
     const panDelta = event.shiftKey ? event.deltaY || event.deltaX : Math.abs(event.deltaX) > Math.abs(event.deltaY) ? event.deltaX : 0;
@@ -70,7 +70,7 @@
     else timeline.zoom(Math.exp(event.deltaY / 400), fractionAt(event));
   }
 
-  function drag(event: PointerEvent) {
+  function startDrag(event: PointerEvent) {
     if (event.button !== 0 || fractionAt(event) < 0) return;
     const [x, to] = [event.clientX, timeline.span.to];
     container.setPointerCapture(event.pointerId);
@@ -96,8 +96,8 @@
   aria-label="Timeline. Use the arrow keys to move, plus and minus to zoom, Home to show all, Space to pause"
   bind:this={container}
   onkeydown={onKeydown}
-  onwheel={wheel}
-  onpointerdown={drag}
+  onwheel={onWheel}
+  onpointerdown={startDrag}
   onpointerleave={() => (hover = null)}
 >
   <div class="legend small">

@@ -26,7 +26,7 @@
 
   let canvas: HTMLCanvasElement;
   let width = $state(0);
-  const ratio = Math.min(2, devicePixelRatio);
+  const pixelRatio = Math.min(2, devicePixelRatio);
 
   const color = $derived.by(() => {
     void theme.current;
@@ -39,7 +39,7 @@
   });
 
   $effect(() => {
-    const [w, h] = [Math.max(1, Math.round(width * ratio)), Math.round(height * ratio)];
+    const [w, h] = [Math.max(1, Math.round(width * pixelRatio)), Math.round(height * pixelRatio)];
     if (canvas.width !== w) canvas.width = w;
     if (canvas.height !== h) canvas.height = h;
     draw(canvas, color);

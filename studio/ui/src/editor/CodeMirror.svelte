@@ -104,13 +104,13 @@
 
   // toDiagnostic converts a marker, whose line and column are 1-based as on the server, to a
   // CodeMirror diagnostic.
-  function toDiagnostic(mark: ErrorMarker): Diagnostic {
-    const line = view.state.doc.line(Math.min(Math.max(1, mark.line), view.state.doc.lines));
-    const at = Math.min(line.from + Math.max(0, mark.column - 1), line.to);
+  function toDiagnostic(marker: ErrorMarker): Diagnostic {
+    const line = view.state.doc.line(Math.min(Math.max(1, marker.line), view.state.doc.lines));
+    const at = Math.min(line.from + Math.max(0, marker.column - 1), line.to);
     // an error at the end of a line marks the last character
     const from = at === line.to && at > line.from ? at - 1 : at;
     const word = view.state.wordAt(from);
-    return { from, to: word && word.from === from ? word.to : Math.min(from + 1, line.to), severity: "error", message: mark.message };
+    return { from, to: word && word.from === from ? word.to : Math.min(from + 1, line.to), severity: "error", message: marker.message };
   }
 
   $effect(() => {

@@ -32,7 +32,7 @@
 
   // MergeView listens only for mouse events. A click that comes from the keyboard has a detail of
   // 0, and is forwarded as a mousedown.
-  function copyButton() {
+  function createCopyButton() {
     const button = document.createElement("button");
     button.textContent = "→";
     button.title = button.ariaLabel = `Copy this change to ${labels[1]}`;
@@ -42,7 +42,7 @@
 
   function mountMergeView(host: HTMLElement) {
     const root = host.attachShadow({ mode: "open" });
-    const side = (label: string, isReadonly: boolean) => [
+    const sideExtensions = (label: string, isReadonly: boolean) => [
       lineNumbers(),
       drawSelection(),
       EditorView.lineWrapping,
@@ -56,7 +56,7 @@
     const view = new MergeView({
       root,
       parent: root,
-      a: { doc: before, extensions: side(labels[0], true) },
+      a: { doc: before, extensions: sideExtensions(labels[0], true) },
       b: {
         doc: value,
         extensions: [
@@ -66,11 +66,11 @@
           EditorView.updateListener.of((update) => {
             if (update.docChanged) value = update.state.doc.toString();
           }),
-          side(labels[1], readonly),
+          sideExtensions(labels[1], readonly),
         ],
       },
       revertControls: readonly ? undefined : "a-to-b",
-      renderRevertControl: copyButton,
+      renderRevertControl: createCopyButton,
       collapseUnchanged: before === value ? undefined : { margin: 3, minSize: 6 },
     });
     return { destroy: () => view.destroy() };

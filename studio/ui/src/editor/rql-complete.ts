@@ -11,10 +11,12 @@ import { fieldToRql, isQueryable, quoteName, joinPath } from "./rql-names";
 // best resemble future documents.
 const SAMPLE_SIZE = 20;
 
-const clause = (label: string, apply = label + " "): Completion => ({ label, apply, type: "keyword" });
-const call = (label: string, detail: string): Completion => ({ label, detail, apply: label + "(", type: "function" });
+const keywordCompletion = (label: string, apply = label + " "): Completion => ({ label, apply, type: "keyword" });
+const functionCompletion = (label: string, detail: string): Completion => ({ label, detail, apply: label + "(", type: "function" });
 
-const clauses = ["where", "order by", "group by", "select", "include", "load", "filter", "limit", "update"].map((word) => clause(word));
+const clauses = ["where", "order by", "group by", "select", "include", "load", "filter", "limit", "update"].map((word) =>
+  keywordCompletion(word),
+);
 const operators = [
   "and",
   "or",
@@ -29,63 +31,69 @@ const operators = [
   "as double",
   "as alphaNumeric",
   "distinct",
-].map((word) => clause(word));
+].map((word) => keywordCompletion(word));
 const functions: Record<string, Completion[]> = {
   where: [
-    call("search", "field, 'words'"),
-    call("startsWith", "field, 'text'"),
-    call("endsWith", "field, 'text'"),
-    call("exists", "field"),
-    call("regex", "field, 'pattern'"),
-    call("exact", "condition"),
-    call("boost", "condition, factor"),
-    call("fuzzy", "field = 'text', similarity"),
-    call("proximity", "search(…), distance"),
-    call("lucene", "field, 'query'"),
-    call("intersect", "condition, condition"),
-    call("moreLikeThis", "condition"),
-    call("id", ""),
-    call("spatial.within", "place, shape"),
-    call("spatial.intersects", "place, shape"),
-    call("spatial.contains", "place, shape"),
-    call("spatial.disjoint", "place, shape"),
-    call("spatial.point", "latitude, longitude"),
-    call("spatial.circle", "radius, latitude, longitude"),
-    call("spatial.wkt", "'shape'"),
+    functionCompletion("search", "field, 'words'"),
+    functionCompletion("startsWith", "field, 'text'"),
+    functionCompletion("endsWith", "field, 'text'"),
+    functionCompletion("exists", "field"),
+    functionCompletion("regex", "field, 'pattern'"),
+    functionCompletion("exact", "condition"),
+    functionCompletion("boost", "condition, factor"),
+    functionCompletion("fuzzy", "field = 'text', similarity"),
+    functionCompletion("proximity", "search(…), distance"),
+    functionCompletion("lucene", "field, 'query'"),
+    functionCompletion("intersect", "condition, condition"),
+    functionCompletion("moreLikeThis", "condition"),
+    functionCompletion("id", ""),
+    functionCompletion("spatial.within", "place, shape"),
+    functionCompletion("spatial.intersects", "place, shape"),
+    functionCompletion("spatial.contains", "place, shape"),
+    functionCompletion("spatial.disjoint", "place, shape"),
+    functionCompletion("spatial.point", "latitude, longitude"),
+    functionCompletion("spatial.circle", "radius, latitude, longitude"),
+    functionCompletion("spatial.wkt", "'shape'"),
   ],
   select: [
-    call("count", ""),
-    call("sum", "field"),
-    call("key", ""),
-    call("id", ""),
-    call("facet", "field, sum(field)"),
-    call("suggest", "field, 'text'"),
-    call("timeseries", "from series …"),
-    call("counter", "name"),
+    functionCompletion("count", ""),
+    functionCompletion("sum", "field"),
+    functionCompletion("key", ""),
+    functionCompletion("id", ""),
+    functionCompletion("facet", "field, sum(field)"),
+    functionCompletion("suggest", "field, 'text'"),
+    functionCompletion("timeseries", "from series …"),
+    functionCompletion("counter", "name"),
   ],
   include: [
-    call("counters", "names"),
-    call("timeseries", "'name', from, to"),
-    call("highlight", "field, length, number"),
-    call("explanations", ""),
-    call("timings", ""),
-    call("cmpxchg", "field"),
-    call("revisions", "field"),
+    functionCompletion("counters", "names"),
+    functionCompletion("timeseries", "'name', from, to"),
+    functionCompletion("highlight", "field, length, number"),
+    functionCompletion("explanations", ""),
+    functionCompletion("timings", ""),
+    functionCompletion("cmpxchg", "field"),
+    functionCompletion("revisions", "field"),
   ],
-  "order by": [call("score", ""), call("random", ""), call("spatial.distance", "place, point"), call("count", ""), call("sum", "field")],
+  "order by": [
+    functionCompletion("score", ""),
+    functionCompletion("random", ""),
+    functionCompletion("spatial.distance", "place, point"),
+    functionCompletion("count", ""),
+    functionCompletion("sum", "field"),
+  ],
 };
 functions.filter = functions.where!;
 
 // collectPaths adds the paths of all fields nested in value, such as "Lines[].Product".
-function collectPaths(value: unknown, at: string, into: Set<string>) {
+function collectPaths(value: unknown, parentPath: string, paths: Set<string>) {
   if (Array.isArray(value)) {
-    for (const item of value) if (typeof item === "object") collectPaths(item, at + "[]", into);
+    for (const item of value) if (typeof item === "object") collectPaths(item, parentPath + "[]", paths);
   } else if (typeof value === "object" && value !== null) {
-    for (const [name, member] of Object.entries(value)) {
+    for (const [name, child] of Object.entries(value)) {
       if (name === "@metadata") continue;
-      const path = joinPath(name, at);
-      into.add(path);
-      collectPaths(member, path, into);
+      const path = joinPath(name, parentPath);
+      paths.add(path);
+      collectPaths(child, path, paths);
     }
   }
 }
@@ -97,27 +105,27 @@ const fieldCache = new Map<string, Promise<string[]>>(); // field names, by data
 function loadFields(source: string, isIndex: boolean): Promise<string[]> {
   const key = `${currentDatabase.name}\n${isIndex}\n${source}`;
   if (!fieldCache.has(key)) {
-    const read = async () => {
+    const fetchFields = async () => {
       const text = `from ${isIndex ? "index " : ""}${quoteRql(source)}`;
       const { Results } = await post(databasePath(currentDatabase.name, "queries"), {
         query: isIndex ? { debug: "entries" } : {},
         body: { Query: text, PageSize: SAMPLE_SIZE },
       });
-      const found = new Set<string>();
-      for (const row of Results) collectPaths(row, "", found);
+      const paths = new Set<string>();
+      for (const row of Results) collectPaths(row, "", paths);
       // Index fields are not paths, even though their names may contain dots.
       const toRql = (path: string) => (isIndex ? path.replace(/^'([\w.[\]]+)'$/, "$1") : fieldToRql(path));
-      return [...found].filter(isQueryable).map(toRql).sort();
+      return [...paths].filter(isQueryable).map(toRql).sort();
     };
     fieldCache.set(
       key,
-      read().catch(() => (fieldCache.delete(key), [])),
+      fetchFields().catch(() => (fieldCache.delete(key), [])),
     );
   }
   return fieldCache.get(key)!;
 }
 
-const lastClause =
+const LAST_CLAUSE =
   /\b(from|where|order\s+by|group\s+by|select|include|load|filter|limit|update)\b(?!.*\b(?:from|where|order\s+by|group\s+by|select|include|load|filter|limit|update)\b)/is;
 
 // Matches a string literal, terminated or not.
@@ -146,8 +154,8 @@ async function completeString({ state, pos }: CompletionContext, from: number): 
 
 export async function completeQuery(context: CompletionContext): Promise<CompletionResult | null> {
   const text = context.state.sliceDoc(0, context.pos);
-  const last = [...text.matchAll(STRING_LITERAL)].at(-1);
-  if (last && !last[1] && !last[2]) return completeString(context, last.index);
+  const lastLiteral = [...text.matchAll(STRING_LITERAL)].at(-1);
+  if (lastLiteral && !lastLiteral[1] && !lastLiteral[2]) return completeString(context, lastLiteral.index);
 
   const word = context.matchBefore(/[\w@.[\]]*/)!;
   const before = text.slice(0, word.from).replace(STRING_LITERAL, "''");
@@ -155,17 +163,18 @@ export async function completeQuery(context: CompletionContext): Promise<Complet
   if (!context.explicit && word.from === word.to && !followsKeyword) return null;
 
   const result = (options: Completion[]): CompletionResult => ({ from: word.from, options, validFor: /^[\w@.[\]]*$/ });
-  if (/\b(order|group)\s+$/i.test(before)) return result([clause("by")]);
+  if (/\b(order|group)\s+$/i.test(before)) return result([keywordCompletion("by")]);
   const sources = await completeSources(before);
   if (sources) {
     const isIndex = /index\s+$/i.test(before);
     const names = sources.map((c) => ({ ...c, apply: (isIndex ? quoteRql(c.label) : quoteName(c.label)) + " " }));
-    return result(isIndex ? names : [...names, clause("index"), clause("@all_docs")]);
+    return result(isIndex ? names : [...names, keywordCompletion("index"), keywordCompletion("@all_docs")]);
   }
 
   const source = /\bfrom\s+(index\s+)?(?:'([^']+)'|"([^"]+)"|([\w@]+))(?:\s+as\s+(\w+))?/i.exec(context.state.doc.toString());
-  const at = lastClause.exec(before)?.[1]?.toLowerCase().replace(/\s+/, " ") ?? "";
-  if (!source || at === "") return result([clause("from"), clause("from index"), clause("declare function")]);
+  const currentClause = LAST_CLAUSE.exec(before)?.[1]?.toLowerCase().replace(/\s+/, " ") ?? "";
+  if (!source || currentClause === "")
+    return result([keywordCompletion("from"), keywordCompletion("from index"), keywordCompletion("declare function")]);
   const alias = source[5] ? source[5] + "." : "";
   const fields = await loadFields(source[2] ?? source[3] ?? source[4]!, source[1] !== undefined);
   // Sections keep their order regardless of how well the options match. After a value or a complete
@@ -173,25 +182,25 @@ export async function completeQuery(context: CompletionContext): Promise<Complet
   const wantsField = /(\b(where|and|or|not|by|select|distinct|include|load|filter)\s|[,(])\s*$/i.test(before);
   const section = (name: string, rank: number, options: Completion[]) => options.map((c) => ({ ...c, section: { name, rank } }));
   const names = fields.map((path) => ({ label: alias && word.text.startsWith(alias) ? alias + path : path, type: "property" }));
-  const literals = at === "from" ? [] : [clause("null"), clause("true"), clause("false")];
+  const literals = currentClause === "from" ? [] : [keywordCompletion("null"), keywordCompletion("true"), keywordCompletion("false")];
   return result([
-    ...section("Fields", 1, at === "from" ? [] : names),
-    ...section("Functions", 2, functions[at] ?? []),
+    ...section("Fields", 1, currentClause === "from" ? [] : names),
+    ...section("Functions", 2, functions[currentClause] ?? []),
     ...section("Keywords", wantsField ? 3 : 0, [...clauses, ...operators, ...literals]),
   ]);
 }
 
 // Keywords that a subscription does not support: it reads a collection in the order of its changes,
 // without an index.
-const NOT_IN_SUBSCRIPTIONS = new Set([
+const UNSUPPORTED_SUBSCRIPTION_KEYWORDS = new Set([
   ...["order by", "group by", "filter", "limit", "update", "index", "from index"],
   ...["desc", "asc", "as long", "as double", "as alphaNumeric", "distinct"],
 ]);
-const FUNCTIONS_OF_SUBSCRIPTIONS = new Set(["startsWith", "endsWith", "exists", "regex", "exact", "id", "counters", "timeseries"]);
+const SUBSCRIPTION_FUNCTIONS = new Set(["startsWith", "endsWith", "exists", "regex", "exact", "id", "counters", "timeseries"]);
 
 export async function completeSubscription(context: CompletionContext): Promise<CompletionResult | null> {
   const result = await completeQuery(context);
   const isSupported = (c: Completion) =>
-    c.type === "function" ? FUNCTIONS_OF_SUBSCRIPTIONS.has(c.label) : c.type !== "keyword" || !NOT_IN_SUBSCRIPTIONS.has(c.label);
+    c.type === "function" ? SUBSCRIPTION_FUNCTIONS.has(c.label) : c.type !== "keyword" || !UNSUPPORTED_SUBSCRIPTION_KEYWORDS.has(c.label);
   return result && { ...result, options: result.options.filter(isSupported) };
 }

@@ -17,10 +17,10 @@ export const quoteName = (name: string) => (/^[A-Za-z_]\w*$/.test(name) && !RESE
 // parsePath parses a path in the notation of the server's field lists, such as Lines[].Product or
 // 'v1.2'.Name.
 export function parsePath(path: string): PathSegment[] {
-  const found = path.matchAll(/(?:'((?:[^']|'')*)'|([^.]+?))((?:\[\])*)(?:\.|$)/g);
-  return [...found].flatMap(([, inQuotes, bare, items]) => [
+  const matches = path.matchAll(/(?:'((?:[^']|'')*)'|([^.]+?))((?:\[\])*)(?:\.|$)/g);
+  return [...matches].flatMap(([, inQuotes, bare, brackets]) => [
     bare ?? inQuotes!.replaceAll("''", "'"),
-    ...Array<PathSegment>(items!.length / 2).fill(null),
+    ...Array<PathSegment>(brackets!.length / 2).fill(null),
   ]);
 }
 
@@ -35,10 +35,10 @@ export const isQueryable = (path: string) => path !== "" && !parsePath(path).inc
 // needs no brackets, because queries expand it anyway.
 export function fieldToRql(path: string, alias = ""): string {
   const segments = parsePath(path);
-  const names = segments.flatMap((step, i) => {
-    if (step === null) return [];
+  const names = segments.flatMap((segment, i) => {
+    if (segment === null) return [];
     const needsBrackets = segments[i + 1] === null && segments.slice(i + 1).some((later) => later !== null);
-    return (step === "@metadata" ? step : quoteName(step)) + (needsBrackets ? "[]" : "");
+    return (segment === "@metadata" ? segment : quoteName(segment)) + (needsBrackets ? "[]" : "");
   });
   return (alias ? [alias, ...names] : names).join(".");
 }

@@ -7,8 +7,8 @@ import { styleTags, tags as t } from "@lezer/highlight";
 
 import { parser } from "./rql.grammar";
 
-const statements = javascriptLanguage.parser;
-const expression = javascriptLanguage.parser.configure({ top: "SingleExpression" });
+const statementParser = javascriptLanguage.parser;
+const expressionParser = javascriptLanguage.parser.configure({ top: "SingleExpression" });
 
 export const rqlLanguage: LRLanguage = LRLanguage.define({
   name: "rql",
@@ -31,13 +31,13 @@ export const rqlLanguage: LRLanguage = LRLanguage.define({
     // other blocks as statements.
     wrap: parseMixed((node, input) => {
       if (node.name !== "Block") return null;
-      const before = node.node.prevSibling;
-      const read = (at: typeof before) => (at ? input.read(at.from, at.to).toLowerCase() : "");
-      if (before?.name === "Call" && read(before.prevSibling) === "timeseries") {
+      const previous = node.node.prevSibling;
+      const readLowerCase = (sibling: typeof previous) => (sibling ? input.read(sibling.from, sibling.to).toLowerCase() : "");
+      if (previous?.name === "Call" && readLowerCase(previous.prevSibling) === "timeseries") {
         return { parser: rqlLanguage.parser, overlay: [{ from: node.from + 1, to: node.to - 1 }] };
       }
-      const word = read(before);
-      return { parser: word === "select" || word === "distinct" ? expression : statements };
+      const word = readLowerCase(previous);
+      return { parser: word === "select" || word === "distinct" ? expressionParser : statementParser };
     }),
   }),
   languageData: {

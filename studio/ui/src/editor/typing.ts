@@ -10,10 +10,10 @@ const spaceTyped = StateEffect.define<null>();
 // there is none.
 const completionSpace = StateField.define<number>({
   create: () => -1,
-  update(at, transaction) {
+  update(position, transaction) {
     const { head } = transaction.newSelection.main;
     if (transaction.annotation(pickedCompletion)) return transaction.newDoc.sliceString(head - 1, head) === " " ? head : -1;
-    return transaction.docChanged || transaction.selection || transaction.effects.some((e) => e.is(spaceTyped)) ? -1 : at;
+    return transaction.docChanged || transaction.selection || transaction.effects.some((e) => e.is(spaceTyped)) ? -1 : position;
   },
 });
 
@@ -35,8 +35,9 @@ export const typeOverSelection: Extension = EditorView.domEventHandlers({
     const { data: text, inputType } = event;
     const { from, to, empty } = view.state.selection.main;
     if (inputType !== "insertText" || !text || empty || view.composing || view.state.readOnly) return false;
-    const write = () => view.state.update(view.state.replaceSelection(text), { userEvent: "input.type", scrollIntoView: true });
-    if (!view.state.facet(EditorView.inputHandler).some((handler) => handler(view, from, to, text, write))) view.dispatch(write());
+    const createTransaction = () => view.state.update(view.state.replaceSelection(text), { userEvent: "input.type", scrollIntoView: true });
+    if (!view.state.facet(EditorView.inputHandler).some((handler) => handler(view, from, to, text, createTransaction)))
+      view.dispatch(createTransaction());
     event.preventDefault();
     return true;
   },

@@ -11,7 +11,7 @@ export const serverRoot = new URL("..", document.baseURI);
 
 export type Query = Record<string, string | number | boolean | readonly (string | number)[] | null | undefined>;
 
-export interface CallOptions {
+export interface RequestOptions {
   query?: Query;
   body?: unknown; // a string, Blob or FormData is sent unchanged, anything else as JSON
   headers?: Record<string, string>;
@@ -56,7 +56,7 @@ export function apiUrl(path: string, query: Query = {}): URL {
 //
 // If the session has ended, a GET waits for the next sign-in and is then retried. Any other method
 // fails, because the user may no longer want the change by then.
-export async function send(method: string, path: string, options?: CallOptions): Promise<Response> {
+export async function send(method: string, path: string, options?: RequestOptions): Promise<Response> {
   for (;;) {
     if (untrack(() => session.authError !== null)) await waitForSignIn();
     try {
@@ -71,7 +71,7 @@ export async function send(method: string, path: string, options?: CallOptions):
 }
 
 // sendOnce is like send, but it neither waits for a sign-in nor retries.
-export async function sendOnce(method: string, path: string, { query, body, headers, signal }: CallOptions = {}): Promise<Response> {
+export async function sendOnce(method: string, path: string, { query, body, headers, signal }: RequestOptions = {}): Promise<Response> {
   const isRawBody = body === undefined || typeof body === "string" || body instanceof Blob || body instanceof FormData;
   const response = await fetch(apiUrl(path, query), {
     method,
@@ -90,17 +90,17 @@ export async function sendOnce(method: string, path: string, { query, body, head
   throw new ApiError(response.status, parsed, text);
 }
 
-async function requestJson<T>(method: string, path: string, options?: CallOptions): Promise<T> {
+async function requestJson<T>(method: string, path: string, options?: RequestOptions): Promise<T> {
   const text = await (await send(method, path, options)).text();
   return (text === "" ? null : JSON.parse(text)) as T;
 }
 
 // Each of these functions returns the parsed JSON of the response, or null if the body is empty.
-export const get = <T = any>(path: string, options?: CallOptions) => requestJson<T>("GET", path, options);
-export const post = <T = any>(path: string, options?: CallOptions) => requestJson<T>("POST", path, options);
-export const put = <T = any>(path: string, options?: CallOptions) => requestJson<T>("PUT", path, options);
-export const del = <T = any>(path: string, options?: CallOptions) => requestJson<T>("DELETE", path, options);
-export const patch = <T = any>(path: string, options?: CallOptions) => requestJson<T>("PATCH", path, options);
+export const get = <T = any>(path: string, options?: RequestOptions) => requestJson<T>("GET", path, options);
+export const post = <T = any>(path: string, options?: RequestOptions) => requestJson<T>("POST", path, options);
+export const put = <T = any>(path: string, options?: RequestOptions) => requestJson<T>("PUT", path, options);
+export const del = <T = any>(path: string, options?: RequestOptions) => requestJson<T>("DELETE", path, options);
+export const patch = <T = any>(path: string, options?: RequestOptions) => requestJson<T>("PATCH", path, options);
 
 // databasePath returns the API path of a resource in a database: databasePath("Shop", "docs") is
 // "databases/Shop/docs".

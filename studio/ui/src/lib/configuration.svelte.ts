@@ -16,7 +16,7 @@ export class Configuration<Stored, Draft> {
   outdated = $state(false); // the server's version has changed since it was loaded
   busy = $state(false);
 
-  #saved = $state("");
+  #savedJson = $state("");
   #database = currentRoute.database; // constant, because switching databases recreates the view
   #options: Options<Stored, Draft>;
 
@@ -27,7 +27,7 @@ export class Configuration<Stored, Draft> {
   }
 
   get changed() {
-    return this.draft !== undefined && JSON.stringify(this.draft) !== this.#saved;
+    return this.draft !== undefined && JSON.stringify(this.draft) !== this.#savedJson;
   }
 
   #read = () => get<Stored | null>(databasePath(this.#database, `${this.#options.path}/config`));
@@ -36,7 +36,7 @@ export class Configuration<Stored, Draft> {
     try {
       this.stored = await this.#read();
       this.draft = this.#options.toDraft(this.stored);
-      [this.#saved, this.failure, this.outdated] = [JSON.stringify(this.draft), null, false];
+      [this.#savedJson, this.failure, this.outdated] = [JSON.stringify(this.draft), null, false];
     } catch (e) {
       this.failure = e;
     }

@@ -2,14 +2,14 @@
 
 import type { Clearance, Level, Permission } from "./session.svelte";
 
-export const CLEARANCES: Record<Clearance, string> = {
+export const CLEARANCE_LABELS: Record<Clearance, string> = {
   ValidUser: "User",
   Operator: "Operator",
   ClusterAdmin: "Cluster administrator",
   ClusterNode: "Cluster node",
 };
 
-export const LEVELS: Record<Level, string> = { Read: "Read", ReadWrite: "Read-write", Admin: "Admin" };
+export const LEVEL_LABELS: Record<Level, string> = { Read: "Read", ReadWrite: "Read-write", Admin: "Admin" };
 
 // describePermission returns the access that a permission requires, such as "read-write access to
 // Shop".

@@ -11,9 +11,9 @@ function skipWhitespace(text: string, pos: number): number {
 
 function skipString(text: string, pos: number): number {
   for (let end = text.indexOf('"', pos + 1); end > 0; end = text.indexOf('"', end + 1)) {
-    let slashes = 0;
-    while (text[end - 1 - slashes] === "\\") slashes++;
-    if (slashes % 2 === 0) return end + 1;
+    let backslashes = 0;
+    while (text[end - 1 - backslashes] === "\\") backslashes++;
+    if (backslashes % 2 === 0) return end + 1;
   }
   return text.length;
 }
@@ -28,9 +28,9 @@ function skipValue(text: string, pos: number): number {
   const delimiter = /["{}[\]]/g;
   delimiter.lastIndex = pos;
   let depth = 0;
-  for (let found = delimiter.exec(text); found; found = delimiter.exec(text)) {
-    if (found[0] === '"') delimiter.lastIndex = skipString(text, found.index);
-    else if (found[0] === "{" || found[0] === "[") depth++;
+  for (let match = delimiter.exec(text); match; match = delimiter.exec(text)) {
+    if (match[0] === '"') delimiter.lastIndex = skipString(text, match.index);
+    else if (match[0] === "{" || match[0] === "[") depth++;
     else if (--depth === 0) return delimiter.lastIndex;
   }
   return text.length;
@@ -62,8 +62,8 @@ export const rawProperties = (text: string): Map<string, string> =>
 export const rawElements = (text: string): string[] => Array.from(rawEntries(text), ([, value]) => value);
 
 // rawObject builds a JSON object from values that are already JSON text.
-export const rawObject = (list: Iterable<[string, string]>): string =>
-  `{${Array.from(list, ([name, value]) => `${JSON.stringify(name)}:${value}`).join(",")}}`;
+export const rawObject = (entries: Iterable<[string, string]>): string =>
+  `{${Array.from(entries, ([name, value]) => `${JSON.stringify(name)}:${value}`).join(",")}}`;
 
 export const isNested = (value: string | undefined) => value?.[0] === "{" || value?.[0] === "[";
 
@@ -73,14 +73,14 @@ export function formatJson(text: string, indent = "", width = LINE_WIDTH): strin
   text = text.trim();
   if (!isNested(text)) return text;
   const [open, close] = text[0] === "{" ? "{}" : "[]";
-  const list = [...rawEntries(text)];
-  if (list.length === 0) return open! + close;
-  if (open === "[" && !list.some(([, value]) => isNested(value))) {
-    const line = `[${list.map(([, value]) => value).join(", ")}]`;
+  const entries = [...rawEntries(text)];
+  if (entries.length === 0) return open! + close;
+  if (open === "[" && !entries.some(([, value]) => isNested(value))) {
+    const line = `[${entries.map(([, value]) => value).join(", ")}]`;
     if (line.length <= width) return line;
   }
   const inner = indent + "  ";
-  const lines = list.map(([name, value]) => `${inner}${name && name + ": "}${formatJson(value, inner, width)}`);
+  const lines = entries.map(([name, value]) => `${inner}${name && name + ": "}${formatJson(value, inner, width)}`);
   return `${open}\n${lines.join(",\n")}\n${indent}${close}`;
 }
 

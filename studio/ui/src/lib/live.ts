@@ -7,14 +7,14 @@ import { identify, isAuthenticated, waitForSignIn } from "./session.svelte";
 const RECONNECT_DELAYS_MS = [250, 500, 1000, 2000, 5000]; // the last delay repeats
 
 export interface Feed {
-  send(message: unknown): void; // dropped while disconnected, so send setup messages from opened
+  send(message: unknown): void; // dropped while disconnected, so send setup messages from onOpen
   close(): void;
 }
 
 export interface Listener<T> {
-  message(value: T, text: string): void; // text is the raw JSON of the message
-  opened?(feed: Feed): void; // called on every connect, to send the initial messages
-  closed?(): void; // called on every disconnect; the feed reconnects automatically
+  onMessage(value: T, text: string): void; // text is the raw JSON of the message
+  onOpen?(feed: Feed): void; // called on every connect, to send the initial messages
+  onClose?(): void; // called on every disconnect; the feed reconnects automatically
 }
 
 // openFeed connects to the feed at path, with optional query parameters, and keeps it connected
@@ -24,7 +24,7 @@ export function openFeed<T = any>(path: string, listener: Listener<T>, query?: Q
   url.protocol = url.protocol === "https:" ? "wss:" : "ws:";
   let socket: WebSocket | undefined;
   let timer: ReturnType<typeof setTimeout> | undefined;
-  let tries = 0;
+  let attempts = 0;
   let isClosed = false;
 
   const feed: Feed = {
@@ -41,18 +41,18 @@ export function openFeed<T = any>(path: string, listener: Listener<T>, query?: Q
   function connect() {
     socket = new WebSocket(url);
     socket.onopen = () => {
-      tries = 0;
-      listener.opened?.(feed);
+      attempts = 0;
+      listener.onOpen?.(feed);
     };
     socket.onmessage = (event) => {
       if (typeof event.data !== "string" || event.data.trim() === "") return; // a heartbeat
       const value = JSON.parse(event.data);
-      for (const item of Array.isArray(value) ? value : [value]) listener.message(item, event.data);
+      for (const item of Array.isArray(value) ? value : [value]) listener.onMessage(item, event.data);
     };
     socket.onclose = () => {
       if (isClosed) return;
-      listener.closed?.();
-      timer = setTimeout(reconnect, RECONNECT_DELAYS_MS[Math.min(tries++, RECONNECT_DELAYS_MS.length - 1)]);
+      listener.onClose?.();
+      timer = setTimeout(reconnect, RECONNECT_DELAYS_MS[Math.min(attempts++, RECONNECT_DELAYS_MS.length - 1)]);
     };
   }
 

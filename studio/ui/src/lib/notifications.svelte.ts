@@ -78,15 +78,15 @@ export interface Operation {
 // newest first. The server remembers them, so they survive a page reload.
 export const operations = $state({ list: [] as Operation[] });
 const waiters = new Map<string, (o: Operation) => void>();
-let database = "";
+let watchedDatabase = "";
 let timer: ReturnType<typeof setTimeout> | undefined;
 
-const keyOf = (o: { database: string; Id: number }) => `${o.database}/${o.Id}`;
+const operationKey = (o: { database: string; Id: number }) => `${o.database}/${o.Id}`;
 export const isRunning = (o: Operation) => o.State.Status === "InProgress";
 
 async function pollOperations() {
   clearTimeout(timer);
-  const fetchFrom = async (db: string): Promise<Operation[]> => {
+  const fetchOperations = async (db: string): Promise<Operation[]> => {
     try {
       const { Results } = await get(db ? databasePath(db, "operations") : "admin/operations");
       return Results.map((o: any) => ({ ...o, database: db }));
@@ -95,13 +95,13 @@ async function pollOperations() {
       return operations.list.filter((o) => o.database === db);
     }
   };
-  const names = new Set(["", database, ...[...waiters.keys()].map((key) => key.slice(0, key.lastIndexOf("/")))]);
-  const lists = await Promise.all([...names].filter((db) => may("read", db) && !isRestoring(findDatabase(db))).map(fetchFrom));
+  const databases = new Set(["", watchedDatabase, ...[...waiters.keys()].map((key) => key.slice(0, key.lastIndexOf("/")))]);
+  const lists = await Promise.all([...databases].filter((db) => may("read", db) && !isRestoring(findDatabase(db))).map(fetchOperations));
   operations.list = lists.flat().sort((a, b) => b.StartTime.localeCompare(a.StartTime));
   for (const o of operations.list) {
     if (isRunning(o)) continue;
-    waiters.get(keyOf(o))?.(o);
-    waiters.delete(keyOf(o));
+    waiters.get(operationKey(o))?.(o);
+    waiters.delete(operationKey(o));
   }
   clearTimeout(timer);
   timer = setTimeout(pollOperations, waiters.size > 0 || operations.list.some(isRunning) ? BUSY_POLL_MS : IDLE_POLL_MS);
@@ -110,16 +110,16 @@ async function pollOperations() {
 // watchOperations tracks the operations of db in addition to the server-level ones. It resolves
 // once they are loaded.
 export function watchOperations(db: string): Promise<void> {
-  database = db;
+  watchedDatabase = db;
   return pollOperations();
 }
 
 // waitForOperation waits until operation id of db, which the caller has started, ends. It returns
 // the result, or throws the operation's error.
 export async function waitForOperation(db: string, id: number): Promise<any> {
-  const end = new Promise<Operation>((resolve) => waiters.set(`${db}/${id}`, resolve));
+  const finished = new Promise<Operation>((resolve) => waiters.set(`${db}/${id}`, resolve));
   void pollOperations();
-  const o = await end;
+  const o = await finished;
   if (o.State.Status === "Completed") return o.State.Result;
   if (o.State.Status === "Canceled") throw new CanceledError("canceled");
   throw new Error(o.State.Result?.Message ?? "failed");

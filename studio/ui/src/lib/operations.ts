@@ -6,7 +6,7 @@ import type { Operation } from "./notifications.svelte";
 // splitCamelCase turns "DatabaseCompact" into "Database compact".
 export const splitCamelCase = (name: string) => name.replace(/([a-z])([A-Z])/g, (_, a, b) => `${a} ${b.toLowerCase()}`);
 
-const titles: Record<string, string> = {
+const TITLES: Record<string, string> = {
   UpdateByQuery: "Patch by query",
   DeleteByQuery: "Delete by query",
   DatabaseExport: "Export",
@@ -19,15 +19,15 @@ const titles: Record<string, string> = {
   EnforceRevisionConfiguration: "Enforce revisions configuration",
   BulkInsert: "Bulk insert",
 };
-export const operationTitle = (o: Operation) => titles[o.Kind] ?? splitCamelCase(o.Kind);
+export const operationTitle = (o: Operation) => TITLES[o.Kind] ?? splitCamelCase(o.Kind);
 
 // operationProgress returns the completed fraction, from 0 to 1, or undefined if the operation does
 // not report it.
 export function operationProgress(o: Operation): number | undefined {
-  const p = o.State.Progress ?? {};
+  const progress = o.State.Progress ?? {};
   const [done, total] = [
-    p.Processed ?? p.GlobalProgress ?? p.FileBytes ?? p.DoneBytes ?? p.Bytes,
-    p.Total ?? p.GlobalTotal ?? p.TotalBytes,
+    progress.Processed ?? progress.GlobalProgress ?? progress.FileBytes ?? progress.DoneBytes ?? progress.Bytes,
+    progress.Total ?? progress.GlobalTotal ?? progress.TotalBytes,
   ];
   return total > 0 && done !== undefined ? Math.min(1, done / total) : undefined;
 }
@@ -39,7 +39,7 @@ export function elapsedText(o: Operation): string {
 
 // ITEM_TYPES maps the item types of export and import files to their singular and plural names, in
 // the order in which forms offer them.
-export const ITEM_TYPES: Record<string, [one: string, more: string]> = {
+export const ITEM_TYPES: Record<string, [singular: string, plural: string]> = {
   Documents: ["document", "documents"],
   Attachments: ["attachment", "attachments"],
   CounterGroups: ["document with counters", "counters"],

@@ -19,15 +19,15 @@ export class PagedRows<Row> {
   #pages = $state.raw(new Map<number, Row[]>());
   #pending = new Map<number, AbortController>();
   #visible = { first: 0, last: 0 }; // page numbers
-  #read: PageLoader<Row>;
+  #loader: PageLoader<Row>;
 
-  constructor(read: PageLoader<Row>) {
-    this.#read = read;
+  constructor(loader: PageLoader<Row>) {
+    this.#loader = loader;
   }
 
   row = (i: number): Row | undefined => this.#pages.get(Math.floor(i / PAGE_SIZE))?.[i % PAGE_SIZE];
 
-  // setVisibleRange loads the rows from ≤ i < to unless they are cached, and aborts the requests
+  // setVisibleRange loads the rows in [from, to) unless they are cached, and aborts the requests
   // for other pages.
   setVisibleRange = (from: number, to: number) =>
     untrack(() => {
@@ -66,7 +66,7 @@ export class PagedRows<Row> {
     const controller = new AbortController();
     this.#pending.set(page, controller);
     try {
-      const { rows, total } = await this.#read(page * PAGE_SIZE, PAGE_SIZE, controller.signal);
+      const { rows, total } = await this.#loader(page * PAGE_SIZE, PAGE_SIZE, controller.signal);
       if (controller.signal.aborted) return;
       this.#cache(page, rows);
       this.count = total;

@@ -8,7 +8,7 @@ export const LIVE_POLL_MS = 500; // polling interval for views that users watch 
 export class Polled<T> {
   value = $state.raw<T | null>(null);
   failure = $state.raw<unknown>(null);
-  seenAt = $state(0); // when value arrived, in Unix milliseconds
+  receivedAt = $state(0); // when value arrived, in Unix milliseconds
 
   #path: string;
   #interval: number | ((last: T | null) => number);
@@ -43,7 +43,7 @@ export class Polled<T> {
     try {
       this.value = await get<T>(this.#path, { query: this.#query(), signal });
       this.failure = null;
-      this.seenAt = Date.now();
+      this.receivedAt = Date.now();
     } catch (e) {
       if (!isAborted(e)) this.failure = e;
     }

@@ -22,13 +22,13 @@ export function savePreference(name: string, value: unknown) {
 
 export type Theme = "light" | "dark";
 
-const system = matchMedia("(prefers-color-scheme: dark)");
+const prefersDark = matchMedia("(prefers-color-scheme: dark)");
 
 // theme.current is the active theme: the user's choice, or else the system preference.
-export const theme = $state({ current: loadPreference<Theme | null>("theme", null) ?? (system.matches ? "dark" : "light") });
+export const theme = $state({ current: loadPreference<Theme | null>("theme", null) ?? (prefersDark.matches ? "dark" : "light") });
 
-system.addEventListener("change", () => {
-  if (loadPreference("theme", null) === null) theme.current = system.matches ? "dark" : "light";
+prefersDark.addEventListener("change", () => {
+  if (loadPreference("theme", null) === null) theme.current = prefersDark.matches ? "dark" : "light";
 });
 
 export function toggleTheme() {

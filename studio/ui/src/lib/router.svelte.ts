@@ -77,14 +77,14 @@ export function navigate(to: string) {
 
 // setQuery changes query parameters of the current view without adding a browser history entry. A
 // value of null or "" removes the parameter.
-export function setQuery(change: Record<string, string | number | boolean | null | undefined>) {
-  const query: Record<string, string | number | boolean | null | undefined> = { ...currentRoute.query, ...change };
+export function setQuery(changes: Record<string, string | number | boolean | null | undefined>) {
+  const query: Record<string, string | number | boolean | null | undefined> = { ...currentRoute.query, ...changes };
   const to = link(currentRoute.view, query);
   currentRoute.query = parseRoute(to).query;
   replaceUrl(to);
 }
 
-// minimum time between URL updates; browsers reject more than twenty per second
+// The minimum time between URL updates. Browsers reject more than twenty updates per second.
 const URL_THROTTLE_MS = 100;
 let throttleTimer: ReturnType<typeof setTimeout> | undefined;
 let lastWriteAt = 0;

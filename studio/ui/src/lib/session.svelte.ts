@@ -35,9 +35,10 @@ const GRANTED_PERMISSION: Record<Clearance | Level, Permission> = {
 };
 
 class Session {
-  // kept when the session ends, so that the open view keeps its unsaved text
+  // The current user. It is kept when the session ends, so that the open view keeps its unsaved
+  // text.
   me = $state.raw<Caller | null>(null);
-  // why the server rejects this browser; null while it accepts it
+  // The reason why the server rejects this browser, or null while the server accepts it.
   authError = $state<string | null>(null);
   failure = $state(""); // why the identity request failed
 }
@@ -51,7 +52,7 @@ export function may(permission: Permission, database = currentRoute.database): b
   if (!me) return false;
   const level = Object.entries(me.Permissions).find(([name]) => name.toLowerCase() === database.toLowerCase())?.[1];
   return [me.SecurityClearance, level].some(
-    (has) => has && PERMISSIONS.indexOf(GRANTED_PERMISSION[has]) >= PERMISSIONS.indexOf(permission),
+    (granted) => granted && PERMISSIONS.indexOf(GRANTED_PERMISSION[granted]) >= PERMISSIONS.indexOf(permission),
   );
 }
 

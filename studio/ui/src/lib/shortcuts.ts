@@ -12,9 +12,9 @@ let timer: ReturnType<typeof setTimeout>;
 
 // registerShortcuts enables the shortcuts until the returned function is called. An $effect can
 // return that function as its cleanup.
-export function registerShortcuts(...list: Shortcut[]): () => void {
-  list.forEach((s) => active.add(s));
-  return () => list.forEach((s) => active.delete(s));
+export function registerShortcuts(...shortcuts: Shortcut[]): () => void {
+  shortcuts.forEach((s) => active.add(s));
+  return () => shortcuts.forEach((s) => active.delete(s));
 }
 
 export const allShortcuts = () => [...active];
@@ -38,14 +38,14 @@ addEventListener("keydown", (event) => {
   if (event.defaultPrevented || event.altKey || event.isComposing || (!mod && isTyping(event)) || document.querySelector("dialog[open]"))
     return;
   const key = (mod ? "mod+" : "") + (event.key.length === 1 ? event.key.toLowerCase() : event.key);
-  const list = [...active].reverse(); // the most recently registered shortcut wins
-  const found = list.find((s) => s.keys === `${pendingKey} ${key}`) ?? list.find((s) => s.keys === key);
+  const shortcuts = [...active].reverse(); // the most recently registered shortcut wins
+  const shortcut = shortcuts.find((s) => s.keys === `${pendingKey} ${key}`) ?? shortcuts.find((s) => s.keys === key);
   clearTimeout(timer);
-  pendingKey = found || mod ? "" : key;
+  pendingKey = shortcut || mod ? "" : key;
   timer = setTimeout(() => (pendingKey = ""), 1000);
-  if (!found) return;
+  if (!shortcut) return;
   event.preventDefault();
-  found.run();
+  shortcut.run();
 });
 
 export const formatShortcut = (keys: string) =>

@@ -39,7 +39,7 @@ export interface Stats {
   Indexes: { Name: string; IsStale: boolean; State: string; Type: string }[];
   CountOfDocumentsConflicts: number;
   SizeOnDisk: { SizeInBytes: number };
-  [more: string]: any;
+  [property: string]: any;
 }
 
 export const server = $state({

@@ -4,7 +4,7 @@
 
 export class Tail<Row> {
   rows = $state.raw<Row[]>([]); // the displayed rows, which match the filter
-  waiting = $state(0); // number of new matching rows that are not displayed yet
+  pendingCount = $state(0); // number of new matching rows that are not displayed yet
   total = $state(0); // number of retained rows, matching or not
 
   #all: Row[] = []; // oldest first
@@ -23,15 +23,15 @@ export class Tail<Row> {
 
   setVisibleRange = (from: number) => {
     this.#atTop = from === 0;
-    if (this.#atTop && this.waiting > 0) this.refresh();
+    if (this.#atTop && this.pendingCount > 0) this.refresh();
   };
 
-  add(list: Row[]) {
-    const added = list.filter(this.#matches);
-    this.#all.push(...list);
+  add(newRows: Row[]) {
+    const added = newRows.filter(this.#matches);
+    this.#all.push(...newRows);
     const evicted = this.#all.splice(0, Math.max(0, this.#all.length - this.#capacity));
     this.total = this.#all.length;
-    if (!this.#atTop) this.waiting += added.length;
+    if (!this.#atTop) this.pendingCount += added.length;
     else if (added.length + evicted.length > 0) {
       const rows = [...added.reverse(), ...this.rows];
       this.rows = rows.slice(0, rows.length - evicted.filter(this.#matches).length);
@@ -40,7 +40,7 @@ export class Tail<Row> {
 
   refresh() {
     this.rows = this.#all.filter(this.#matches).reverse();
-    this.waiting = 0;
+    this.pendingCount = 0;
   }
 
   clear() {

@@ -10,8 +10,8 @@ export interface TimeRange {
   to: number;
 }
 
-// The server sends events in batches, twice per second. This far behind the present, all events
-// have arrived.
+// The server sends events in batches, twice per second. A live timeline ends this long before the
+// present, so that all its events have arrived.
 const LIVE_DELAY_MS = 700;
 const RANGE_MS_MIN = 5; // the shortest visible range
 const RANGE_MS_MAX = 24 * 3600e3;
@@ -40,8 +40,8 @@ export class Timeline {
     // server's time to the second.
     send("GET", "build/version").then(
       (response) => {
-        const difference = new Date(response.headers.get("Date") ?? "").getTime() - Date.now();
-        if (Math.abs(difference) > 1500) this.#clockOffset = difference;
+        const offset = new Date(response.headers.get("Date") ?? "").getTime() - Date.now();
+        if (Math.abs(offset) > 1500) this.#clockOffset = offset;
       },
       () => {},
     );
@@ -70,9 +70,9 @@ export class Timeline {
   // zoom scales the visible range by factor. The time at anchor, a fraction of the width, stays in
   // place.
   zoom(factor: number, anchor = 0.5) {
-    const requested = Math.min(RANGE_MS_MAX, Math.max(RANGE_MS_MIN, this.length * factor));
-    if (this.paused) this.show(this.span.from + this.length * anchor + requested * (1 - anchor), requested);
-    else setQuery({ span: Number((requested / 1000).toPrecision(6)) });
+    const newLength = Math.min(RANGE_MS_MAX, Math.max(RANGE_MS_MIN, this.length * factor));
+    if (this.paused) this.show(this.span.from + this.length * anchor + newLength * (1 - anchor), newLength);
+    else setQuery({ span: Number((newLength / 1000).toPrecision(6)) });
   }
 
   togglePause = () => setQuery({ at: this.paused ? null : Math.round(this.span.to) });

@@ -23,4 +23,4 @@ export interface TrafficHistory {
   Results: RequestGroup[];
 }
 
-export const trafficHistory = (query: Query, signal: AbortSignal) => get<TrafficHistory>("admin/traffic-history", { query, signal });
+export const loadTrafficHistory = (query: Query, signal: AbortSignal) => get<TrafficHistory>("admin/traffic-history", { query, signal });

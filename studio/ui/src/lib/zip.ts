@@ -1,6 +1,6 @@
 // Builds an uncompressed ZIP archive from a few small text files (PKWARE's APPNOTE, section 4.3).
 
-const UTF8 = 1 << 11;
+const UTF8_FLAG = 1 << 11;
 const DOS_EPOCH = (1 << 5) | 1; // 1980-01-01; a fixed date makes archives reproducible
 
 function crc32(data: Uint8Array): number {
@@ -22,21 +22,30 @@ export function zip(files: [string, string][]): BlobPart[] {
   let [offset, directoryBytes] = [0, 0];
   for (const [path, text] of files) {
     const [name, data] = [encoder.encode(path), encoder.encode(text)];
-    const common = [...uint16s(20, UTF8, 0, 0, DOS_EPOCH), ...uint32s(crc32(data), data.length, data.length), ...uint16s(name.length, 0)];
-    const local = new Uint8Array([...uint32s(0x04034b50), ...common, ...name]);
-    const central = new Uint8Array([
+    const sharedFields = [
+      ...uint16s(20, UTF8_FLAG, 0, 0, DOS_EPOCH),
+      ...uint32s(crc32(data), data.length, data.length),
+      ...uint16s(name.length, 0),
+    ];
+    const localHeader = new Uint8Array([...uint32s(0x04034b50), ...sharedFields, ...name]);
+    const centralHeader = new Uint8Array([
       ...uint32s(0x02014b50),
       ...uint16s(20),
-      ...common,
+      ...sharedFields,
       ...uint16s(0, 0, 0),
       ...uint32s(0, offset),
       ...name,
     ]);
-    entries!.push(local, data);
-    directory!.push(central);
-    offset += local.length + data.length;
-    directoryBytes += central.length;
+    entries!.push(localHeader, data);
+    directory!.push(centralHeader);
+    offset += localHeader.length + data.length;
+    directoryBytes += centralHeader.length;
   }
-  const end = [...uint32s(0x06054b50), ...uint16s(0, 0, files.length, files.length), ...uint32s(directoryBytes, offset), ...uint16s(0)];
-  return [...entries!, ...directory!, new Uint8Array(end)];
+  const endRecord = [
+    ...uint32s(0x06054b50),
+    ...uint16s(0, 0, files.length, files.length),
+    ...uint32s(directoryBytes, offset),
+    ...uint16s(0),
+  ];
+  return [...entries!, ...directory!, new Uint8Array(endRecord)];
 }

@@ -20,11 +20,11 @@
 </script>
 
 {#if currentRoute.view === "audit"}
-  {#await untrack(isAudited).catch(() => true) then audited}<AccessLayout missing={audited ? "" : "audit log"}>
+  {#await untrack(isAudited).catch(() => true) then audited}<AccessLayout missingFeature={audited ? "" : "audit log"}>
       <Audit />
     </AccessLayout>{/await}
 {:else if currentRoute.view === "authority"}
-  <AccessLayout missing="certificate authority"><Authority /></AccessLayout>
+  <AccessLayout missingFeature="certificate authority"><Authority /></AccessLayout>
 {:else}
-  <AccessLayout missing="certificates, API keys or join tokens"><Credentials /></AccessLayout>
+  <AccessLayout missingFeature="certificates, API keys or join tokens"><Credentials /></AccessLayout>
 {/if}

@@ -11,9 +11,9 @@
   import { session } from "../../lib/session.svelte";
   import Copyable from "./Copyable.svelte";
 
-  // missing names the feature that an unsecured node lacks. It is empty if the node has what the
-  // view shows.
-  let { missing, children }: { missing: string; children: Snippet } = $props();
+  // missingFeature names the feature that an unsecured node lacks. It is empty if the node has what
+  // the view shows.
+  let { missingFeature, children }: { missingFeature: string; children: Snippet } = $props();
 
   const TABS = { access: "People and programs", audit: "Audit log", authority: "Certificate authority" };
 
@@ -22,7 +22,7 @@
 
 <div class="view">
   <Tabs label="Access" tabs={TABS} />
-  {#if me.Secured || !missing}
+  {#if me.Secured || !missingFeature}
     {#if me.Secured && me.UnsecuredUrls?.length}
       <p class="plain-listener">
         To close {me.UnsecuredUrls.join(" and ")}, move its clients to https, remove it from <code>ServerUrl</code>, and restart the node.
@@ -34,7 +34,7 @@
       <LockOpen size={30} />
       <h2>This server is open to everyone {exposureWarning(me) ? "who can reach it" : "on this machine"}</h2>
       <p class="soft">
-        It has no TLS and no sign-in, so it has no {missing}. To secure it, restart it on the same data directory with these options:
+        It has no TLS and no sign-in, so it has no {missingFeature}. To secure it, restart it on the same data directory with these options:
       </p>
       <Copyable text="rookery serve --secure --ServerUrl=https://0.0.0.0:8080" noun="command" />
       <p class="soft">

@@ -7,7 +7,7 @@
   import GrantedDatabases from "../../components/GrantedDatabases.svelte";
   import { del } from "../../lib/api";
   import { formatAgo, pluralize, formatTime } from "../../lib/format";
-  import { CLEARANCES } from "../../lib/grants";
+  import { CLEARANCE_LABELS } from "../../lib/grants";
   import { notifySuccess } from "../../lib/notifications.svelte";
   import { mayManage, session } from "../../lib/session.svelte";
   import { expiresSoon, VISIBLE_MAX, type ApiKey } from "./access";
@@ -15,29 +15,30 @@
   import Expires from "./Expires.svelte";
   import NewKey from "./NewKey.svelte";
 
-  let { list, filter, onChange }: { list: ApiKey[]; filter: string; onChange: () => void } = $props();
+  let { apiKeys, filter, onChange }: { apiKeys: ApiKey[]; filter: string; onChange: () => void } = $props();
 
-  let dialog = $state.raw<{ to: "edit" | "replace" | "revoke"; k: ApiKey } | null>(null);
+  let dialog = $state.raw<{ action: "edit" | "replace" | "revoke"; apiKey: ApiKey } | null>(null);
 
   const accounts = $derived.by(() => {
-    const found = new Map<string, ApiKey[]>();
-    for (const k of [...list].sort((a, b) => a.Account.localeCompare(b.Account) || b.CreatedAt.localeCompare(a.CreatedAt))) {
-      if (`${k.Account} ${k.Name} ${k.Id}`.toLowerCase().includes(filter)) found.set(k.Account, [...(found.get(k.Account) ?? []), k]);
+    const byAccount = new Map<string, ApiKey[]>();
+    for (const apiKey of [...apiKeys].sort((a, b) => a.Account.localeCompare(b.Account) || b.CreatedAt.localeCompare(a.CreatedAt))) {
+      if (`${apiKey.Account} ${apiKey.Name} ${apiKey.Id}`.toLowerCase().includes(filter))
+        byAccount.set(apiKey.Account, [...(byAccount.get(apiKey.Account) ?? []), apiKey]);
     }
-    const urgent = (keys: ApiKey[]) => Number(keys.some((k) => expiresSoon(k.NotAfter)));
-    return [...found].sort(([, a], [, b]) => urgent(b) - urgent(a));
+    const urgency = (keys: ApiKey[]) => Number(keys.some((apiKey) => expiresSoon(apiKey.NotAfter)));
+    return [...byAccount].sort(([, a], [, b]) => urgency(b) - urgency(a));
   });
 
-  const isOwn = (k: ApiKey) => k.Id === session.me?.Thumbprint;
+  const isOwn = (apiKey: ApiKey) => apiKey.Id === session.me?.Thumbprint;
 
   function close() {
     dialog = null;
     onChange();
   }
 
-  async function revoke(k: ApiKey) {
-    await del("admin/api-keys", { query: { id: k.Id } });
-    notifySuccess(`API key ${k.Account} / ${k.Name} revoked.`);
+  async function revoke(apiKey: ApiKey) {
+    await del("admin/api-keys", { query: { id: apiKey.Id } });
+    notifySuccess(`API key ${apiKey.Account} / ${apiKey.Name} revoked.`);
   }
 </script>
 
@@ -57,24 +58,26 @@
         </thead>
         {#each accounts.slice(0, VISIBLE_MAX) as [account, keys] (account)}
           <tbody>
-            {#each keys as k, i (k.Id)}
-              {@const name = `${account} / ${k.Name}`}
+            {#each keys as apiKey, i (apiKey.Id)}
+              {@const name = `${account} / ${apiKey.Name}`}
               <tr>
                 {#if i === 0}<td class="name account" rowspan={keys.length}><b>{account}</b></td>{/if}
                 <td class="name">
-                  {k.Name}
-                  {#if isOwn(k)}<span class="tag">You</span>{/if}
-                  <div class="soft small created" title="ID {k.Id}">Created {formatAgo(k.CreatedAt)}</div>
+                  {apiKey.Name}
+                  {#if isOwn(apiKey)}<span class="tag">You</span>{/if}
+                  <div class="soft small created" title="ID {apiKey.Id}">Created {formatAgo(apiKey.CreatedAt)}</div>
                 </td>
-                <td>{CLEARANCES[k.SecurityClearance]}</td>
-                <td><GrantedDatabases grant={k} /></td>
-                <td title={k.LastUsed && formatTime(k.LastUsed)}>{k.LastUsed ? formatAgo(k.LastUsed) : "Never"}</td>
-                <td><Expires item={k} /></td>
+                <td>{CLEARANCE_LABELS[apiKey.SecurityClearance]}</td>
+                <td><GrantedDatabases grant={apiKey} /></td>
+                <td title={apiKey.LastUsed && formatTime(apiKey.LastUsed)}>{apiKey.LastUsed ? formatAgo(apiKey.LastUsed) : "Never"}</td>
+                <td><Expires item={apiKey} /></td>
                 <td class="actions">
-                  {#if mayManage(k.SecurityClearance)}
-                    <button class="button bare" aria-label="Edit {name}" onclick={() => (dialog = { to: "edit", k })}>Edit</button>
-                    <button class="button bare" aria-label="Replace {name}" onclick={() => (dialog = { to: "replace", k })}>Replace</button>
-                    <button class="button bare danger" aria-label="Revoke {name}" onclick={() => (dialog = { to: "revoke", k })}>
+                  {#if mayManage(apiKey.SecurityClearance)}
+                    <button class="button bare" aria-label="Edit {name}" onclick={() => (dialog = { action: "edit", apiKey })}>Edit</button>
+                    <button class="button bare" aria-label="Replace {name}" onclick={() => (dialog = { action: "replace", apiKey })}>
+                      Replace
+                    </button>
+                    <button class="button bare danger" aria-label="Revoke {name}" onclick={() => (dialog = { action: "revoke", apiKey })}>
                       Revoke
                     </button>
                   {/if}
@@ -93,18 +96,18 @@
   {/if}
 </section>
 
-{#if dialog?.to === "edit"}
-  <EditCredential credential={dialog.k} {close} />
-{:else if dialog?.to === "replace"}
-  <NewKey replacing={dialog.k} accounts={[]} {close} />
+{#if dialog?.action === "edit"}
+  <EditCredential credential={dialog.apiKey} {close} />
+{:else if dialog?.action === "replace"}
+  <NewKey replacing={dialog.apiKey} accounts={[]} {close} />
 {:else if dialog}
-  {@const { k } = dialog}
-  <Confirm title="Revoke {k.Account} / {k.Name}?" confirmLabel="Revoke key" onConfirm={() => revoke(k)} {close}>
+  {@const { apiKey } = dialog}
+  <Confirm title="Revoke {apiKey.Account} / {apiKey.Name}?" confirmLabel="Revoke key" onConfirm={() => revoke(apiKey)} {close}>
     <p>
       Programs and Studio sessions with this key lose access to all nodes.
-      {k.LastUsed ? `It was last used ${formatAgo(k.LastUsed)}.` : "No use has been recorded."}
+      {apiKey.LastUsed ? `It was last used ${formatAgo(apiKey.LastUsed)}.` : "No use has been recorded."}
     </p>
-    {#if isOwn(k)}<p class="warn">You are signed in with this key.</p>{/if}
+    {#if isOwn(apiKey)}<p class="warn">You are signed in with this key.</p>{/if}
   </Confirm>
 {/if}
 

@@ -30,22 +30,22 @@
   // cursor is the current page, and Newer returns to the previous one.
   const pageCursors = $derived(currentRoute.query.before?.match(/\d+/g) ?? []);
   const before = $derived(pageCursors.at(-1));
-  // the extra entry shows whether older ones exist
+  // One extra entry is requested, to find out whether older entries exist.
   const log = new Polled<{ Results: Entry[] }>("admin/audit", () => ({ pageSize: PAGE_SIZE + 1, before }));
   const entries = $derived(log.value?.Results.slice(0, PAGE_SIZE));
 
   let verifying = $state(false);
-  let verified = $state.raw<{ Valid: boolean; Entries: number; Problems: string[] | null } | null>(null);
+  let verification = $state.raw<{ Valid: boolean; Entries: number; Problems: string[] | null } | null>(null);
   let failure = $state.raw<unknown>(null);
 
-  const goToPage = (to: (string | number)[]) => setQuery({ before: to.join("-") });
+  const goToPage = (cursors: (string | number)[]) => setQuery({ before: cursors.join("-") });
 
   async function verify() {
-    [verifying, verified, failure] = [true, null, null];
+    [verifying, verification, failure] = [true, null, null];
     try {
-      verified = await get("admin/audit/verify");
-    } catch (e) {
-      failure = e;
+      verification = await get("admin/audit/verify");
+    } catch (entry) {
+      failure = entry;
     }
     verifying = false;
   }
@@ -69,20 +69,20 @@
 {#key before}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
   <div class="body" role="region" aria-label="Audit log" tabindex="0">
-    {#if verified?.Valid}
+    {#if verification?.Valid}
       <StatusSummary
         good
         title="The audit log is intact"
-        text="The hash chain of {pluralize(verified.Entries, 'entry', 'entries')} was verified."
+        text="The hash chain of {pluralize(verification.Entries, 'entry', 'entries')} was verified."
       />
-    {:else if verified}
+    {:else if verification}
       <StatusSummary
         good={false}
         title="The audit log was changed or damaged"
         text="Keep a copy of its files, and check who has access to this machine."
       />
       <ul class="bad">
-        {#each verified.Problems ?? [] as problem, i (i)}<li>{problem}</li>{/each}
+        {#each verification.Problems ?? [] as problem, i (i)}<li>{problem}</li>{/each}
       </ul>
     {/if}
     {#if entries?.length}
@@ -93,23 +93,23 @@
               <tr><th class="number">Entry</th><th>Time</th><th>Caller</th><th>Action and target</th><th>Outcome</th></tr>
             </thead>
             <tbody>
-              {#each entries as e, i (i)}
+              {#each entries as entry, i (i)}
                 <tr>
-                  <td class="number soft">{formatCount(e.Number)}</td>
-                  <td class="whole">{formatTime(e.Time)}</td>
-                  <td class="name" title={e.Credential}>
-                    {e.Caller || "–"}
-                    <div class="soft small whole">{[e.Via, e.From].filter(Boolean).join(", ")}</div>
+                  <td class="number soft">{formatCount(entry.Number)}</td>
+                  <td class="whole">{formatTime(entry.Time)}</td>
+                  <td class="name" title={entry.Credential}>
+                    {entry.Caller || "–"}
+                    <div class="soft small whole">{[entry.Via, entry.From].filter(Boolean).join(", ")}</div>
                   </td>
                   <td class="name">
-                    <code>{e.Action}</code>
-                    <div class="soft small">{e.Target}</div>
+                    <code>{entry.Action}</code>
+                    <div class="soft small">{entry.Target}</div>
                   </td>
                   <td class="name">
-                    <span class={{ Started: "soft", Succeeded: "" }[e.Outcome] ?? "bad"}>{e.Outcome}</span>
-                    {#if e.Count! > 1}{formatCount(e.Count!)} times{/if}
-                    {#if e.Status >= 400}<span class="soft">({e.Status})</span>{/if}
-                    {#if e.Reason}<div class="soft small">{e.Reason}</div>{/if}
+                    <span class={{ Started: "soft", Succeeded: "" }[entry.Outcome] ?? "bad"}>{entry.Outcome}</span>
+                    {#if entry.Count! > 1}{formatCount(entry.Count!)} times{/if}
+                    {#if entry.Status >= 400}<span class="soft">({entry.Status})</span>{/if}
+                    {#if entry.Reason}<div class="soft small">{entry.Reason}</div>{/if}
                   </td>
                 </tr>
               {/each}

@@ -16,7 +16,7 @@
   import StatusSummary from "../../components/StatusSummary.svelte";
 
   interface Status {
-    // Certificate is DER in Base64
+    // Certificate is DER, encoded in Base64.
     Authorities: { Id: string; State: "Signing" | "Trusted" | "Retired"; NotAfter: string; Certificate: string }[];
     Nodes: { NodeTag: string; Authority: string; NotAfter: string | null; Current: boolean }[];
   }
@@ -24,14 +24,14 @@
   // Renewal is overdue this long before a node's certificate expires. Nodes normally renew about 30
   // days before.
   const OVERDUE_MS = 14 * DAY_MS;
-  const STATES = { Signing: "Signs new certificates", Trusted: "Trusted", Retired: "Retired" };
+  const STATE_LABELS = { Signing: "Signs new certificates", Trusted: "Trusted", Retired: "Retired" };
 
   const status = new Polled<Status>("admin/certificates/authority");
 
   let rotating = $state(false);
   let immediately = $state(false);
 
-  const nodes = (list: Status["Nodes"]) => `${list.length === 1 ? "node" : "nodes"} ${joinWithAnd(list.map((n) => n.NodeTag))}`;
+  const formatNodes = (list: Status["Nodes"]) => `${list.length === 1 ? "node" : "nodes"} ${joinWithAnd(list.map((n) => n.NodeTag))}`;
 
   function summarizeStatus({ Authorities, Nodes }: Status) {
     const overdue = Nodes.filter((n) => msUntil(n.NotAfter) < OVERDUE_MS);
@@ -39,13 +39,13 @@
     if (overdue.length > 0)
       return {
         good: false,
-        title: `Certificate renewal is overdue on ${nodes(overdue)}`,
+        title: `Certificate renewal is overdue on ${formatNodes(overdue)}`,
         text: "A node renews its certificate while it can reach the cluster. Check that it is running, and read its log.",
       };
     if (outdated.length > 0 || Authorities.some((a) => a.State === "Trusted"))
       return {
         good: false,
-        title: outdated.length > 0 ? `Rotation is waiting for ${nodes(outdated)}` : "Rotation is in progress",
+        title: outdated.length > 0 ? `Rotation is waiting for ${formatNodes(outdated)}` : "Rotation is in progress",
         text: "The cluster keeps working. A node that is down gets its new certificate when it returns.",
       };
     return {
@@ -65,10 +65,10 @@
 
   function download() {
     const trusted = status.value!.Authorities.filter((a) => a.State !== "Retired");
-    const pem = (base64: string) => `-----BEGIN CERTIFICATE-----\n${base64.replace(/.{1,64}/g, "$&\n")}-----END CERTIFICATE-----\n`;
+    const toPem = (base64: string) => `-----BEGIN CERTIFICATE-----\n${base64.replace(/.{1,64}/g, "$&\n")}-----END CERTIFICATE-----\n`;
     saveFile(
       "ca.pem",
-      trusted.map((a) => pem(a.Certificate)),
+      trusted.map((a) => toPem(a.Certificate)),
       "application/x-pem-file",
     );
   }
@@ -93,7 +93,7 @@
           {#each status.value.Authorities as a (a.Id)}
             <tr>
               <td class="mono">{a.Id}</td>
-              <td class:soft={a.State === "Retired"}>{STATES[a.State]}</td>
+              <td class:soft={a.State === "Retired"}>{STATE_LABELS[a.State]}</td>
               <td><Expires item={a} noWarning={a.State === "Retired"} /></td>
             </tr>
           {/each}

@@ -48,8 +48,8 @@
 {#if failure}<ErrorMessage error={failure} />{/if}
 <div class="body">
   {#if certificates.value && keys.value}<StatusSummary {...summarizeExpirations(certificates.value.Results, keys.value.Results)} />{/if}
-  {#if certificates.value}<Certificates list={certificates.value.Results} {filter} onChange={certificates.refresh} />{/if}
-  {#if keys.value}<ApiKeys list={keys.value.Results} {filter} onChange={keys.refresh} />{/if}
+  {#if certificates.value}<Certificates certificates={certificates.value.Results} {filter} onChange={certificates.refresh} />{/if}
+  {#if keys.value}<ApiKeys apiKeys={keys.value.Results} {filter} onChange={keys.refresh} />{/if}
   {#if may("cluster admin")}<JoinTokens bind:this={tokens} {filter} />{/if}
 </div>
 

@@ -3,19 +3,19 @@
   import { post } from "../../lib/api";
   import { notifySuccess } from "../../lib/notifications.svelte";
   import { identify, session } from "../../lib/session.svelte";
-  import { grantOf, type ApiKey, type Certificate } from "./access";
+  import { toGrant, type ApiKey, type Certificate } from "./access";
   import FormDialog from "../../components/FormDialog.svelte";
   import GrantFields from "./GrantFields.svelte";
 
   let { credential, close }: { credential: Certificate | ApiKey; close: () => void } = $props();
 
   // svelte-ignore state_referenced_locally (only the initial value is needed)
-  let [name, grant] = $state([credential.Name, grantOf(credential)]);
+  let [name, grant] = $state([credential.Name, toGrant(credential)]);
 
   const isOwn = $derived(("Id" in credential ? credential.Id : credential.Thumbprint) === session.me?.Thumbprint);
 
   async function save() {
-    const body = { Name: name.trim(), ...grantOf(grant) };
+    const body = { Name: name.trim(), ...toGrant(grant) };
     if ("Id" in credential) await post("admin/api-keys/edit", { body: { Id: credential.Id, ...body } });
     else await post("admin/certificates/edit", { body: { Thumbprint: credential.Thumbprint, ...body } });
     notifySuccess(`${"Id" in credential ? "API key" : "Certificate"} ${body.Name} saved.`);

@@ -3,7 +3,7 @@
   database.
 -->
 <script lang="ts">
-  import { CLEARANCES, LEVELS } from "../../lib/grants";
+  import { CLEARANCE_LABELS, LEVEL_LABELS } from "../../lib/grants";
   import { mayManage, type Clearance, type Grant, type Level } from "../../lib/session.svelte";
   import { server } from "../../lib/state.svelte";
 
@@ -16,19 +16,19 @@
     ClusterNode: "Everything",
   };
 
-  const before = $state.snapshot(grant);
+  const initialGrant = $state.snapshot(grant);
   const clearances = (Object.keys(DESCRIPTIONS) as Clearance[]).filter(
-    (c) => mayManage(c) && (c !== "ClusterNode" || c === before.SecurityClearance),
+    (c) => mayManage(c) && (c !== "ClusterNode" || c === initialGrant.SecurityClearance),
   );
 
   // A grant may name databases that don't exist, or spell their names in a different case.
-  const names = $derived.by(() => {
-    const all = [...(server.databases ?? []).map((d) => d.Name), ...Object.keys(before.Permissions)];
+  const databaseNames = $derived.by(() => {
+    const all = [...(server.databases ?? []).map((d) => d.Name), ...Object.keys(initialGrant.Permissions)];
     return [...new Map(all.map((name) => [name.toLowerCase(), name])).values()];
   });
   const levels = $derived(new Map(Object.entries(grant.Permissions)));
 
-  function set(name: string, level: Level | "") {
+  function setLevel(name: string, level: Level | "") {
     const others = [...levels].filter(([other]) => other !== name);
     grant.Permissions = Object.fromEntries(level ? [...others, [name, level]] : others);
   }
@@ -39,7 +39,7 @@
   {#each clearances as c (c)}
     <label class="check">
       <input type="radio" name="clearance" value={c} bind:group={grant.SecurityClearance} />
-      <span><b>{CLEARANCES[c]}</b> <span class="soft">{DESCRIPTIONS[c]}</span></span>
+      <span><b>{CLEARANCE_LABELS[c]}</b> <span class="soft">{DESCRIPTIONS[c]}</span></span>
     </label>
   {/each}
 </fieldset>
@@ -47,17 +47,17 @@
   <fieldset>
     <legend>Databases</legend>
     <div class="databases">
-      {#each names as name (name)}
+      {#each databaseNames as name (name)}
         <label>
           <span>{name}</span>
           <select
             class="input"
             aria-label="Access to {name}"
             value={levels.get(name) ?? ""}
-            onchange={(event) => set(name, event.currentTarget.value as Level | "")}
+            onchange={(event) => setLevel(name, event.currentTarget.value as Level | "")}
           >
             <option value="">No access</option>
-            {#each Object.entries(LEVELS) as [level, title] (level)}<option value={level}>{title}</option>{/each}
+            {#each Object.entries(LEVEL_LABELS) as [level, title] (level)}<option value={level}>{title}</option>{/each}
           </select>
         </label>
       {:else}<p class="soft">No databases yet. Create one, then grant access to it.</p>{/each}

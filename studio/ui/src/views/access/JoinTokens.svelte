@@ -15,12 +15,12 @@
 
   let revoking = $state.raw<JoinToken | null>(null);
 
-  const nameOf = (t: JoinToken) => t.Name || t.Id;
-  const found = $derived(tokens.value?.Results.filter((t) => nameOf(t).toLowerCase().includes(filter)));
+  const displayName = (token: JoinToken) => token.Name || token.Id;
+  const matching = $derived(tokens.value?.Results.filter((token) => displayName(token).toLowerCase().includes(filter)));
 
-  async function revoke(t: JoinToken) {
-    await del("admin/join-tokens", { query: { id: t.Id } });
-    notifySuccess(`Join token ${nameOf(t)} revoked.`);
+  async function revoke(token: JoinToken) {
+    await del("admin/join-tokens", { query: { id: token.Id } });
+    notifySuccess(`Join token ${displayName(token)} revoked.`);
     await refresh();
   }
 </script>
@@ -31,7 +31,7 @@
     <span class="soft small">For new nodes</span>
   </header>
   {#if tokens.failure}<ErrorMessage error={tokens.failure} />{/if}
-  {#if found?.length}
+  {#if matching?.length}
     <div class="scroll">
       <table class="plain">
         <thead>
@@ -40,29 +40,31 @@
           </tr>
         </thead>
         <tbody>
-          {#each found as t (t.Id)}
+          {#each matching as token (token.Id)}
             <tr>
-              <td class="name" title="ID {t.Id}"><b>{nameOf(t)}</b></td>
-              <td>{t.Role}</td>
-              <td class="name">{t.CreatedBy || "–"}</td>
-              <td>{t.MaxUses ? `${t.Uses} of ${t.MaxUses}` : `${t.Uses}, no limit`}</td>
-              <td><Expires item={t} noWarning /></td>
+              <td class="name" title="ID {token.Id}"><b>{displayName(token)}</b></td>
+              <td>{token.Role}</td>
+              <td class="name">{token.CreatedBy || "–"}</td>
+              <td>{token.MaxUses ? `${token.Uses} of ${token.MaxUses}` : `${token.Uses}, no limit`}</td>
+              <td><Expires item={token} noWarning /></td>
               <td class="actions">
-                <button class="button bare danger" aria-label="Revoke {nameOf(t)}" onclick={() => (revoking = t)}>Revoke</button>
+                <button class="button bare danger" aria-label="Revoke {displayName(token)}" onclick={() => (revoking = token)}>
+                  Revoke
+                </button>
               </td>
             </tr>
           {/each}
         </tbody>
       </table>
     </div>
-  {:else if found}
+  {:else if matching}
     <p class="soft">{filter ? "No join tokens match." : "No join tokens. Create one to add a node."}</p>
   {/if}
 </section>
 
 {#if revoking}
-  {@const t = revoking}
-  <Confirm title="Revoke {nameOf(t)}?" confirmLabel="Revoke token" onConfirm={() => revoke(t)} close={() => (revoking = null)}>
+  {@const token = revoking}
+  <Confirm title="Revoke {displayName(token)}?" confirmLabel="Revoke token" onConfirm={() => revoke(token)} close={() => (revoking = null)}>
     <p>No more nodes can join with this token. Nodes that have already joined stay in the cluster.</p>
   </Confirm>
 {/if}

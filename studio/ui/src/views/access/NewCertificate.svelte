@@ -7,27 +7,27 @@
   import { saveFile } from "../../lib/files";
   import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
   import { session } from "../../lib/session.svelte";
-  import { grantOf, expiryAfterDays, type Certificate } from "./access";
+  import { toGrant, expiryAfterDays, type Certificate } from "./access";
   import FormDialog from "../../components/FormDialog.svelte";
   import GrantFields from "./GrantFields.svelte";
 
   let { replacing, close }: { replacing?: Certificate; close: () => void } = $props();
 
   // svelte-ignore state_referenced_locally (only the initial value is needed)
-  let [name, grant] = $state([replacing?.Name ?? "", grantOf(replacing)]);
-  let days = $state(365);
+  let [name, grant] = $state([replacing?.Name ?? "", toGrant(replacing)]);
+  let validDays = $state(365);
   let password = $state("");
-  let revoke = $state(false);
+  let revokeOld = $state(false);
 
   async function create() {
     const Name = name.trim();
     const response = await send("POST", "admin/certificates", {
-      body: { Name, Password: password, NotAfter: expiryAfterDays(days), ...grantOf(grant) },
+      body: { Name, Password: password, NotAfter: expiryAfterDays(validDays), ...toGrant(grant) },
     });
-    const file = `${Name.replace(/[^\p{L}\p{N}_-]+/gu, "_")}.zip`;
-    saveFile(file, [await response.blob()], "application/zip");
-    notifySuccess(`Certificate ${Name} created and downloaded as ${file}.`);
-    if (replacing && revoke) {
+    const fileName = `${Name.replace(/[^\p{L}\p{N}_-]+/gu, "_")}.zip`;
+    saveFile(fileName, [await response.blob()], "application/zip");
+    notifySuccess(`Certificate ${Name} created and downloaded as ${fileName}.`);
+    if (replacing && revokeOld) {
       // The dialog closes even if revoking fails, because a retry would issue yet another
       // certificate.
       await del("admin/certificates", { query: { thumbprint: replacing.Thumbprint } }).catch((e) =>
@@ -50,7 +50,7 @@
   <div class="pair">
     <label class="field">
       <span>Valid for</span>
-      <select class="input" bind:value={days}>
+      <select class="input" bind:value={validDays}>
         <option value={90}>90 days</option>
         <option value={365}>1 year</option>
         <option value={1825}>5 years</option>
@@ -63,10 +63,10 @@
   </div>
   <p class="soft">
     You get a ZIP file with the certificate and its private key, as PFX and as unencrypted PEM. The server doesn't keep the key.
-    {#if replacing && !revoke}The old certificate works until you revoke it or it expires.{/if}
+    {#if replacing && !revokeOld}The old certificate works until you revoke it or it expires.{/if}
   </p>
   {#if replacing && replacing.Thumbprint !== session.me?.Thumbprint}
-    <label class="check"><input type="checkbox" bind:checked={revoke} /> Revoke the old certificate now</label>
+    <label class="check"><input type="checkbox" bind:checked={revokeOld} /> Revoke the old certificate now</label>
   {/if}
 </FormDialog>
 

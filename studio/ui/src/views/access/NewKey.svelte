@@ -4,7 +4,7 @@
 -->
 <script lang="ts">
   import { post } from "../../lib/api";
-  import { grantOf, expiryAfterDays, type ApiKey } from "./access";
+  import { toGrant, expiryAfterDays, type ApiKey } from "./access";
   import FormDialog from "../../components/FormDialog.svelte";
   import GrantFields from "./GrantFields.svelte";
   import SecretDialog from "./SecretDialog.svelte";
@@ -12,12 +12,12 @@
   let { replacing, accounts, close }: { replacing?: ApiKey; accounts: string[]; close: () => void } = $props();
 
   // svelte-ignore state_referenced_locally (only the initial value is needed)
-  let [account, grant, days] = $state([replacing?.Account ?? "", grantOf(replacing), replacing?.NotAfter === null ? 0 : 365]);
+  let [account, grant, validDays] = $state([replacing?.Account ?? "", toGrant(replacing), replacing?.NotAfter === null ? 0 : 365]);
   let name = $state(new Date().toLocaleDateString("sv-SE"));
   let key = $state("");
 
   async function create() {
-    const body = { Account: account.trim(), Name: name.trim(), NotAfter: expiryAfterDays(days), ...grantOf(grant) };
+    const body = { Account: account.trim(), Name: name.trim(), NotAfter: expiryAfterDays(validDays), ...toGrant(grant) };
     ({ Key: key } = await post("admin/api-keys", { body }));
   }
 </script>
@@ -46,7 +46,7 @@
     <GrantFields bind:grant />
     <label class="field">
       <span>Valid for</span>
-      <select class="input" bind:value={days}>
+      <select class="input" bind:value={validDays}>
         <option value={7}>7 days</option>
         <option value={90}>90 days</option>
         <option value={365}>1 year</option>

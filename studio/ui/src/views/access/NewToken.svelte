@@ -11,13 +11,18 @@
   let { title = "New join token", close }: { title?: string; close: () => void } = $props();
 
   let name = $state("");
-  let watcher = $state(false);
-  let seconds = $state(3600);
-  let uses = $state<number | null>(null);
+  let isWatcher = $state(false);
+  let validSeconds = $state(3600);
+  let maxUses = $state<number | null>(null);
   let token = $state.raw<JoinToken & { Command: string }>();
 
   async function create() {
-    const body = { Name: name.trim() || undefined, Role: watcher ? "Watcher" : "Member", ValidForSec: seconds, MaxUses: uses ?? undefined };
+    const body = {
+      Name: name.trim() || undefined,
+      Role: isWatcher ? "Watcher" : "Member",
+      ValidForSec: validSeconds,
+      MaxUses: maxUses ?? undefined,
+    };
     token = await post("admin/join-tokens", { body });
   }
 </script>
@@ -34,7 +39,7 @@
     </label>
     <label class="field">
       <span>Valid for</span>
-      <select class="input" bind:value={seconds}>
+      <select class="input" bind:value={validSeconds}>
         <option value={600}>10 minutes</option>
         <option value={3600}>1 hour</option>
         <option value={86_400}>1 day</option>
@@ -42,8 +47,8 @@
     </label>
     <label class="field">
       <span>Number of nodes</span>
-      <input class="input" type="number" min="1" step="1" placeholder="No limit" bind:value={uses} />
+      <input class="input" type="number" min="1" step="1" placeholder="No limit" bind:value={maxUses} />
     </label>
-    <label class="check"><input type="checkbox" bind:checked={watcher} /> Watcher: holds databases, but does not vote</label>
+    <label class="check"><input type="checkbox" bind:checked={isWatcher} /> Watcher: holds databases, but does not vote</label>
   </FormDialog>
 {/if}

@@ -2,20 +2,20 @@
 <script lang="ts">
   import { put } from "../../lib/api";
   import { notifySuccess } from "../../lib/notifications.svelte";
-  import { grantOf } from "./access";
+  import { toGrant } from "./access";
   import FormDialog from "../../components/FormDialog.svelte";
   import GrantFields from "./GrantFields.svelte";
 
   let { close }: { close: () => void } = $props();
 
-  const BYTES_MAX = 256 << 10; // ten times the size of a long certificate chain
+  const FILE_BYTES_MAX = 256 << 10; // ten times the size of a long certificate chain
 
   let file = $state.raw<File>();
   let name = $state("");
   let password = $state("");
-  let grant = $state(grantOf());
+  let grant = $state(toGrant());
 
-  function choose(selected?: File) {
+  function selectFile(selected?: File) {
     file = selected;
     name ||= selected?.name.replace(/\.[^.]*$/, "").slice(0, 64) ?? "";
   }
@@ -23,7 +23,7 @@
   // readBase64 returns the content of a file in Base64. The private key in a PEM file is stripped,
   // so it never leaves the browser.
   async function readBase64(file: File) {
-    if (file.size > BYTES_MAX) throw new Error(`${file.name} is too large for a certificate. Choose a PEM, DER or PFX file.`);
+    if (file.size > FILE_BYTES_MAX) throw new Error(`${file.name} is too large for a certificate. Choose a PEM, DER or PFX file.`);
     const raw = Array.from(new Uint8Array(await file.arrayBuffer()), (byte) => String.fromCharCode(byte)).join("");
     if (!raw.includes("-----BEGIN ")) return btoa(raw);
     const certificates = raw.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
@@ -33,7 +33,7 @@
 
   async function upload() {
     const Name = name.trim();
-    await put("admin/certificates", { body: { Name, Certificate: await readBase64(file!), Password: password, ...grantOf(grant) } });
+    await put("admin/certificates", { body: { Name, Certificate: await readBase64(file!), Password: password, ...toGrant(grant) } });
     notifySuccess(`Certificate ${Name} registered.`);
     close();
   }
@@ -42,7 +42,7 @@
 <FormDialog title="Upload certificate" submitLabel="Upload" ready={file !== undefined && name.trim() !== ""} onSubmit={upload} {close}>
   <label class="field">
     <span>Certificate file (PEM, DER or PFX)</span>
-    <input type="file" onchange={(event) => choose(event.currentTarget.files?.[0])} />
+    <input type="file" onchange={(event) => selectFile(event.currentTarget.files?.[0])} />
   </label>
   {#if /\.(pfx|p12)$/i.test(file?.name ?? "")}
     <label class="field"><span>PFX password</span><input class="input" type="password" bind:value={password} autocomplete="off" /></label>

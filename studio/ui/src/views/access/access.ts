@@ -30,14 +30,14 @@ export interface JoinToken {
 }
 
 export const DAY_MS = 86_400_000;
-export const SOON_DAYS = 30; // enough time to issue and deploy a replacement
+export const EXPIRY_WARNING_DAYS = 30; // enough time to issue and deploy a replacement
 export const VISIBLE_MAX = 100; // rows per list; a cluster may have thousands
 
 // msUntil returns the milliseconds until a server timestamp. A timestamp of null means never, and
 // gives Infinity.
 export const msUntil = (notAfter: string | null) => (notAfter === null ? Infinity : parseTimestamp(notAfter) - Date.now());
 
-export const expiresSoon = (notAfter: string | null) => msUntil(notAfter) < SOON_DAYS * DAY_MS;
+export const expiresSoon = (notAfter: string | null) => msUntil(notAfter) < EXPIRY_WARNING_DAYS * DAY_MS;
 
 // formatTimeLeft returns text such as "in 59 min" or "in 9 days".
 export function formatTimeLeft(ms: number): string {
@@ -50,11 +50,11 @@ export function formatTimeLeft(ms: number): string {
 // expires.
 export const expiryAfterDays = (days: number) => (days ? new Date(Date.now() + days * DAY_MS).toISOString() : undefined);
 
-// grantOf returns the permission properties for a request. Only the clearance ValidUser has
+// toGrant returns the permission properties for a request. Only the clearance ValidUser has
 // per-database permissions.
-export const grantOf = (g?: Grant): Grant => ({
-  SecurityClearance: g?.SecurityClearance ?? "ValidUser",
-  Permissions: g?.SecurityClearance === "ValidUser" ? { ...g.Permissions } : {},
+export const toGrant = (grant?: Grant): Grant => ({
+  SecurityClearance: grant?.SecurityClearance ?? "ValidUser",
+  Permissions: grant?.SecurityClearance === "ValidUser" ? { ...grant.Permissions } : {},
 });
 
 // findReplaced returns the certificates for which a newer, valid certificate with the same name
@@ -74,15 +74,15 @@ export function summarizeExpirations(certificates: Certificate[], keys: ApiKey[]
     ...certificates.filter((c) => !replaced.has(c)).map((c) => ({ name: c.Name, ms: msUntil(c.NotAfter) })),
     ...keys.filter((k) => !coveredAccounts.has(k.Account)).map((k) => ({ name: `${k.Account} / ${k.Name}`, ms: msUntil(k.NotAfter) })),
   ]
-    .filter(({ ms }) => ms < SOON_DAYS * DAY_MS)
+    .filter(({ ms }) => ms < EXPIRY_WARNING_DAYS * DAY_MS)
     .sort((a, b) => a.ms - b.ms);
   if (expiring.length === 0) {
     const text = `The cluster accepts ${pluralize(certificates.filter((c) => msUntil(c.NotAfter) > 0).length, "certificate")} and ${pluralize(keys.filter((k) => msUntil(k.NotAfter) > 0).length, "API key")}.`;
-    return { good: true, title: `No one's access expires in the next ${SOON_DAYS} days`, text };
+    return { good: true, title: `No one's access expires in the next ${EXPIRY_WARNING_DAYS} days`, text };
   }
   const expired = expiring.filter(({ ms }) => ms <= 0).length;
   const soon = expiring.slice(expired);
-  const when = soon.length === 1 ? `expires ${formatTimeLeft(soon[0]!.ms)}` : `expire within ${SOON_DAYS} days`;
+  const when = soon.length === 1 ? `expires ${formatTimeLeft(soon[0]!.ms)}` : `expire within ${EXPIRY_WARNING_DAYS} days`;
   const title = !expired
     ? `${pluralize(soon.length, "credential")} ${when}`
     : `${pluralize(expired, "credential has", "credentials have")} expired${soon.length ? `, and ${soon.length} ${when}` : ""}`;

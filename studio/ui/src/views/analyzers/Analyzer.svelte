@@ -9,12 +9,12 @@
   const loading = $derived((void name, loadAnalyzers(currentRoute.database)));
 </script>
 
-{#await loading then all}
-  {@const analyzer = all.find((a) => sameName(a.Name, name))}
+{#await loading then analyzers}
+  {@const analyzer = analyzers.find((a) => sameName(a.Name, name))}
   {#if name && !analyzer}
     <p class="body">There is no analyzer “{name}”. <a href={link("analyzers")}>Go to analyzers</a></p>
   {:else}
-    {#key all}<AnalyzerEditor {analyzer} {all} />{/key}
+    {#key analyzers}<AnalyzerEditor {analyzer} all={analyzers} />{/key}
   {/if}
 {:catch e}
   <ErrorMessage error={e} />

@@ -16,7 +16,7 @@
 
   let props: { analyzer: Analyzer | undefined; all: Analyzer[] } = $props();
 
-  // the parent recreates this component for another analyzer
+  // The parent recreates this component for another analyzer.
   const { analyzer, all } = untrack(() => ({ ...props }));
   const database = currentRoute.database;
   const DEBOUNCE_MS = 250; // delay after a keystroke before the server is queried
@@ -24,9 +24,9 @@
 
   let name = $state(analyzer?.Name ?? "");
   let code = $state(analyzer?.Code ?? DEFAULT_CODE);
-  let saved = $state(analyzer?.Code ?? DEFAULT_CODE);
+  let savedCode = $state(analyzer?.Code ?? DEFAULT_CODE);
   let serverWide = $state(analyzer?.ServerWide ?? false);
-  let text = $state("The waiters were serving Crème Brûlée at 2 cafés");
+  let sampleText = $state("The waiters were serving Crème Brûlée at 2 cafés");
   let result = $state.raw<{ Terms: string[]; Truncated: boolean } | null>(null);
   let validationError = $state.raw<unknown>(null); // an error in the code or the sample text
   let saveError = $state(""); // the error of the last save
@@ -34,7 +34,7 @@
   let deleting = $state(false);
 
   const editable = $derived(analyzer ? mayChange(analyzer) : may("admin"));
-  const changed = $derived(code !== saved || (!analyzer && name !== ""));
+  const changed = $derived(code !== savedCode || (!analyzer && name !== ""));
   // A database's own analyzer may shadow a server-wide one, but no analyzer must be overwritten by
   // accident.
   const duplicate = $derived(analyzer ? undefined : all.find((a) => sameName(a.Name, name.trim()) && (serverWide || !a.ServerWide)));
@@ -47,7 +47,7 @@
   guardUnsaved(() => editable && changed);
 
   $effect(() => {
-    const body = { Name: name.trim(), Code: code, Text: text };
+    const body = { Name: name.trim(), Code: code, Text: sampleText };
     const controller = new AbortController();
     saveError = "";
     const timer = setTimeout(
@@ -66,22 +66,22 @@
 
   async function save() {
     if (busy || !editable || !changed || duplicate || !name.trim()) return;
-    const sent = { Name: name.trim(), Code: code };
+    const request = { Name: name.trim(), Code: code };
     busy = true;
     try {
-      await put(analyzersPath(database, serverWide), { body: { Analyzers: [sent] } });
-      saved = sent.Code;
+      await put(analyzersPath(database, serverWide), { body: { Analyzers: [request] } });
+      savedCode = request.Code;
       notifySuccess(
-        `Analyzer ${sent.Name} saved.${analyzer?.indexes.length ? ` Rebuilding ${pluralize(analyzer.indexes.length, "index", "indexes")}.` : ""}`,
+        `Analyzer ${request.Name} saved.${analyzer?.indexes.length ? ` Rebuilding ${pluralize(analyzer.indexes.length, "index", "indexes")}.` : ""}`,
       );
-      if (!analyzer) leave(link("analyzer", { name: sent.Name }));
+      if (!analyzer) navigateUnguarded(link("analyzer", { name: request.Name }));
     } catch (e) {
       saveError = errorText(e);
     }
     busy = false;
   }
 
-  function leave(to: string) {
+  function navigateUnguarded(to: string) {
     guardUnsaved(undefined);
     navigate(to);
   }
@@ -139,7 +139,7 @@
       </section>
       <section class="card">
         <h2>Test</h2>
-        <textarea class="input" rows="4" aria-label="Text to analyze" bind:value={text}></textarea>
+        <textarea class="input" rows="4" aria-label="Text to analyze" bind:value={sampleText}></textarea>
         {#if result}
           <h3 role="status">
             {result.Truncated ? `First ${formatCount(result.Terms.length)} terms` : pluralize(result.Terms.length, "term")}
@@ -153,7 +153,11 @@
   </div>
 </form>
 
-{#if deleting}<DeleteAnalyzer analyzer={analyzer!} onDeleted={() => leave(link("analyzers"))} close={() => (deleting = false)} />{/if}
+{#if deleting}<DeleteAnalyzer
+    analyzer={analyzer!}
+    onDeleted={() => navigateUnguarded(link("analyzers"))}
+    close={() => (deleting = false)}
+  />{/if}
 
 <style>
   .path,

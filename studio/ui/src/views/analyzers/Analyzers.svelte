@@ -8,13 +8,13 @@
   import { loadAnalyzers, mayChange, describeSteps, type Analyzer } from "./analyzers";
   import DeleteAnalyzer from "./DeleteAnalyzer.svelte";
 
-  let list = $state.raw<Analyzer[] | null>(null);
+  let analyzers = $state.raw<Analyzer[] | null>(null);
   let deleting = $state.raw<Analyzer | null>(null);
   let failure = $state<unknown>(null);
 
   const load = () =>
     loadAnalyzers(currentRoute.database).then(
-      (found) => ([list, failure] = [found, null]),
+      (loaded) => ([analyzers, failure] = [loaded, null]),
       (e) => (failure = e),
     );
   void load();
@@ -29,25 +29,31 @@
     {/if}
   </div>
   {#if failure}<ErrorMessage error={failure} retry={load} />{/if}
-  {#if list?.length}
+  {#if analyzers?.length}
     <div class="body tight">
       <table class="plain">
         <thead>
           <tr><th>Name</th><th>Defined for</th><th>Steps</th><th>Used by</th><th><span class="hidden-text">Delete</span></th></tr>
         </thead>
         <tbody>
-          {#each list as a (a.Name)}
+          {#each analyzers as analyzer (analyzer.Name)}
             <tr>
-              <td><a href={link("analyzer", { name: a.Name })}><b>{a.Name}</b></a></td>
-              <td>{a.ServerWide ? "All databases" : "This database"}</td>
-              <td>{describeSteps(a.Code)}</td>
+              <td><a href={link("analyzer", { name: analyzer.Name })}><b>{analyzer.Name}</b></a></td>
+              <td>{analyzer.ServerWide ? "All databases" : "This database"}</td>
+              <td>{describeSteps(analyzer.Code)}</td>
               <td>
-                {#each a.indexes as name, i (name)}{i ? ", " : ""}<a href={link("index", { name })}>{name}</a>{:else}<span class="soft">
+                {#each analyzer.indexes as name, i (name)}{i ? ", " : ""}<a href={link("index", { name })}>{name}</a>{:else}<span
+                    class="soft"
+                  >
                     No index
                   </span>{/each}
               </td>
               <td class="buttons">
-                {#if mayChange(a)}<button class="button bare danger" aria-label="Delete {a.Name}" onclick={() => (deleting = a)}>
+                {#if mayChange(analyzer)}<button
+                    class="button bare danger"
+                    aria-label="Delete {analyzer.Name}"
+                    onclick={() => (deleting = analyzer)}
+                  >
                     Delete
                   </button>{/if}
               </td>
@@ -56,7 +62,7 @@
         </tbody>
       </table>
     </div>
-  {:else if list}
+  {:else if analyzers}
     <p class="body">
       No custom analyzers yet. An analyzer splits text into the terms that full-text search finds. Define one when you need other stop
       words, stemming, or a search that ignores accents.

@@ -18,8 +18,9 @@ export async function loadAnalyzers(database: string): Promise<Analyzer[]> {
     get<{ Analyzers: Analyzer[] }>(databasePath(database, "analyzers")),
     get<{ Results: Definition[] }>(databasePath(database, "indexes")),
   ]);
-  const uses = (d: Definition, name: string) => Object.values(d.Fields ?? {}).some((field) => sameName(field?.Analyzer ?? "", name));
-  return Analyzers.map((a) => ({ ...a, indexes: Results.filter((d) => uses(d, a.Name)).map((d) => d.Name) }));
+  const usesAnalyzer = (d: Definition, name: string) =>
+    Object.values(d.Fields ?? {}).some((field) => sameName(field?.Analyzer ?? "", name));
+  return Analyzers.map((a) => ({ ...a, indexes: Results.filter((d) => usesAnalyzer(d, a.Name)).map((d) => d.Name) }));
 }
 
 // analyzersPath returns the API path for saving and deleting an analyzer.
@@ -28,7 +29,7 @@ export const analyzersPath = (database: string, serverWide: boolean) =>
 
 export const mayChange = (a: Analyzer) => may(a.ServerWide ? "operator" : "admin");
 
-export const remove = (database: string, a: Analyzer) => del(analyzersPath(database, a.ServerWide), { query: { name: a.Name } });
+export const deleteAnalyzer = (database: string, a: Analyzer) => del(analyzersPath(database, a.ServerWide), { query: { name: a.Name } });
 
 export const isJsonDefinition = (code: string) => /^\s*(\{|$)/.test(code);
 

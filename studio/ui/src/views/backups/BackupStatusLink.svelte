@@ -8,17 +8,21 @@
   import { may } from "../../lib/session.svelte";
   import { backupWarningLabel, type Database } from "../../lib/state.svelte";
 
-  let { database: d }: { database: Database } = $props();
+  let { database }: { database: Database } = $props();
 
   const text = $derived(
-    backupWarningLabel(d) ||
-      (d.Backup.LastProven ? `Proven ${formatAgo(d.Backup.LastProven)}` : d.Backup.HasSchedule ? "Not proven yet" : "No backup"),
+    backupWarningLabel(database) ||
+      (database.Backup.LastProven
+        ? `Proven ${formatAgo(database.Backup.LastProven)}`
+        : database.Backup.HasSchedule
+          ? "Not proven yet"
+          : "No backup"),
   );
 </script>
 
-{#if may("admin", d.Name) && !d.Disabled}
-  <a class={d.Backup.Warning ? "warn" : "soft"} href={link("backups", {}, d.Name)} title={d.Backup.Warning}>{text}</a>
-{:else}<span class={d.Backup.Warning ? "warn" : "soft"} title={d.Backup.Warning}>{text}</span>{/if}
+{#if may("admin", database.Name) && !database.Disabled}
+  <a class={database.Backup.Warning ? "warn" : "soft"} href={link("backups", {}, database.Name)} title={database.Backup.Warning}>{text}</a>
+{:else}<span class={database.Backup.Warning ? "warn" : "soft"} title={database.Backup.Warning}>{text}</span>{/if}
 
 <style>
   a,

@@ -18,10 +18,10 @@
   import { refreshState } from "../../lib/state.svelte";
   import LiveIndicator from "../cluster/LiveIndicator.svelte";
   import {
-    earliest,
+    earliestTime,
     waitForBackupOperation,
     summarizeBackups,
-    lastBackup,
+    lastBackupTime,
     startAction,
     unprotectedDuration,
     ACTION_TITLES,
@@ -33,7 +33,7 @@
   import DatabaseRestorePoints from "./DatabaseRestorePoints.svelte";
   import RunningBackup from "./RunningBackup.svelte";
   import ScheduleSummary from "./ScheduleSummary.svelte";
-  import { KINDS, TARGETS } from "./targets";
+  import { TARGET_KINDS, TARGETS } from "./targets";
   import TargetStatus from "./TargetStatus.svelte";
   import TasksOffNotice from "./TasksOffNotice.svelte";
   import { formatLongDuration, parseTime, formatSince } from "./times";
@@ -41,61 +41,65 @@
   const database = currentRoute.database;
   const polled = new Polled<Status>(databasePath(database, "admin/backups"), undefined, 1000);
 
-  // the choices in the "Back up now" dialog
-  let dialog = $state<{ id: number; work: BackupAction } | null>(null);
+  // The choices in the "Back up now" dialog, or null while it is closed.
+  let dialog = $state<{ id: number; action: BackupAction } | null>(null);
 
   const status = $derived(polled.value);
   const now = $derived(status ? parseTime(status.Now) : 0);
   const schedules = $derived(status?.Tasks ?? []);
-  const enabled = $derived(schedules.filter((s) => !s.Disabled));
+  const enabledSchedules = $derived(schedules.filter((schedule) => !schedule.Disabled));
   const summary = $derived(status && summarizeBackups(database, status));
 
-  const stats = $derived.by((): KeyMetric[] => {
-    const [unprotectedMs] = schedules.flatMap((s) => s.Targets.flatMap((t) => unprotectedDuration(s, t, now) ?? [])).sort((a, b) => a - b);
-    const last = lastBackup(schedules);
-    const next = earliest(enabled.flatMap((s) => [s.NextFull, s.NextIncremental]));
-    const [drill] = schedules.flatMap((s) => s.Drills).sort((a, b) => parseTime(b.At) - parseTime(a.At));
+  const metrics = $derived.by((): KeyMetric[] => {
+    const [unprotectedMs] = schedules
+      .flatMap((schedule) => schedule.Targets.flatMap((t) => unprotectedDuration(schedule, t, now) ?? []))
+      .sort((a, b) => a - b);
+    const last = lastBackupTime(schedules);
+    const next = earliestTime(enabledSchedules.flatMap((schedule) => [schedule.NextFull, schedule.NextIncremental]));
+    const [lastDrill] = schedules.flatMap((schedule) => schedule.Drills).sort((a, b) => parseTime(b.At) - parseTime(a.At));
     return [
       { name: "Unprotected for", value: unprotectedMs === undefined ? "–" : formatLongDuration(unprotectedMs) },
       { name: "Last backup", value: last ? formatSince(last, now) : "Never" },
       {
         name: "Last restore drill",
-        value: drill ? formatSince(parseTime(drill.At), now) : "Never",
-        note: drill && (drill.Ok ? "passed" : "failed"),
-        warn: !drill?.Ok,
+        value: lastDrill ? formatSince(parseTime(lastDrill.At), now) : "Never",
+        note: lastDrill && (lastDrill.Ok ? "passed" : "failed"),
+        warn: !lastDrill?.Ok,
       },
       { name: "Next backup", value: !next ? "–" : next > now ? `in ${formatLongDuration(next - now)}` : "Due now" },
     ];
   });
 
-  // startWork resolves once the server has accepted the action. A notification reports the outcome,
-  // even if the user has left the view by then.
-  async function startWork(s: Schedule, work: BackupAction) {
-    const id = await startAction(database, s, work);
-    const label = `${ACTION_TITLES[work]} of ${database}`;
+  // startAndNotify resolves once the server has accepted the action. A notification reports the
+  // outcome, even if the user has left the view by then.
+  async function startAndNotify(schedule: Schedule, action: BackupAction) {
+    const id = await startAction(database, schedule, action);
+    const label = `${ACTION_TITLES[action]} of ${database}`;
     waitForBackupOperation(database, id).then(
       ({ Status, Result }) => {
         if (Status === "Faulted") notifyError(Result?.Message ?? "", `${label} failed`);
         else
-          notifySuccess(`${label} ${Status === "Canceled" ? "canceled" : work === "Drill" || work === "Verify" ? "passed" : "completed"}.`);
+          notifySuccess(
+            `${label} ${Status === "Canceled" ? "canceled" : action === "Drill" || action === "Verify" ? "passed" : "completed"}.`,
+          );
       },
-      (e) => notifyError(e, `Couldn't follow the ${ACTION_TITLES[work].toLowerCase()} of ${database}`),
+      (e) => notifyError(e, `Couldn't follow the ${ACTION_TITLES[action].toLowerCase()} of ${database}`),
     );
     await polled.refresh();
   }
 
-  const run = (s: Schedule) => (work: BackupAction) =>
-    startWork(s, work).catch((e) => notifyError(e, `Couldn't start the ${ACTION_TITLES[work].toLowerCase()}`));
+  const actionRunner = (schedule: Schedule) => (action: BackupAction) =>
+    startAndNotify(schedule, action).catch((e) => notifyError(e, `Couldn't start the ${ACTION_TITLES[action].toLowerCase()}`));
 
-  async function changed() {
+  async function refresh() {
     void refreshState(); // update the warning in the status bar
     await polled.refresh();
   }
 
   async function backUp() {
-    await startWork(
-      schedules.find((s) => s.TaskId === dialog!.id)!,
-      dialog!.work,
+    await startAndNotify(
+      schedules.find((schedule) => schedule.TaskId === dialog!.id)!,
+      dialog!.action,
     );
     dialog = null;
   }
@@ -107,9 +111,9 @@
       {#if schedules.length}
         <button
           class="button main"
-          disabled={enabled.length === 0}
-          title={enabled.length ? undefined : "Enable a schedule first"}
-          onclick={() => (dialog = { id: enabled[0]!.TaskId, work: "Full" })}
+          disabled={enabledSchedules.length === 0}
+          title={enabledSchedules.length ? undefined : "Enable a schedule first"}
+          onclick={() => (dialog = { id: enabledSchedules[0]!.TaskId, action: "Full" })}
         >
           <Archive size={15} /> Back up now
         </button>
@@ -128,29 +132,31 @@
             save. After it, a restore drill proves that it can be restored.
           </p>
           <p class="kinds">
-            {#each KINDS as target (target)}<a class="button" href={link("backup-schedule", { target })}>{TARGETS[target].title}</a>{/each}
+            {#each TARGET_KINDS as target (target)}<a class="button" href={link("backup-schedule", { target })}>
+                {TARGETS[target].title}
+              </a>{/each}
           </p>
         </section>
       {:else}
         <StatusSummary {...summary} />
         {#each status.Warnings.slice(1).filter((w) => w.Text !== summary.text) as w}<p class="more warn">{w.Text}</p>{/each}
-        <KeyMetrics metrics={stats} />
-        {#each schedules as s (s.TaskId)}
-          {#if s.Running}<RunningBackup {database} name={s.Name} running={s.Running} {now} />{/if}
+        <KeyMetrics {metrics} />
+        {#each schedules as schedule (schedule.TaskId)}
+          {#if schedule.Running}<RunningBackup {database} name={schedule.Name} running={schedule.Running} {now} />{/if}
         {/each}
         {#if may("operator")}<DatabaseRestorePoints {database} {schedules} {now} />
         {:else}<p class="soft">Restoring requires the clearance Operator.</p>{/if}
-        {#each schedules as s (s.TaskId)}
-          <section class="schedule" aria-label={s.Name}>
+        {#each schedules as schedule (schedule.TaskId)}
+          <section class="schedule" aria-label={schedule.Name}>
             <h2>
-              {s.Name}
-              {#if s.Disabled}<span class="tag">Disabled</span>{/if}
+              {schedule.Name}
+              {#if schedule.Disabled}<span class="tag">Disabled</span>{/if}
             </h2>
             <div class="stack">
-              <TargetStatus schedule={s} {now} run={run(s)} />
-              <Drills schedule={s} {now} run={run(s)} />
+              <TargetStatus {schedule} {now} run={actionRunner(schedule)} />
+              <Drills {schedule} {now} run={actionRunner(schedule)} />
             </div>
-            <ScheduleSummary {database} schedule={s} {now} onChange={changed} />
+            <ScheduleSummary {database} {schedule} {now} onChange={refresh} />
           </section>
         {/each}
       {/if}
@@ -160,19 +166,19 @@
 
 {#if dialog}
   <FormDialog title="Back up {database} now" submitLabel="Start backup" onSubmit={backUp} close={() => (dialog = null)}>
-    {#if enabled.length > 1}
+    {#if enabledSchedules.length > 1}
       <label class="field">
         <span>Schedule</span>
         <select class="input" bind:value={dialog.id}>
-          {#each enabled as s (s.TaskId)}<option value={s.TaskId}>{s.Name}</option>{/each}
+          {#each enabledSchedules as schedule (schedule.TaskId)}<option value={schedule.TaskId}>{schedule.Name}</option>{/each}
         </select>
       </label>
     {/if}
     <label class="check">
-      <input type="radio" name="work" value="Full" bind:group={dialog.work} /> Full <span class="soft">All data</span>
+      <input type="radio" name="work" value="Full" bind:group={dialog.action} /> Full <span class="soft">All data</span>
     </label>
     <label class="check">
-      <input type="radio" name="work" value="Incremental" bind:group={dialog.work} /> Incremental
+      <input type="radio" name="work" value="Incremental" bind:group={dialog.action} /> Incremental
       <span class="soft">What has changed since the last backup</span>
     </label>
   </FormDialog>

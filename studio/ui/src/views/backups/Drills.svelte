@@ -7,27 +7,29 @@
   import { TARGETS } from "./targets";
   import { formatLocal, parseTime, formatSince, withLocalTimes } from "./times";
 
-  let { schedule: s, now, run }: { schedule: Schedule; now: number; run: (work: BackupAction) => void } = $props();
+  let { schedule, now, run }: { schedule: Schedule; now: number; run: (action: BackupAction) => void } = $props();
 </script>
 
 <Card title="Restore drills">
   {#snippet tools()}
-    <button class="button" disabled={s.Disabled || !!s.Running || !s.LastFull} onclick={() => run("Drill")}>Run a drill</button>
+    <button class="button" disabled={schedule.Disabled || !!schedule.Running || !schedule.LastFull} onclick={() => run("Drill")}>
+      Run a drill
+    </button>
   {/snippet}
-  {#if s.Drills.length}
+  {#if schedule.Drills.length}
     <HorizontalScroll>
       <table class="plain">
         <thead><tr><th>When</th><th class="optional">Target</th><th>Result</th><th class="number optional">Took</th></tr></thead>
         <tbody>
-          {#each s.Drills as d}
+          {#each schedule.Drills as drill}
             <tr>
-              <td class="when" title={formatLocal(parseTime(d.At))}>{formatSince(parseTime(d.At), now)}</td>
-              <td class="optional">{TARGETS[d.Target]?.title}</td>
+              <td class="when" title={formatLocal(parseTime(drill.At))}>{formatSince(parseTime(drill.At), now)}</td>
+              <td class="optional">{TARGETS[drill.Target]?.title}</td>
               <td class="result">
-                <span class={d.Ok ? "good" : "bad"}>{d.Ok ? "Passed:" : "Failed:"}</span>
-                {withLocalTimes(d.Error ?? d.Summary)}
+                <span class={drill.Ok ? "good" : "bad"}>{drill.Ok ? "Passed:" : "Failed:"}</span>
+                {withLocalTimes(drill.Error ?? drill.Summary)}
               </td>
-              <td class="number optional">{d.DurationInMs ? formatDuration(d.DurationInMs) : "–"}</td>
+              <td class="number optional">{drill.DurationInMs ? formatDuration(drill.DurationInMs) : "–"}</td>
             </tr>
           {/each}
         </tbody>

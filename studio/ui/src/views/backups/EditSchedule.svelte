@@ -9,26 +9,26 @@
   import { get, databasePath } from "../../lib/api";
   import { link, currentRoute } from "../../lib/router.svelte";
   import type { Status } from "./backups";
-  import { recommendedDefinition, SERVER_WIDE, type Definition } from "./definition";
+  import { recommendedDefinition, SERVER_WIDE_PATH, type Definition } from "./definition";
   import ScheduleEditor from "./ScheduleEditor.svelte";
-  import { KINDS } from "./targets";
+  import { TARGET_KINDS } from "./targets";
 
   const database = currentRoute.database;
   const id = $derived(Number(currentRoute.query.id ?? 0));
 
   async function loadSchedules(): Promise<Definition[]> {
-    if (!database) return (await get(`${SERVER_WIDE}/tasks`, { query: { type: "Backup" } })).Results;
+    if (!database) return (await get(`${SERVER_WIDE_PATH}/tasks`, { query: { type: "Backup" } })).Results;
     const { Tasks } = await get<Status>(databasePath(database, "admin/backups"));
     return Tasks.filter((s) => !s.ServerWide).map((s) => ({ ...s.Definition, TaskId: s.TaskId, Name: s.Name, Disabled: s.Disabled }));
   }
 
   async function load(): Promise<Definition | undefined> {
-    const target = KINDS.find((kind) => kind === currentRoute.query.target) ?? "Local";
-    const list = await loadSchedules();
-    if (id) return list.find((d) => d.TaskId === id);
+    const target = TARGET_KINDS.find((kind) => kind === currentRoute.query.target) ?? "Local";
+    const schedules = await loadSchedules();
+    if (id) return schedules.find((d) => d.TaskId === id);
     let Name = "Main";
-    for (let i = 2; list.some((d) => d.Name.toLowerCase() === Name.toLowerCase()); i++) Name = `Schedule ${i}`;
-    usedNames = list.map((d) => d.Name);
+    for (let i = 2; schedules.some((d) => d.Name.toLowerCase() === Name.toLowerCase()); i++) Name = `Schedule ${i}`;
+    usedNames = schedules.map((d) => d.Name);
     return { ...recommendedDefinition(target), Name };
   }
 
@@ -37,8 +37,8 @@
 
 {#key id}
   <!-- The load is untracked, because loading again would discard the user's input. -->
-  {#await untrack(load) then before}
-    {#if before}<ScheduleEditor {database} original={before} {usedNames} />
+  {#await untrack(load) then original}
+    {#if original}<ScheduleEditor {database} {original} {usedNames} />
     {:else}<p>This schedule doesn't exist. <a href={link("backups")}>Go to backups</a></p>{/if}
   {:catch e}<ErrorMessage error={e} />{/await}
 {/key}

@@ -16,7 +16,7 @@
     taskId: number; // the task whose stored secrets the test uses
   } = $props();
 
-  let tested = $state.raw({ request: "", location: "", error: "" });
+  let lastTest = $state.raw({ request: "", location: "", error: "" });
   let busy = $state(false);
 
   const body = $derived(JSON.stringify({ TaskId: taskId, [settingsKey(kind)]: { ...normalizeSettings(kind, settings), Disabled: false } }));
@@ -27,9 +27,9 @@
     busy = true;
     try {
       const [{ Location, Error }] = (await post(testPath, { body: JSON.parse(request) })).Targets;
-      tested = { request, location: Location, error: Error ?? "" };
+      lastTest = { request, location: Location, error: Error ?? "" };
     } catch (e) {
-      tested = { request, location: "", error: errorMessage(e) };
+      lastTest = { request, location: "", error: errorMessage(e) };
     }
     busy = false;
   }
@@ -47,8 +47,8 @@
       An error stays visible while the user corrects the settings, because it may contain the
       fingerprint that they need.
     -->
-    <p role="status" class={tested.error ? "bad" : "good"}>
-      {#if !busy}{tested.error || (tested.request === body ? `${tested.location} works.` : "")}{/if}
+    <p role="status" class={lastTest.error ? "bad" : "good"}>
+      {#if !busy}{lastTest.error || (lastTest.request === body ? `${lastTest.location} works.` : "")}{/if}
     </p>
   </div>
 </fieldset>

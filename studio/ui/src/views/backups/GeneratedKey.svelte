@@ -3,7 +3,7 @@
   has to confirm that they saved it.
 -->
 <script lang="ts" module>
-  export const newKey = () => btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(32))));
+  export const generateKey = () => btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(32))));
   export const KEY_PATTERN = "\\s*[A-Za-z0-9+\\/]{43}=\\s*";
 </script>
 

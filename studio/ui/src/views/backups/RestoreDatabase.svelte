@@ -8,66 +8,66 @@
   import { link } from "../../lib/router.svelte";
   import { findDatabase, refreshDatabases } from "../../lib/state.svelte";
   import ReplicasField from "../databases/ReplicasField.svelte";
-  import GeneratedKey, { newKey } from "./GeneratedKey.svelte";
+  import GeneratedKey, { generateKey } from "./GeneratedKey.svelte";
   import type { ResolvedPoint, BackupSource } from "./points";
   import type { RestorePlan, StartedRestore } from "./restore";
   import { formatLocal } from "./times";
 
   let {
-    from,
-    original,
-    choice,
+    source,
+    originalName,
+    point,
     plan = $bindable(),
-  }: { from: BackupSource; original: string; choice: ResolvedPoint; plan?: RestorePlan } = $props();
+  }: { source: BackupSource; originalName: string; point: ResolvedPoint; plan?: RestorePlan } = $props();
 
-  let typed = $state(untrack(freeName));
+  let nameInput = $state(untrack(unusedName));
   let encryption = $state<"same" | "new" | "none">("same");
   let keySaved = $state(false);
   let replicas = $state<number>();
 
-  const key = newKey();
-  const name = $derived(typed.trim());
+  const key = generateKey();
+  const name = $derived(nameInput.trim());
   const isTaken = $derived(!!findDatabase(name));
 
   $effect(() => {
     plan = { submitLabel: "Restore database", ready: name !== "" && !isTaken && !!replicas && (encryption !== "new" || keySaved), start };
   });
 
-  function freeName() {
-    if (!findDatabase(original)) return original;
-    const base = `${original}-${choice.at ? formatLocal(choice.at).slice(11, 16).replace(":", "") : "restored"}`;
-    let free = base;
-    for (let i = 2; findDatabase(free); i++) free = `${base}-${i}`;
-    return free;
+  function unusedName() {
+    if (!findDatabase(originalName)) return originalName;
+    const base = `${originalName}-${point.at ? formatLocal(point.at).slice(11, 16).replace(":", "") : "restored"}`;
+    let candidate = base;
+    for (let i = 2; findDatabase(candidate); i++) candidate = `${base}-${i}`;
+    return candidate;
   }
 
   async function start(): Promise<StartedRestore> {
     const DatabaseName = name;
     const encryptionOptions = { same: {}, new: { Encrypted: true, EncryptionKey: key }, none: { Encrypted: false } }[encryption];
     const { OperationId } = await post("admin/restore/database", {
-      body: { ...from, ...encryptionOptions, DatabaseName, ReplicationFactor: replicas },
+      body: { ...source, ...encryptionOptions, DatabaseName, ReplicationFactor: replicas },
     });
-    const open = { text: "Open database", to: link("documents", {}, DatabaseName) };
-    const end = waitForOperation("", OperationId)
+    const resultLink = { text: "Open database", to: link("documents", {}, DatabaseName) };
+    const completion = waitForOperation("", OperationId)
       .finally(() => refreshDatabases().catch(() => {})) // the next poll may succeed
-      .then((r) => {
-        const point = formatTime(r.Time) + (r.Transaction ? `, transaction ${formatCount(r.Transaction)}` : "");
-        const tasksOffNotes = r.TasksOff?.length ? [`These tasks are off until you resume them: ${r.TasksOff.join(", ")}.`] : [];
+      .then((result) => {
+        const point = formatTime(result.Time) + (result.Transaction ? `, transaction ${formatCount(result.Transaction)}` : "");
+        const tasksOffNotes = result.TasksOff?.length ? [`These tasks are off until you resume them: ${result.TasksOff.join(", ")}.`] : [];
         return {
-          text: `${DatabaseName} restored with ${pluralize(r.Documents, "document")}.`,
-          notes: [`It is ${r.SourceDatabase} as of ${point}.`, ...tasksOffNotes, ...(r.Notes ?? [])],
+          text: `${DatabaseName} restored with ${pluralize(result.Documents, "document")}.`,
+          notes: [`It is ${result.SourceDatabase} as of ${point}.`, ...tasksOffNotes, ...(result.Notes ?? [])],
         };
       });
-    end.then(
-      ({ text }) => notifySuccess(text, open),
+    completion.then(
+      ({ text }) => notifySuccess(text, resultLink),
       (e) => notifyError(e, `Restore of ${DatabaseName}`),
     );
-    return { operation: OperationId, end, open };
+    return { operationId: OperationId, completion, resultLink };
   }
 </script>
 
 <div class="fields">
-  <label class="field"><span>New database</span><input class="input" autocomplete="off" spellcheck="false" bind:value={typed} /></label>
+  <label class="field"><span>New database</span><input class="input" autocomplete="off" spellcheck="false" bind:value={nameInput} /></label>
   <label class="field">
     <span>Encryption at rest</span>
     <select class="input" bind:value={encryption}>
@@ -81,7 +81,7 @@
 {#if isTaken}<p class="warn">{name} exists. A restore never overwrites a database: choose another name.</p>{/if}
 {#if encryption === "new"}<GeneratedKey {key} consequence="you can't read the data on another machine" bind:saved={keySaved} />{/if}
 <p class="note">
-  {#if findDatabase(original)}<b>{original} itself doesn't change.</b>{/if}
+  {#if findDatabase(originalName)}<b>{originalName} itself doesn't change.</b>{/if}
   The new database starts with its tasks off, so that nothing expires or is sent twice.
 </p>
 

@@ -26,9 +26,9 @@
   let failure = $state("");
   let busy = $state(false);
 
-  const from = untrack(() => ({ ...lane.source, ...choice.request }));
+  const source = untrack(() => ({ ...lane.source, ...choice.request }));
   const hasDatabases = $derived(server.databases?.some(isOpen));
-  const operation = $derived(operations.list.find((o) => o.database === "" && o.Id === started?.operation && isRunning(o)));
+  const operation = $derived(operations.list.find((o) => o.database === "" && o.Id === started?.operationId && isRunning(o)));
 
   async function submit() {
     if (busy || !plan?.ready) return;
@@ -36,7 +36,7 @@
     failure = "";
     try {
       started = await plan.start();
-      outcome = await started?.end;
+      outcome = await started?.completion;
     } catch (e) {
       failure = errorMessage(e);
       started = undefined;
@@ -58,9 +58,9 @@
         <RadioOption name="what" value="document" bind:group={scope} title="One document">You see both versions first</RadioOption>
       </div>
     {/if}
-    {#if scope === "database"}<RestoreDatabase {from} original={lane.database} {choice} bind:plan />
+    {#if scope === "database"}<RestoreDatabase {source} originalName={lane.database} point={choice} bind:plan />
     {:else}
-      {#key scope}<RestoreDocuments {from} original={currentRoute.database || lane.database} {scope} bind:plan />{/key}
+      {#key scope}<RestoreDocuments {source} originalName={currentRoute.database || lane.database} {scope} bind:plan />{/key}
     {/if}
   </div>
   {#if outcome}
@@ -75,7 +75,7 @@
   {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
   {#snippet actions()}
     <button type="button" class="button" onclick={close}>{started ? "Close" : "Cancel"}</button>
-    {#if outcome && started}<a class="button main" href={started.open.to} onclick={close}>{started.open.text}</a>
+    {#if outcome && started}<a class="button main" href={started.resultLink.to} onclick={close}>{started.resultLink.text}</a>
     {:else if !started}<button type="submit" class="button main" disabled={busy || !plan?.ready}>
         {busy ? "Checking…" : plan?.submitLabel}
       </button>{/if}

@@ -17,11 +17,11 @@
   import type { RestorePlan, StartedRestore } from "./restore";
 
   let {
-    from,
-    original,
+    source,
+    originalName,
     scope,
     plan = $bindable(),
-  }: { from: BackupSource; original: string; scope: "document" | "collection"; plan?: RestorePlan } = $props();
+  }: { source: BackupSource; originalName: string; scope: "document" | "collection"; plan?: RestorePlan } = $props();
 
   const ROUTE = "admin/restore/documents";
   const LISTED_IDS_MAX = 5; // how many IDs the preview of a collection lists
@@ -35,11 +35,11 @@
   const databases = $derived((server.databases ?? []).filter(isOpen).map((d) => d.Name));
 
   let name = $state("");
-  let into = $state(untrack(() => (isOpen(findDatabase(original)) ? findDatabase(original)!.Name : databases[0]!)));
+  let targetDatabase = $state(untrack(() => (isOpen(findDatabase(originalName)) ? findDatabase(originalName)!.Name : databases[0]!)));
   let onlyMissing = $state(false);
   let lastPreview = $state.raw<Preview>();
 
-  const request = $derived({ ...(scope === "document" ? { Ids: [name] } : { Collection: name }), Into: into });
+  const request = $derived({ ...(scope === "document" ? { Ids: [name] } : { Collection: name }), Into: targetDatabase });
   const preview = $derived(lastPreview?.request === JSON.stringify(request) ? lastPreview : undefined);
 
   const isConflict = $derived(scope === "document" && preview?.documents[0]?.wasConflict);
@@ -63,41 +63,41 @@
   // The response is not read with JSON.parse, which would round the numbers in documents.
   async function loadPreview(): Promise<undefined> {
     const requestKey = JSON.stringify(request);
-    const all = rawProperties(await (await send("POST", ROUTE, { body: { ...from, ...request, Preview: true } })).text());
-    const version = (json = "null") => (json === "null" ? null : parseDocument(json));
-    const documents = rawElements(all.get("Documents")!)
+    const response = rawProperties(await (await send("POST", ROUTE, { body: { ...source, ...request, Preview: true } })).text());
+    const parseVersion = (json = "null") => (json === "null" ? null : parseDocument(json));
+    const documents = rawElements(response.get("Documents")!)
       .map((d) => rawProperties(d))
       .map((d) => ({
         id: displayValue(d.get("Id")),
-        backup: version(d.get("Backup")),
-        current: version(d.get("Current")),
+        backup: parseVersion(d.get("Backup")),
+        current: parseVersion(d.get("Current")),
         isConflict: d.get("CurrentInConflict") === "true",
         wasConflict: d.get("BackupInConflict") === "true",
       }));
-    lastPreview = { request: requestKey, total: Number(all.get("Total")), documents };
+    lastPreview = { request: requestKey, total: Number(response.get("Total")), documents };
   }
 
   async function start(): Promise<StartedRestore> {
-    const [restoredName, database] = [name, into];
-    const { OperationId } = await post(ROUTE, { body: { ...from, ...request, OnlyMissing: onlyMissing } });
-    const open =
+    const [restoredName, database] = [name, targetDatabase];
+    const { OperationId } = await post(ROUTE, { body: { ...source, ...request, OnlyMissing: onlyMissing } });
+    const resultLink =
       scope === "document"
         ? { text: "Open document", to: link("document", { id: restoredName }, database) }
         : { text: "Open collection", to: link("documents", { collection: restoredName }, database) };
-    const end = waitForOperation("", OperationId).then((r) => ({
-      text: `${pluralize(r.Restored, "document")} restored into ${database}.`,
+    const completion = waitForOperation("", OperationId).then((result) => ({
+      text: `${pluralize(result.Restored, "document")} restored into ${database}.`,
       notes: [
-        r.Unchanged && `Already the same as in the backup: ${formatCount(r.Unchanged)}.`,
-        r.Kept && `Left as they are, because they exist: ${formatCount(r.Kept)}.`,
-        r.Skipped && `Skipped, because they were in conflict or are the output of an index: ${formatCount(r.Skipped)}.`,
-        ...(r.Notes ?? []),
+        result.Unchanged && `Already the same as in the backup: ${formatCount(result.Unchanged)}.`,
+        result.Kept && `Left as they are, because they exist: ${formatCount(result.Kept)}.`,
+        result.Skipped && `Skipped, because they were in conflict or are the output of an index: ${formatCount(result.Skipped)}.`,
+        ...(result.Notes ?? []),
       ].filter(Boolean),
     }));
-    end.then(
-      ({ text }) => notifySuccess(text, open),
+    completion.then(
+      ({ text }) => notifySuccess(text, resultLink),
       (e) => notifyError(e, `Restore of ${restoredName}`),
     );
-    return { operation: OperationId, end, open };
+    return { operationId: OperationId, completion, resultLink };
   }
 </script>
 
@@ -117,7 +117,7 @@
   </datalist>
   <label class="field">
     <span>Into database</span>
-    <select class="input" bind:value={into}>
+    <select class="input" bind:value={targetDatabase}>
       {#each databases as d (d)}<option>{d}</option>{/each}
     </select>
   </label>

@@ -9,37 +9,37 @@
   import RestorePointPicker from "./RestorePointPicker.svelte";
   import TargetProblems from "./TargetProblems.svelte";
   import TargetFields from "./TargetFields.svelte";
-  import { normalizeSettings, KINDS, TARGETS, type TargetKind, type Settings } from "./targets";
+  import { normalizeSettings, TARGET_KINDS, TARGETS, type TargetKind, type Settings } from "./targets";
   import { formatLocal } from "./times";
 
   let kind = $state<TargetKind>("Local");
   let settings = $state<Record<TargetKind, Settings>>({ Local: {}, S3: {}, Azure: {}, Sftp: {} });
   let key = $state("");
-  let found = $state.raw<{ source: BackupSource; listing?: Listing; failure?: string }>();
+  let lastSearch = $state.raw<{ source: BackupSource; listing?: Listing; failure?: string }>();
   let busy = $state(false);
 
   const source = $derived.by((): BackupSource => {
-    const where = normalizeSettings(kind, settings[kind]);
+    const location = normalizeSettings(kind, settings[kind]);
     return {
       Type: kind,
-      ...(kind === "Local" ? { BackupLocation: where.FolderPath } : { Settings: where }),
+      ...(kind === "Local" ? { BackupLocation: location.FolderPath } : { Settings: location }),
       ...(key.trim() && { BackupEncryptionSettings: { EncryptionMode: "UseProvidedKey", Key: key.trim() } }),
     };
   });
   // The listing is discarded once the form describes a different target.
-  const listing = $derived(found?.source === source ? found.listing : undefined);
+  const listing = $derived(lastSearch?.source === source ? lastSearch.listing : undefined);
   const lanes = $derived(
     (listing?.lanes ?? [])
       .map((lane) => ({ ...lane, note: `Until ${formatLocal(newestPointTime(lane))}` }))
       .sort((a, b) => newestPointTime(b) - newestPointTime(a)),
   );
 
-  async function find() {
+  async function findBackups() {
     if (busy) return;
     const requested = source;
     busy = true;
-    found = undefined;
-    found = await listRestorePoints(requested).then(
+    lastSearch = undefined;
+    lastSearch = await listRestorePoints(requested).then(
       (listing) => ({ source: requested, listing }),
       (e) => ({ source: requested, failure: errorMessage(e) }),
     );
@@ -51,9 +51,9 @@
   <div class="body">
     <div class="stack">
       <Card title="Where are the backups?">
-        <form class="stack" onsubmit={(e) => (e.preventDefault(), find())}>
+        <form class="stack" onsubmit={(e) => (e.preventDefault(), findBackups())}>
           <div class="row" role="radiogroup" aria-label="Kind of target">
-            {#each KINDS as k (k)}<label class="check">
+            {#each TARGET_KINDS as k (k)}<label class="check">
                 <input type="radio" name="kind" value={k} bind:group={kind} />
                 {TARGETS[k].title}
               </label>{/each}
@@ -72,14 +72,14 @@
             />
           </label>
           <p><button class="button" class:main={lanes.length === 0}>{busy ? "Searching…" : "Find backups"}</button></p>
-          {#if found?.failure}<p class="bad" role="alert">{found.failure}</p>{/if}
+          {#if lastSearch?.failure}<p class="bad" role="alert">{lastSearch.failure}</p>{/if}
         </form>
       </Card>
       {#if listing}
         <RestorePointPicker
           {lanes}
           primary
-          empty={listing.problems.length
+          emptyText={listing.problems.length
             ? ""
             : "No backups here. Check the folder: a server-wide schedule has one below it for each database."}
         >

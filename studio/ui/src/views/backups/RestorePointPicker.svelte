@@ -7,51 +7,60 @@
 
   import Card from "../subscriptions/Card.svelte";
   import RestoreTimeline from "./RestoreTimeline.svelte";
-  import { newestPointTime, resolvePoint, formatPoint, timelinesOf, parsePoint, type ResolvedPoint, type Lane, type Point } from "./points";
+  import {
+    newestPointTime,
+    resolvePoint,
+    formatPoint,
+    findTimelines,
+    parsePoint,
+    type ResolvedPoint,
+    type Lane,
+    type Point,
+  } from "./points";
   import RestoreDialog from "./RestoreDialog.svelte";
   import { DAY, HOUR, formatLocal, MINUTE } from "./times";
 
   let {
     lanes,
     now = 0,
-    empty,
+    emptyText,
     primary = false,
     children,
   }: {
     lanes: Lane[];
     now?: number; // the timeline extends to this time
-    empty: string; // the text shown when there are no lanes
+    emptyText: string; // the text shown when there are no lanes
     primary?: boolean; // restoring is the primary action of the view
     children?: Snippet; // error messages
   } = $props();
 
   const ZOOMS = { All: Infinity, Day: DAY, Hour: HOUR, Minute: MINUTE };
 
-  let key = $state("");
+  let laneKey = $state("");
   let point = $state.raw<Point>({});
-  let typed = $state("");
+  let inputText = $state("");
   let zoom = $state(Infinity);
-  let end = $state(Infinity); // the end of the visible range
-  // the selection at the time the dialog opened
+  let visibleEnd = $state(Infinity); // the end of the visible range
+  // The selection at the time the restore dialog opened.
   let restoring = $state.raw<{ lane: Lane; choice: ResolvedPoint } | null>(null);
 
-  const lane = $derived(lanes.find((l) => l.key === key) ?? lanes[0]);
+  const lane = $derived(lanes.find((l) => l.key === laneKey) ?? lanes[0]);
   const choice = $derived(lane ? resolvePoint(lane, point) : "");
   const cursor = $derived(point.at ?? (typeof choice === "string" ? undefined : choice.at));
-  const timelines = $derived(lane && point.transaction !== undefined ? timelinesOf(lane, point.transaction) : []);
+  const timelines = $derived(lane && point.transaction !== undefined ? findTimelines(lane, point.transaction) : []);
 
-  const last = $derived(Math.max(now, ...lanes.map(newestPointTime)));
-  const first = $derived(Math.min(last - MINUTE / 6, ...lanes.map((l) => l.backups[0]!.at)));
-  const to = $derived(Math.min(last, Math.max(end, first + zoom)));
+  const latestTime = $derived(Math.max(now, ...lanes.map(newestPointTime)));
+  const earliestTime = $derived(Math.min(latestTime - MINUTE / 6, ...lanes.map((l) => l.backups[0]!.at)));
+  const to = $derived(Math.min(latestTime, Math.max(visibleEnd, earliestTime + zoom)));
   // leave a margin before the first backup
-  const from = $derived(Math.max(first - (last - first) / 50, to - zoom));
+  const from = $derived(Math.max(earliestTime - (latestTime - earliestTime) / 50, to - zoom));
 
-  function choose(selected: Lane, at: Point, text = formatPoint(at)) {
-    [key, point, typed] = [selected.key, at, text];
-    if (cursor !== undefined && (cursor < from || cursor > to)) center();
+  function selectPoint(selected: Lane, newPoint: Point, text = formatPoint(newPoint)) {
+    [laneKey, point, inputText] = [selected.key, newPoint, text];
+    if (cursor !== undefined && (cursor < from || cursor > to)) centerOnCursor();
   }
 
-  const center = () => (end = point.at === undefined && now ? Infinity : (cursor ?? Infinity) + zoom / 2);
+  const centerOnCursor = () => (visibleEnd = point.at === undefined && now ? Infinity : (cursor ?? Infinity) + zoom / 2);
 </script>
 
 <Card title="Restore points">
@@ -59,14 +68,14 @@
     {#if lane}
       <div class="zooms" role="group" aria-label="Time shown">
         {#each Object.entries(ZOOMS) as [name, ms] (name)}
-          <button class="button bare" aria-pressed={zoom === ms} onclick={() => ((zoom = ms), center())}>{name}</button>
+          <button class="button bare" aria-pressed={zoom === ms} onclick={() => ((zoom = ms), centerOnCursor())}>{name}</button>
         {/each}
       </div>
     {/if}
   {/snippet}
   {@render children?.()}
   {#if lane}
-    <RestoreTimeline {lanes} selected={lane} {from} {to} {cursor} onSelect={choose} />
+    <RestoreTimeline {lanes} selected={lane} {from} {to} {cursor} onSelect={selectPoint} />
     <form
       onsubmit={(event) => {
         event.preventDefault();
@@ -81,7 +90,7 @@
           autocomplete="off"
           title="In your time zone, unless it ends with Z or an offset"
           aria-describedby="point-means"
-          bind:value={() => typed, (text) => choose(lane, parsePoint(text), text)}
+          bind:value={() => inputText, (text) => selectPoint(lane, parsePoint(text), text)}
         />
       </label>
       {#if timelines.length > 1}
@@ -100,7 +109,7 @@
         <ArchiveRestore size={15} /> Restore to this point…
       </button>
     </form>
-  {:else if empty}<p class="soft">{empty}</p>{/if}
+  {:else if emptyText}<p class="soft">{emptyText}</p>{/if}
 </Card>
 
 {#if restoring}<RestoreDialog {...restoring} close={() => (restoring = null)} />{/if}

@@ -1,7 +1,7 @@
 <!-- The restore points of each target on a shared time axis. Each lane is a slider. -->
 <script lang="ts">
-  import { atBackup, atTime, neighbor, newestPointTime, type Lane, type Point } from "./points";
-  import { formatLocal, SECOND, roundStep, ticks } from "./times";
+  import { pointAtBackup, pointAtTime, adjacentBackup, newestPointTime, type Lane, type Point } from "./points";
+  import { formatLocal, SECOND, roundStep, axisTicks } from "./times";
 
   let {
     lanes,
@@ -25,38 +25,42 @@
   let width = $state(0);
 
   const fractionAt = (at: number) => Math.min(1, Math.max(0, (at - from) / (to - from)));
-  const left = (at: number) => `${fractionAt(at) * 100}%`;
-  const widthOf = (range: { from: number; to: number }) => `${(fractionAt(range.to) - fractionAt(range.from)) * 100}%`;
-  const visible = <T extends { from: number; to: number }>(all: T[]) => all.filter((r) => r.to >= from && r.from <= to);
+  const leftPercent = (at: number) => `${fractionAt(at) * 100}%`;
+  const widthPercent = (range: { from: number; to: number }) => `${(fractionAt(range.to) - fractionAt(range.from)) * 100}%`;
+  const visibleRanges = <T extends { from: number; to: number }>(ranges: T[]) => ranges.filter((r) => r.to >= from && r.from <= to);
 
   // A lane may have thousands of incremental backups, so at most one is drawn per three pixels.
   function visibleBackups(lane: Lane) {
-    const inRange = lane.backups.filter((b) => b.at >= from && b.at <= to);
-    const plain = new Map(inRange.filter((b) => !b.full && !b.problem).map((b) => [Math.round((fractionAt(b.at) * width) / 3), b]));
-    return [...plain.values(), ...inRange.filter((b) => b.full || b.problem)];
+    const inRange = lane.backups.filter((backup) => backup.at >= from && backup.at <= to);
+    const incrementals = new Map(
+      inRange
+        .filter((backup) => !backup.full && !backup.problem)
+        .map((backup) => [Math.round((fractionAt(backup.at) * width) / 3), backup]),
+    );
+    return [...incrementals.values(), ...inRange.filter((backup) => backup.full || backup.problem)];
   }
 
   function onPointer(lane: Lane, event: PointerEvent) {
     const box = (event.currentTarget as HTMLElement).getBoundingClientRect();
     const msPerPixel = (to - from) / box.width;
     const at = from + (event.clientX - box.left) * msPerPixel;
-    const [near] = visibleBackups(lane).sort((a, b) => Math.abs(a.at - at) - Math.abs(b.at - at));
-    if (near && Math.abs(near.at - at) <= SNAP_DISTANCE * msPerPixel) onSelect(lane, atBackup(near));
-    else if (at >= to - msPerPixel) onSelect(lane, atTime(lane, to));
-    else onSelect(lane, atTime(lane, Math.round(Math.max(from, at) / SECOND) * SECOND));
+    const [nearest] = visibleBackups(lane).sort((a, backup) => Math.abs(a.at - at) - Math.abs(backup.at - at));
+    if (nearest && Math.abs(nearest.at - at) <= SNAP_DISTANCE * msPerPixel) onSelect(lane, pointAtBackup(nearest));
+    else if (at >= to - msPerPixel) onSelect(lane, pointAtTime(lane, to));
+    else onSelect(lane, pointAtTime(lane, Math.round(Math.max(from, at) / SECOND) * SECOND));
   }
 
   function onKeydown(lane: Lane, event: KeyboardEvent) {
     const at = cursor ?? to;
     const step = event.shiftKey ? SECOND : roundStep((to - from) / 100);
     const jump = (direction: 1 | -1) => {
-      const next = neighbor(lane, at, direction);
-      return next ? atBackup(next) : direction > 0 ? {} : undefined;
+      const next = adjacentBackup(lane, at, direction);
+      return next ? pointAtBackup(next) : direction > 0 ? {} : undefined;
     };
     // Without a continuous log, there are no restore points between two backups.
     const move = (direction: 1 | -1) =>
       lane.idleUntil || lane.spans.some((s) => s.last > s.first)
-        ? atTime(lane, (direction > 0 ? Math.floor : Math.ceil)(at / SECOND) * SECOND + direction * step)
+        ? pointAtTime(lane, (direction > 0 ? Math.floor : Math.ceil)(at / SECOND) * SECOND + direction * step)
         : jump(direction);
     const keys: Record<string, () => Point | undefined> = {
       ArrowLeft: () => move(-1),
@@ -65,7 +69,7 @@
       ArrowUp: () => move(1),
       PageDown: () => jump(-1),
       PageUp: () => jump(1),
-      Home: () => lane.backups[0] && atBackup(lane.backups[0]),
+      Home: () => lane.backups[0] && pointAtBackup(lane.backups[0]),
       End: () => ({}),
     };
     if (!keys[event.key] || event.altKey || event.ctrlKey || event.metaKey) return;
@@ -99,33 +103,33 @@
       onpointermove={(event) => event.currentTarget.hasPointerCapture(event.pointerId) && onPointer(lane, event)}
       onkeydown={(event) => onKeydown(lane, event)}
     >
-      {#each visible( [...lane.spans, ...((lane.idleUntil ?? 0) > newestPointTime(lane) ? [{ from: newestPointTime(lane), to: lane.idleUntil! }] : [])] ) as span}<i
+      {#each visibleRanges( [...lane.spans, ...((lane.idleUntil ?? 0) > newestPointTime(lane) ? [{ from: newestPointTime(lane), to: lane.idleUntil! }] : [])] ) as span}<i
           class="mark span"
-          style:left={left(span.from)}
-          style:width={widthOf(span)}
+          style:left={leftPercent(span.from)}
+          style:width={widthPercent(span)}
         ></i>{/each}
-      {#each visible(lane.gaps) as gap}
+      {#each visibleRanges(lane.gaps) as gap}
         <i
           class="mark gap"
-          style:left={left(gap.from)}
-          style:width={widthOf(gap)}
+          style:left={leftPercent(gap.from)}
+          style:width={widthPercent(gap)}
           title="No restore points from {formatLocal(gap.from)} to {formatLocal(gap.to)}"
         ></i>
       {/each}
-      {#each visibleBackups(lane) as b}
+      {#each visibleBackups(lane) as backup}
         <i
-          class="mark {b.problem ? 'full damaged' : b.full ? 'full' : 'increment'}"
-          class:proven={b.proven && !b.problem}
-          style:left={left(b.at)}
-          title="{b.full ? 'Full' : 'Incremental'} backup, {formatLocal(b.at)}{b.problem ? `: ${b.problem}` : ''}"
+          class="mark {backup.problem ? 'full damaged' : backup.full ? 'full' : 'increment'}"
+          class:proven={backup.proven && !backup.problem}
+          style:left={leftPercent(backup.at)}
+          title="{backup.full ? 'Full' : 'Incremental'} backup, {formatLocal(backup.at)}{backup.problem ? `: ${backup.problem}` : ''}"
         ></i>
       {/each}
-      {#if lane === selected && cursor !== undefined}<i class="cursor" style:left={left(cursor)}></i>{/if}
+      {#if lane === selected && cursor !== undefined}<i class="cursor" style:left={leftPercent(cursor)}></i>{/if}
     </div>
   {/each}
   <div class="axis soft small" aria-hidden="true" bind:clientWidth={width}>
-    {#each ticks(from, to, Math.max(2, width / LABEL_WIDTH)) as { at, label } (at)}
-      {#if (1 - fractionAt(at)) * width > LABEL_WIDTH / 2}<span style:left={left(at)}>{label}</span>{/if}
+    {#each axisTicks(from, to, Math.max(2, width / LABEL_WIDTH)) as { at, label } (at)}
+      {#if (1 - fractionAt(at)) * width > LABEL_WIDTH / 2}<span style:left={leftPercent(at)}>{label}</span>{/if}
     {/each}
   </div>
 </div>

@@ -9,16 +9,16 @@
 
   let { database, name, running, now }: { database: string; name: string; running: Running; now: number } = $props();
 
-  let canceled = $state(0); // the ID of the operation that is being canceled
+  let cancelingId = $state(0); // the ID of the operation that is being canceled
 
   const title = $derived(`${ACTION_TITLES[running.Kind]} of “${name}”`);
   const { Phase = "", DoneBytes = 0, TotalBytes = 0 } = $derived(running.Progress ?? ({} as Partial<NonNullable<Running["Progress"]>>));
 
   async function cancel() {
     try {
-      await post(databasePath(database, "operations/kill"), { query: { id: (canceled = running.OperationId) } });
+      await post(databasePath(database, "operations/kill"), { query: { id: (cancelingId = running.OperationId) } });
     } catch (e) {
-      canceled = 0;
+      cancelingId = 0;
       notifyError(e, "Couldn't cancel the operation");
     }
   }
@@ -35,7 +35,7 @@
   </p>
   {#snippet action()}
     {#if running.OperationId}
-      {@const isCanceled = canceled === running.OperationId}
+      {@const isCanceled = cancelingId === running.OperationId}
       <button class="button" disabled={isCanceled} onclick={cancel}>{isCanceled ? "Canceling…" : "Cancel"}</button>
     {/if}
   {/snippet}

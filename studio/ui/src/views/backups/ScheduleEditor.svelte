@@ -13,11 +13,11 @@
   import { findDatabase, refreshState, server } from "../../lib/state.svelte";
   import Card from "../subscriptions/Card.svelte";
   import CronInput, { type NextRuns } from "./CronInput.svelte";
-  import { toDefinition, toDraft, SERVER_WIDE, type Definition, type Encryption } from "./definition";
+  import { toDefinition, toDraft, SERVER_WIDE_PATH, type Definition, type Encryption } from "./definition";
   import EditTarget from "./EditTarget.svelte";
-  import GeneratedKey, { KEY_PATTERN, newKey } from "./GeneratedKey.svelte";
+  import GeneratedKey, { KEY_PATTERN, generateKey } from "./GeneratedKey.svelte";
   import RadioOption from "./RadioOption.svelte";
-  import { KINDS, TARGETS } from "./targets";
+  import { TARGET_KINDS, TARGETS } from "./targets";
 
   let { database, original, usedNames }: { database: string; original: Definition; usedNames: string[] } = $props();
 
@@ -31,10 +31,10 @@
   let busy = $state(false);
   let form: HTMLFormElement;
 
-  const testRoute = $derived(database ? databasePath(database, "admin/backups/test") : "admin/backups/test");
+  const testPath = $derived(database ? databasePath(database, "admin/backups/test") : "admin/backups/test");
   const isChanged = $derived(JSON.stringify(draft) !== JSON.stringify(initial));
   const isEncrypted = $derived(findDatabase(database)?.IsEncrypted ?? false);
-  const names = $derived([...new Set([...(server.databases ?? []).map((d) => d.Name), ...initial.excluded])]);
+  const databaseNames = $derived([...new Set([...(server.databases ?? []).map((d) => d.Name), ...initial.excluded])]);
   const validationError = $derived.by(() => {
     // Saving would overwrite a server-wide schedule with that name.
     if (usedNames.some((name) => name.toLowerCase() === draft.name.trim().toLowerCase())) return "Another schedule has this name.";
@@ -50,12 +50,12 @@
     const body = {
       FullBackupFrequency: draft.full.trim(),
       IncrementalBackupFrequency: draft.incremental.trim(),
-      TimeZone: draft.zone.trim(),
+      TimeZone: draft.timeZone.trim(),
     };
     let isCurrent = true;
     const timer = setTimeout(async () => {
-      // saving reports the error
-      const response = await post(testRoute, { body }).catch(() => undefined);
+      // An error is ignored here, because saving reports it.
+      const response = await post(testPath, { body }).catch(() => undefined);
       if (isCurrent) nextRuns = response;
     }, DEBOUNCE_MS);
     return () => {
@@ -64,8 +64,8 @@
     };
   });
 
-  function encrypt(how: Encryption) {
-    [draft.encryption, draft.key, keySaved] = [how, how === "new" ? newKey() : "", false];
+  function setEncryption(encryption: Encryption) {
+    [draft.encryption, draft.key, keySaved] = [encryption, encryption === "new" ? generateKey() : "", false];
   }
 
   async function save() {
@@ -75,7 +75,7 @@
     failure = null;
     try {
       if (database) await post(databasePath(database, "admin/periodic-backup"), { body });
-      else await put(`${SERVER_WIDE}/backup`, { body: { ...body, ExcludedDatabases: draft.excluded } });
+      else await put(`${SERVER_WIDE_PATH}/backup`, { body: { ...body, ExcludedDatabases: draft.excluded } });
       notifySuccess(`${body.Name} saved.`);
       guardUnsaved(undefined);
       void refreshState(); // update the warning in the status bar
@@ -121,12 +121,12 @@
         <Card title="Targets">
           <div class="stack">
             <div class="row">
-              {#each KINDS as kind (kind)}
+              {#each TARGET_KINDS as kind (kind)}
                 <label class="check"><input type="checkbox" value={kind} bind:group={draft.targets} /> {TARGETS[kind].title}</label>
               {/each}
             </div>
-            {#each KINDS.filter((kind) => draft.targets.includes(kind)) as kind (kind)}
-              <EditTarget {kind} bind:settings={draft.settings[kind]} testPath={testRoute} taskId={original.TaskId} />
+            {#each TARGET_KINDS.filter((kind) => draft.targets.includes(kind)) as kind (kind)}
+              <EditTarget {kind} bind:settings={draft.settings[kind]} {testPath} taskId={original.TaskId} />
             {/each}
           </div>
         </Card>
@@ -134,7 +134,7 @@
           <Card title="Excluded databases">
             <p class="soft">All other databases are backed up, also those that you create later. Each gets a folder of its own.</p>
             <div class="row databases">
-              {#each names as name (name)}<label class="check">
+              {#each databaseNames as name (name)}<label class="check">
                   <input type="checkbox" value={name} bind:group={draft.excluded} />
                   {name}
                 </label>{/each}
@@ -145,7 +145,7 @@
           <div class="stack">
             <label class="field">
               <span class="hidden-text">Encrypt backups</span>
-              <select class="input" bind:value={() => draft.encryption, encrypt}>
+              <select class="input" bind:value={() => draft.encryption, setEncryption}>
                 {#if initial.encryption === "stored"}<option value="stored">With the current key</option>{/if}
                 {#if !database || isEncrypted}
                   <option value="database">
@@ -191,7 +191,7 @@
             <CronInput label="Full backups" bind:value={draft.full} nextRuns={nextRuns?.Full} />
             <CronInput label="Incremental backups" bind:value={draft.incremental} nextRuns={nextRuns?.Incremental} />
             <label class="field">
-              <span>Time zone</span><input class="input" list="zones" placeholder="UTC" autocomplete="off" bind:value={draft.zone} />
+              <span>Time zone</span><input class="input" list="zones" placeholder="UTC" autocomplete="off" bind:value={draft.timeZone} />
             </label>
             <datalist id="zones">
               {#each ["UTC", ...Intl.supportedValuesOf("timeZone")] as zone}<option value={zone}></option>{/each}
@@ -201,8 +201,8 @@
         </Card>
         <Card title="Retention">
           <div class="stack">
-            <label class="check"><input type="checkbox" bind:checked={draft.retains} /> Delete old backups</label>
-            {#if draft.retains}
+            <label class="check"><input type="checkbox" bind:checked={draft.retentionEnabled} /> Delete old backups</label>
+            {#if draft.retentionEnabled}
               <div class="numbers">
                 <label class="field">
                   <span>Keep backups (days)</span><input
@@ -233,7 +233,7 @@
                     min="1"
                     max="10000"
                     placeholder="1"
-                    bind:value={draft.chains}
+                    bind:value={draft.minFullBackups}
                   />
                 </label>
               </div>
@@ -243,10 +243,10 @@
         </Card>
         <Card title="Options">
           <div class="stack">
-            <label class="check"><input type="checkbox" bind:checked={draft.drills} /> Run a restore drill after each full backup</label>
+            <label class="check"><input type="checkbox" bind:checked={draft.runDrills} /> Run a restore drill after each full backup</label>
             {#if draft.kind !== "logical"}
               <label class="check">
-                <input type="checkbox" bind:checked={draft.indexes} /> Include index data, so that a restore needn't rebuild it
+                <input type="checkbox" bind:checked={draft.includeIndexes} /> Include index data, so that a restore needn't rebuild it
               </label>
             {/if}
             <div class="numbers limits">
@@ -258,7 +258,7 @@
                   max="1000000"
                   step="any"
                   placeholder="None"
-                  bind:value={draft.rate}
+                  bind:value={draft.rateLimitMiB}
                 />
               </label>
               {#if draft.targets.includes("S3") || draft.targets.includes("Azure") || draft.lockDays}

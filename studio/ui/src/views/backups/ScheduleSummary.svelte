@@ -14,19 +14,15 @@
   import DeleteScheduleNote from "./DeleteScheduleNote.svelte";
   import { formatLongDuration, formatLocal, parseTime, formatSince } from "./times";
 
-  let {
-    database,
-    schedule: s,
-    now,
-    onChange,
-  }: { database: string; schedule: Schedule; now: number; onChange: () => Promise<void> } = $props();
+  let { database, schedule, now, onChange }: { database: string; schedule: Schedule; now: number; onChange: () => Promise<void> } =
+    $props();
 
   let deleting = $state(false);
 
-  const d = $derived(s.Definition);
+  const definition = $derived(schedule.Definition);
 
-  async function toggle() {
-    const { Name, TaskId, Disabled } = s;
+  async function toggleDisabled() {
+    const { Name, TaskId, Disabled } = schedule;
     try {
       await post(databasePath(database, "admin/tasks/state"), { query: { key: TaskId, type: "Backup", disable: !Disabled } });
       notifySuccess(`${Name} ${Disabled ? "enabled" : "disabled"}.`);
@@ -37,15 +33,15 @@
   }
 
   async function remove() {
-    await del(databasePath(database, "admin/tasks"), { query: { id: s.TaskId, type: "Backup" } });
-    notifySuccess(`${s.Name} deleted.`);
+    await del(databasePath(database, "admin/tasks"), { query: { id: schedule.TaskId, type: "Backup" } });
+    notifySuccess(`${schedule.Name} deleted.`);
     await onChange();
   }
 </script>
 
-{#snippet when(cron: string | null | undefined, next: string | null)}
+{#snippet frequency(cron: string | null | undefined, next: string | null)}
   {#if cron}
-    {describeCron(cron)} <span class="soft">({d.TimeZone || "UTC"})</span>
+    {describeCron(cron)} <span class="soft">({definition.TimeZone || "UTC"})</span>
     {#if next}<div class="soft" title={formatLocal(parseTime(next))}>
         {parseTime(next) > now ? `Next in ${formatLongDuration(parseTime(next) - now)}` : "Due now"}
       </div>{/if}
@@ -54,41 +50,47 @@
 
 <Card title="Schedule">
   {#snippet tools()}
-    {#if s.ServerWide}
-      {#if may("operator")}<a class="button" href={link("backup-schedule", { id: s.TaskId }, "")}>Edit for all databases</a>{/if}
+    {#if schedule.ServerWide}
+      {#if may("operator")}<a class="button" href={link("backup-schedule", { id: schedule.TaskId }, "")}>Edit for all databases</a>{/if}
     {:else}
-      <a class="button" href={link("backup-schedule", { id: s.TaskId })}>Edit</a>
-      <button class="button" onclick={toggle}>{s.Disabled ? "Enable" : "Disable"}</button>
+      <a class="button" href={link("backup-schedule", { id: schedule.TaskId })}>Edit</a>
+      <button class="button" onclick={toggleDisabled}>{schedule.Disabled ? "Enable" : "Disable"}</button>
       <button class="button danger" onclick={() => (deleting = true)}>Delete</button>
     {/if}
   {/snippet}
   <dl>
     <dt>Kind</dt>
-    <dd>{kindText(d)}</dd>
+    <dd>{kindText(definition)}</dd>
     <dt>Full</dt>
-    <dd>{@render when(d.FullBackupFrequency, s.NextFull)}</dd>
+    <dd>{@render frequency(definition.FullBackupFrequency, schedule.NextFull)}</dd>
     <dt>Incremental</dt>
-    <dd>{@render when(d.IncrementalBackupFrequency, s.NextIncremental)}</dd>
+    <dd>{@render frequency(definition.IncrementalBackupFrequency, schedule.NextIncremental)}</dd>
     <dt>Retention</dt>
-    <dd>{retentionText(d)}</dd>
+    <dd>{retentionText(definition)}</dd>
     <dt>Drills</dt>
-    <dd>{d.SkipDrill ? "Only on request" : "After each full backup"}</dd>
+    <dd>{definition.SkipDrill ? "Only on request" : "After each full backup"}</dd>
     <dt>Encryption</dt>
-    <dd>{encryptionText(d, findDatabase(database)?.IsEncrypted ?? false)}</dd>
+    <dd>{encryptionText(definition, findDatabase(database)?.IsEncrypted ?? false)}</dd>
     <dt>Owner</dt>
     <dd>
-      {#if s.Owner}<NodeBadge tag={s.Owner} />{/if}<span class="soft">{s.Why}</span>
-      {#if !s.Live && s.Owner && !s.Disabled}<div class="warn">It doesn't respond. This is the last state that it saved.</div>{/if}
+      {#if schedule.Owner}<NodeBadge tag={schedule.Owner} />{/if}<span class="soft">{schedule.Why}</span>
+      {#if !schedule.Live && schedule.Owner && !schedule.Disabled}<div class="warn">
+          It doesn't respond. This is the last state that it saved.
+        </div>{/if}
     </dd>
-    {#if s.DelayUntil}<dt>Delayed</dt>
-      <dd>Until {formatLocal(parseTime(s.DelayUntil))}</dd>{/if}
-    {#if s.LastError}
+    {#if schedule.DelayUntil}<dt>Delayed</dt>
+      <dd>Until {formatLocal(parseTime(schedule.DelayUntil))}</dd>{/if}
+    {#if schedule.LastError}
       <dt>Last error</dt>
       <dd class="bad">
-        {s.Targets.some((t) => t.Error && s.LastError!.Message.includes(t.Error)) ? "A target failed." : s.LastError.Message}
+        {schedule.Targets.some((t) => t.Error && schedule.LastError!.Message.includes(t.Error))
+          ? "A target failed."
+          : schedule.LastError.Message}
         <div class="soft">
-          On node {s.LastError.Node}, {formatSince(parseTime(s.LastError.At), now)}.
-          {#if s.RetryAt && parseTime(s.RetryAt) > now}Next try in {formatLongDuration(parseTime(s.RetryAt) - now)}.{/if}
+          On node {schedule.LastError.Node}, {formatSince(parseTime(schedule.LastError.At), now)}.
+          {#if schedule.RetryAt && parseTime(schedule.RetryAt) > now}Next try in {formatLongDuration(
+              parseTime(schedule.RetryAt) - now,
+            )}.{/if}
         </div>
       </dd>
     {/if}
@@ -96,8 +98,8 @@
 </Card>
 
 {#if deleting}
-  <Confirm title="Delete the schedule {s.Name}?" confirmLabel="Delete schedule" onConfirm={remove} close={() => (deleting = false)}>
-    <DeleteScheduleNote definition={d} />
+  <Confirm title="Delete the schedule {schedule.Name}?" confirmLabel="Delete schedule" onConfirm={remove} close={() => (deleting = false)}>
+    <DeleteScheduleNote {definition} />
   </Confirm>
 {/if}
 

@@ -14,11 +14,11 @@
   import LiveIndicator from "../cluster/LiveIndicator.svelte";
   import Card from "../subscriptions/Card.svelte";
   import { describeCron } from "./cron";
-  import { kindText, SERVER_WIDE, targetsText, type Definition } from "./definition";
+  import { kindText, SERVER_WIDE_PATH, targetsText, type Definition } from "./definition";
   import DeleteScheduleNote from "./DeleteScheduleNote.svelte";
   import BackupStatusLink from "./BackupStatusLink.svelte";
 
-  const polled = new Polled<{ Results: Definition[] }>(`${SERVER_WIDE}/tasks`, () => ({ type: "Backup" }), 2000);
+  const polled = new Polled<{ Results: Definition[] }>(`${SERVER_WIDE_PATH}/tasks`, () => ({ type: "Backup" }), 2000);
 
   let deleting = $state.raw<Definition | null>(null);
 
@@ -28,7 +28,7 @@
 
   async function toggle({ Name, Disabled }: Definition) {
     try {
-      await post(`${SERVER_WIDE}/state`, { query: { type: "Backup", name: Name, disable: !Disabled } });
+      await post(`${SERVER_WIDE_PATH}/state`, { query: { type: "Backup", name: Name, disable: !Disabled } });
       notifySuccess(`${Name} ${Disabled ? "enabled" : "disabled"}.`);
       await polled.refresh();
     } catch (e) {
@@ -37,7 +37,7 @@
   }
 
   async function remove() {
-    await del(`${SERVER_WIDE}/task`, { query: { type: "Backup", name: deleting!.Name } });
+    await del(`${SERVER_WIDE_PATH}/task`, { query: { type: "Backup", name: deleting!.Name } });
     notifySuccess(`${deleting!.Name} deleted.`);
     await polled.refresh();
   }

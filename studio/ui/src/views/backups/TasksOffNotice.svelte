@@ -15,7 +15,7 @@
 
   let confirming = $state(false);
 
-  const from = $derived(findDatabase(database)?.RestoredFrom);
+  const restoredFrom = $derived(findDatabase(database)?.RestoredFrom);
 
   async function resume() {
     await post(databasePath(database, "admin/restore/resume-tasks"));
@@ -24,10 +24,11 @@
   }
 </script>
 
-{#if from?.TasksOff}
+{#if restoredFrom?.TasksOff}
   <NoticeCard title="The tasks of this restored database are off">
     <p class="soft">
-      It is {from.Database} as of {formatTime(from.Time)}. Until you resume them, nothing expires, and no backups or subscriptions run.
+      It is {restoredFrom.Database} as of {formatTime(restoredFrom.Time)}. Until you resume them, nothing expires, and no backups or
+      subscriptions run.
     </p>
     {#snippet action()}
       {#if may("admin", database)}<button class="button" onclick={() => (confirming = true)}>Resume tasks</button>{/if}

@@ -77,19 +77,19 @@ export const ACTION_TITLES: Record<BackupAction, string> = {
 
 const parseTimes = (times: (string | null)[]) => times.filter((t) => t !== null).map(parseTime);
 
-// latest and earliest return undefined if all times are null.
-export const latest = (times: (string | null)[]) => parseTimes(times).sort((a, b) => b - a)[0];
-export const earliest = (times: (string | null)[]) => parseTimes(times).sort((a, b) => a - b)[0];
+// latestTime and earliestTime return undefined if all times are null.
+export const latestTime = (times: (string | null)[]) => parseTimes(times).sort((a, b) => b - a)[0];
+export const earliestTime = (times: (string | null)[]) => parseTimes(times).sort((a, b) => a - b)[0];
 
-export const lastBackup = (all: { LastFull: string | null; LastIncremental: string | null }[]) =>
-  latest(all.flatMap((item) => [item.LastFull, item.LastIncremental]));
+export const lastBackupTime = (items: { LastFull: string | null; LastIncremental: string | null }[]) =>
+  latestTime(items.flatMap((item) => [item.LastFull, item.LastIncremental]));
 
 // unprotectedDuration returns the age, in milliseconds, of the oldest write that may be missing
 // from a target. It returns undefined before the target's first backup.
 export function unprotectedDuration(s: Schedule, t: Target, now: number): number | undefined {
   if (!t.LastFull) return undefined;
   const isShipping = t.UnprotectedSec !== null && s.Live && !s.Disabled;
-  return isShipping ? t.UnprotectedSec! * 1000 : Math.max(0, now - latest([t.LastFull, t.LastIncremental, t.RestorableUntil])!);
+  return isShipping ? t.UnprotectedSec! * 1000 : Math.max(0, now - latestTime([t.LastFull, t.LastIncremental, t.RestorableUntil])!);
 }
 
 const WARNINGS: Record<string, { title: string; bad: boolean }> = {
@@ -104,7 +104,7 @@ const WARNINGS: Record<string, { title: string; bad: boolean }> = {
 };
 
 export function summarizeBackups(database: string, { Now, LastProven, Warnings, Tasks }: Status): HealthSummary {
-  const last = lastBackup(Tasks);
+  const last = lastBackupTime(Tasks);
   const [worst] = Warnings;
   const isBad = worst && WARNINGS[worst.Kind]?.bad;
   if (last === undefined && !isBad)
@@ -132,8 +132,8 @@ const ROUTES: Record<BackupAction, [path: string, query: Query]> = {
 };
 
 // startAction starts a backup, drill or verification, and returns the ID of the operation.
-export async function startAction(database: string, schedule: Schedule, work: BackupAction): Promise<number> {
-  const [path, query] = ROUTES[work];
+export async function startAction(database: string, schedule: Schedule, action: BackupAction): Promise<number> {
+  const [path, query] = ROUTES[action];
   return (await post(databasePath(database, path), { query: { ...query, taskId: schedule.TaskId } })).OperationId;
 }
 

@@ -8,13 +8,13 @@ export const PRESETS = ["*/15 * * * *", "0 * * * *", "0 */6 * * *", "0 2 * * *",
 // describeCron returns an expression that it does not recognize unchanged.
 export function describeCron(cron: string): string {
   const text = cron.trim().split(/\s+/).join(" ");
-  let found;
+  let match;
   if (text === "* * * * *") return "Every minute";
   if (text === "0 * * * *") return "Every hour";
-  if ((found = /^\*\/(2|3|4|5|6|10|12|15|20|30) \* \* \* \*$/.exec(text))) return `Every ${found[1]} minutes`;
-  if ((found = /^0 \*\/(2|3|4|6|8|12) \* \* \*$/.exec(text))) return `Every ${found[1]} hours`;
-  if (!(found = /^(\d\d?) (\d\d?) (\*|\d\d?) \* (\*|[0-7])$/.exec(text))) return text;
-  const [, minute, hour, day, weekday] = found;
+  if ((match = /^\*\/(2|3|4|5|6|10|12|15|20|30) \* \* \* \*$/.exec(text))) return `Every ${match[1]} minutes`;
+  if ((match = /^0 \*\/(2|3|4|6|8|12) \* \* \*$/.exec(text))) return `Every ${match[1]} hours`;
+  if (!(match = /^(\d\d?) (\d\d?) (\*|\d\d?) \* (\*|[0-7])$/.exec(text))) return text;
+  const [, minute, hour, day, weekday] = match;
   const at = `at ${hour!.padStart(2, "0")}:${minute!.padStart(2, "0")}`;
   if (day === "*") return `${weekday === "*" ? "Daily" : WEEKDAYS[+weekday!]} ${at}`;
   return weekday === "*" ? `Monthly on day ${day} ${at}` : text;

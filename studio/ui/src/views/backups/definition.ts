@@ -3,7 +3,7 @@
 import { joinWithAnd } from "../cluster/cluster";
 import { pluralize } from "../../lib/format";
 import { SECRET_MASK } from "../../lib/fields";
-import { normalizeSettings, KINDS, settingsKey, TARGETS, type TargetKind, type Settings } from "./targets";
+import { normalizeSettings, TARGET_KINDS, settingsKey, TARGETS, type TargetKind, type Settings } from "./targets";
 import { DAY, formatLongDuration, parseTimeSpan, formatTimeSpan } from "./times";
 
 // A Definition may have more properties than are listed here. The editor preserves them.
@@ -30,7 +30,7 @@ export interface Definition extends Partial<Record<`${TargetKind}Settings`, Sett
   ExcludedDatabases?: string[] | null; // only for a server-wide schedule
 }
 
-export const SERVER_WIDE = "admin/configuration/server-wide";
+export const SERVER_WIDE_PATH = "admin/configuration/server-wide";
 
 const MIB = 1 << 20;
 
@@ -46,7 +46,7 @@ export const recommendedDefinition = (target: TargetKind): Definition => ({
   [settingsKey(target)]: {},
 });
 
-export const targetsOf = (d: Definition) => KINDS.filter((kind) => d[settingsKey(kind)] && !d[settingsKey(kind)]!.Disabled);
+export const enabledTargets = (d: Definition) => TARGET_KINDS.filter((kind) => d[settingsKey(kind)] && !d[settingsKey(kind)]!.Disabled);
 
 const spanToDays = (span: string | null | undefined) => (span ? parseTimeSpan(span) / DAY || null : null);
 const daysToSpan = (days: number | null) => (days ? formatTimeSpan(days * DAY) : null);
@@ -63,57 +63,57 @@ export function toDraft(d: Definition) {
     kind: (d.BackupType === "Backup" ? "logical" : d.Continuous ? "continuous" : "snapshot") as "continuous" | "snapshot" | "logical",
     full: d.FullBackupFrequency ?? "",
     incremental: d.IncrementalBackupFrequency ?? "",
-    zone: d.TimeZone || "UTC",
-    targets: targetsOf(d),
-    settings: Object.fromEntries(KINDS.map((kind) => [kind, { ...d[settingsKey(kind)] }])) as Record<TargetKind, Settings>,
-    retains: !!d.RetentionPolicy && !d.RetentionPolicy.Disabled,
+    timeZone: d.TimeZone || "UTC",
+    targets: enabledTargets(d),
+    settings: Object.fromEntries(TARGET_KINDS.map((kind) => [kind, { ...d[settingsKey(kind)] }])) as Record<TargetKind, Settings>,
+    retentionEnabled: !!d.RetentionPolicy && !d.RetentionPolicy.Disabled,
     backupDays: spanToDays(d.RetentionPolicy?.MinimumBackupAgeToKeep),
     logDays: spanToDays(d.RetentionPolicy?.PointInTimeFor),
-    chains: d.RetentionPolicy?.MinimumChains || null,
+    minFullBackups: d.RetentionPolicy?.MinimumChains || null,
     encryption: (mode === "UseProvidedKey" ? "stored" : mode === "None" ? "none" : "database") as Encryption,
     key: "",
-    rate: d.MaxBytesPerSec ? d.MaxBytesPerSec / MIB : null,
+    rateLimitMiB: d.MaxBytesPerSec ? d.MaxBytesPerSec / MIB : null,
     lockDays: spanToDays(d.ObjectLockFor),
-    drills: !d.SkipDrill,
-    indexes: !d.SnapshotSettings?.ExcludeIndexes,
+    runDrills: !d.SkipDrill,
+    includeIndexes: !d.SnapshotSettings?.ExcludeIndexes,
     excluded: d.ExcludedDatabases ?? [],
   };
 }
 
-function encryptionOf(
+function toEncryptionSettings(
   { encryption, key }: Draft,
-  { BackupEncryptionSettings: before }: Definition,
+  { BackupEncryptionSettings: original }: Definition,
 ): Definition["BackupEncryptionSettings"] {
-  if (encryption === "database") return before?.EncryptionMode === "UseDatabaseKey" ? before : null;
+  if (encryption === "database") return original?.EncryptionMode === "UseDatabaseKey" ? original : null;
   if (encryption === "none") return { EncryptionMode: "None" };
   return { EncryptionMode: "UseProvidedKey", Key: encryption === "stored" ? SECRET_MASK : key.trim() };
 }
 
-// toDefinition applies the draft to before. A target that is turned off keeps its settings, if it
+// toDefinition applies the draft to original. A target that is turned off keeps its settings, if it
 // had any.
-export function toDefinition(draft: Draft, before: Definition): Definition {
+export function toDefinition(draft: Draft, original: Definition): Definition {
   const d: Definition = {
-    ...before,
+    ...original,
     Name: draft.name.trim(),
     BackupType: draft.kind === "logical" ? "Backup" : "Snapshot",
     Continuous: draft.kind === "continuous",
     FullBackupFrequency: draft.full.trim() || null,
     IncrementalBackupFrequency: draft.incremental.trim() || null,
-    TimeZone: draft.zone.trim(),
+    TimeZone: draft.timeZone.trim(),
     RetentionPolicy: {
-      Disabled: !draft.retains,
+      Disabled: !draft.retentionEnabled,
       MinimumBackupAgeToKeep: daysToSpan(draft.backupDays),
       PointInTimeFor: draft.kind === "continuous" ? daysToSpan(draft.logDays) : null,
-      MinimumChains: draft.chains ?? 0,
+      MinimumChains: draft.minFullBackups ?? 0,
     },
-    BackupEncryptionSettings: encryptionOf(draft, before),
-    MaxBytesPerSec: Math.round((draft.rate ?? 0) * MIB),
+    BackupEncryptionSettings: toEncryptionSettings(draft, original),
+    MaxBytesPerSec: Math.round((draft.rateLimitMiB ?? 0) * MIB),
     ObjectLockFor: daysToSpan(draft.lockDays),
-    SkipDrill: !draft.drills,
-    SnapshotSettings: { ...before.SnapshotSettings, ExcludeIndexes: !draft.indexes },
+    SkipDrill: !draft.runDrills,
+    SnapshotSettings: { ...original.SnapshotSettings, ExcludeIndexes: !draft.includeIndexes },
   };
-  for (const kind of KINDS) {
-    const previous = before.TaskId ? before[settingsKey(kind)] : null;
+  for (const kind of TARGET_KINDS) {
+    const previous = original.TaskId ? original[settingsKey(kind)] : null;
     d[settingsKey(kind)] = draft.targets.includes(kind)
       ? { ...normalizeSettings(kind, draft.settings[kind]), Disabled: false }
       : previous
@@ -126,15 +126,15 @@ export function toDefinition(draft: Draft, before: Definition): Definition {
 export const kindText = (d: Definition) =>
   d.BackupType === "Backup" ? "Logical" : d.Continuous ? "Snapshot with continuous log" : "Snapshot";
 
-export const targetsText = (d: Definition) => joinWithAnd(targetsOf(d).map((kind) => TARGETS[kind].title));
+export const targetsText = (d: Definition) => joinWithAnd(enabledTargets(d).map((kind) => TARGETS[kind].title));
 
-export function retentionText({ RetentionPolicy: r, Continuous }: Definition): string {
-  if (!r || r.Disabled) return "Nothing is deleted";
-  const long = (span: string) => (parseTimeSpan(span) === DAY ? "1 day" : formatLongDuration(parseTimeSpan(span)));
+export function retentionText({ RetentionPolicy: policy, Continuous }: Definition): string {
+  if (!policy || policy.Disabled) return "Nothing is deleted";
+  const formatSpan = (span: string) => (parseTimeSpan(span) === DAY ? "1 day" : formatLongDuration(parseTimeSpan(span)));
   const parts = [
-    spanToDays(r.MinimumBackupAgeToKeep) && `backups for ${long(r.MinimumBackupAgeToKeep!)}`,
-    Continuous && spanToDays(r.PointInTimeFor) && `the log for ${long(r.PointInTimeFor!)}`,
-    r.MinimumChains && `at least ${pluralize(r.MinimumChains, "full backup")}`,
+    spanToDays(policy.MinimumBackupAgeToKeep) && `backups for ${formatSpan(policy.MinimumBackupAgeToKeep!)}`,
+    Continuous && spanToDays(policy.PointInTimeFor) && `the log for ${formatSpan(policy.PointInTimeFor!)}`,
+    policy.MinimumChains && `at least ${pluralize(policy.MinimumChains, "full backup")}`,
   ].filter(Boolean);
   return parts.length ? `Keeps ${parts.join(", ")}` : "Nothing is deleted";
 }

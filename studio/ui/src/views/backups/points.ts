@@ -2,9 +2,9 @@
 
 import { post } from "../../lib/api";
 import { formatBytes, formatCount } from "../../lib/format";
-import { iso, formatLongDuration, formatLocal, parseTime, formatPrecise, parseTimeInput } from "./times";
+import { toIsoString, formatLongDuration, formatLocal, parseTime, formatPrecise, parseTimeInput } from "./times";
 
-// BackupSource tells the routes under admin/restore where to find the backups.
+// BackupSource is the location of the backups, as the routes under admin/restore expect it.
 export type BackupSource = Record<string, unknown>;
 
 export interface Backup {
@@ -21,8 +21,8 @@ export interface Backup {
   problem?: string;
 }
 
-// LogRange is a period in which every transaction can be restored. As a gap, it is a period with no
-// restore point between its ends.
+// LogRange is a period in which every transaction can be restored. In Lane.gaps, it is instead a
+// period with no restore point between its ends.
 export interface LogRange {
   timeline: string;
   from: number;
@@ -52,7 +52,7 @@ export interface Listing {
 
 export async function listRestorePoints(source: BackupSource): Promise<Listing> {
   const { Location, Databases, Problems, NeedsKey } = await post("admin/restore/points", { body: source });
-  const spans = (all: any[]): LogRange[] =>
+  const parseRanges = (all: any[]): LogRange[] =>
     all
       .map((s) => ({
         timeline: s.Timeline,
@@ -62,7 +62,7 @@ export async function listRestorePoints(source: BackupSource): Promise<Listing> 
         last: s.To.Transaction,
       }))
       .sort((a, b) => a.to - b.to);
-  const backup = (b: any): Backup => ({
+  const parseBackup = (b: any): Backup => ({
     at: parseTime(b.Time),
     full: b.Full,
     logical: b.Kind === "Logical",
@@ -86,9 +86,9 @@ export async function listRestorePoints(source: BackupSource): Promise<Listing> 
     note: Location,
     database: d.Name,
     source: { ...source, SourceDatabase: d.Id || d.Name },
-    backups: (d.Backups as any[]).map(backup).sort((a, b) => a.at - b.at),
-    spans: spans(d.Spans).map((s) => clampToBackup(s, d.Backups)),
-    gaps: spans(d.Gaps),
+    backups: (d.Backups as any[]).map(parseBackup).sort((a, b) => a.at - b.at),
+    spans: parseRanges(d.Spans).map((s) => clampToBackup(s, d.Backups)),
+    gaps: parseRanges(d.Gaps),
   }));
   return { lanes: lanes.filter((lane: Lane) => lane.backups.length > 0), problems: Problems, needsKey: NeedsKey };
 }
@@ -103,31 +103,31 @@ export interface Point {
   backup?: Backup;
   transaction?: number;
   timeline?: string; // the timeline of the transaction, if several timelines contain its number
-  unreadable?: boolean; // the typed text could not be parsed
+  invalid?: boolean; // the typed text could not be parsed
 }
 
-export const atBackup = (backup: Backup): Point => ({ at: backup.at, backup });
+export const pointAtBackup = (backup: Backup): Point => ({ at: backup.at, backup });
 
-// atTime returns the point for a time, clamped to the range that the lane covers.
-export const atTime = (lane: Lane, at: number): Point =>
-  at >= Math.max(newestPointTime(lane), lane.idleUntil ?? 0) ? {} : at <= lane.backups[0]!.at ? atBackup(lane.backups[0]!) : { at };
+// pointAtTime returns the point for a time, clamped to the range that the lane covers.
+export const pointAtTime = (lane: Lane, at: number): Point =>
+  at >= Math.max(newestPointTime(lane), lane.idleUntil ?? 0) ? {} : at <= lane.backups[0]!.at ? pointAtBackup(lane.backups[0]!) : { at };
 
-export const neighbor = (lane: Lane, at: number, direction: 1 | -1) =>
+export const adjacentBackup = (lane: Lane, at: number, direction: 1 | -1) =>
   direction > 0 ? lane.backups.find((b) => b.at > at) : lane.backups.findLast((b) => b.at < at);
 
-export function parsePoint(typed: string): Point {
-  const text = typed.trim();
+export function parsePoint(input: string): Point {
+  const text = input.trim();
   if (text === "" || text.toLowerCase() === "latest") return {};
   if (/^#?\d[\d,]*$/.test(text)) return { transaction: Number(text.replace(/\D/g, "")) };
   const at = parseTimeInput(text);
-  return isNaN(at) ? { unreadable: true } : { at };
+  return isNaN(at) ? { invalid: true } : { at };
 }
 
 export const formatPoint = ({ at }: Point) => (at === undefined ? "" : formatPrecise(at));
 
-// timelinesOf returns the ranges of a lane that contain a transaction, one per timeline, newest
+// findTimelines returns the ranges of a lane that contain a transaction, one per timeline, newest
 // first.
-export function timelinesOf(lane: Lane, transaction: number): LogRange[] {
+export function findTimelines(lane: Lane, transaction: number): LogRange[] {
   const snapshots = lane.backups
     .filter((b) => !b.logical)
     .map((b) => ({ timeline: b.timeline, from: b.at, to: b.at, first: b.transaction, last: b.transaction }));
@@ -172,33 +172,36 @@ function resolveTransaction(lane: Lane, { timeline }: LogRange, transaction: num
 
 // resolvePoint returns what a restore to the point would produce, or a message that explains why it
 // is impossible. A time between restore points resolves to the earlier one.
-export function resolvePoint(lane: Lane, { at, backup, transaction, timeline, unreadable }: Point): ResolvedPoint | string {
-  if (unreadable) return `Enter a time such as ${formatLocal(newestPointTime(lane))}, or a transaction number.`;
+export function resolvePoint(lane: Lane, { at, backup, transaction, timeline, invalid }: Point): ResolvedPoint | string {
+  if (invalid) return `Enter a time such as ${formatLocal(newestPointTime(lane))}, or a transaction number.`;
   if (backup) return resolveBackup(lane, lane.backups.find((b) => b.chain === backup.chain && b.file === backup.file) ?? backup);
   if (transaction !== undefined) {
-    const all = timelinesOf(lane, transaction);
-    const found = all.find((s) => s.timeline === timeline) ?? all[0];
-    if (found) return resolveTransaction(lane, found, transaction);
+    const ranges = findTimelines(lane, transaction);
+    const range = ranges.find((s) => s.timeline === timeline) ?? ranges[0];
+    if (range) return resolveTransaction(lane, range, transaction);
     const last = lane.spans.at(-1);
-    const has = last ? `The latest log has ${formatCount(last.first)} to ${formatCount(last.last)}.` : "Choose a backup instead.";
-    return `Transaction ${formatCount(transaction)} is not in this target. ${has}`;
+    const hint = last ? `The latest log has ${formatCount(last.first)} to ${formatCount(last.last)}.` : "Choose a backup instead.";
+    return `Transaction ${formatCount(transaction)} is not in this target. ${hint}`;
   }
   if (at === undefined) {
     const text = `Restores the latest point, ${formatLocal(newestPointTime(lane))}.`;
     return { request: {}, at: newestPointTime(lane), title: "the latest point", ...withDamageWarning(lane, lane.backups.at(-1), text) };
   }
-  // s.from is excluded: it has lost its microseconds, so it is slightly too early
+  // The start of a range is excluded: it has lost its microseconds, so it is slightly too early.
   const span = lane.spans.findLast((s) => s.from < at && at <= s.to);
   if (span) {
     const base = lane.backups.findLast((b) => b.timeline === span.timeline && b.at <= at);
     const text = base
       ? `Restores ${describeBackup(base)}, and ${formatLongDuration(at - base.at)} of the log.`
       : "Restores the last transaction up to this time.";
-    return { request: { PointInTime: iso(at) }, at, title: formatPrecise(at), ...withDamageWarning(lane, base, text) };
+    return { request: { PointInTime: toIsoString(at) }, at, title: formatPrecise(at), ...withDamageWarning(lane, base, text) };
   }
-  const [before, ended] = [lane.backups.findLast((b) => b.at <= at), lane.spans.findLast((s) => s.to <= at)];
-  if (!before) return `The oldest restore point is ${formatLocal(lane.backups[0]!.at)}.`;
-  const earlier = ended && ended.to > before.at ? resolveTransaction(lane, ended, ended.last, ended.to) : resolveBackup(lane, before);
+  const [previousBackup, previousRange] = [lane.backups.findLast((b) => b.at <= at), lane.spans.findLast((s) => s.to <= at)];
+  if (!previousBackup) return `The oldest restore point is ${formatLocal(lane.backups[0]!.at)}.`;
+  const earlier =
+    previousRange && previousRange.to > previousBackup.at
+      ? resolveTransaction(lane, previousRange, previousRange.last, previousRange.to)
+      : resolveBackup(lane, previousBackup);
   if (at - earlier.at! < 1000) return earlier;
   if (at > newestPointTime(lane) && at <= (lane.idleUntil ?? 0))
     return { ...earlier, text: `Restores ${formatLocal(earlier.at!)}. Nothing was written after that.` };

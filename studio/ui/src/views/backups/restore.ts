@@ -8,7 +8,7 @@ export interface RestorePlan {
 }
 
 export interface StartedRestore {
-  operation?: number; // the ID of the server-level operation
-  end: Promise<{ text: string; notes: string[] }>;
-  open: { text: string; to: string }; // a link to the restored data
+  operationId?: number; // the ID of the server-level operation
+  completion: Promise<{ text: string; notes: string[] }>;
+  resultLink: { text: string; to: string }; // a link to the restored data
 }

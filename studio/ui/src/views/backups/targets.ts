@@ -5,8 +5,8 @@ import type { Field } from "../../lib/fields";
 export type TargetKind = "Local" | "S3" | "Azure" | "Sftp";
 export type Settings = Record<string, any>;
 
-const FOLDER: Field = { name: "RemoteFolderName", label: "Folder", hint: "Optional" };
-const SECRET: Field = { name: "SecretName", label: "Server secret, instead of credentials", hint: "backup/…", advanced: true };
+const FOLDER_FIELD: Field = { name: "RemoteFolderName", label: "Folder", hint: "Optional" };
+const SECRET_FIELD: Field = { name: "SecretName", label: "Server secret, instead of credentials", hint: "backup/…", advanced: true };
 
 export const TARGETS: Record<TargetKind, { title: string; fields: Field[] }> = {
   Local: {
@@ -17,13 +17,13 @@ export const TARGETS: Record<TargetKind, { title: string; fields: Field[] }> = {
     title: "S3",
     fields: [
       { name: "BucketName", label: "Bucket", required: true },
-      FOLDER,
+      FOLDER_FIELD,
       { name: "AwsAccessKey", label: "Access key" },
       { name: "AwsSecretKey", label: "Secret key", type: "secret" },
       { name: "AwsRegionName", label: "Region", hint: "Detected" },
       { name: "CustomServerUrl", label: "Server URL", hint: "Amazon S3" },
       { name: "AwsSessionToken", label: "Session token", type: "secret", advanced: true },
-      SECRET,
+      SECRET_FIELD,
       { name: "ForcePathStyle", label: "Use path-style URLs", type: "check", advanced: true },
     ],
   },
@@ -34,9 +34,9 @@ export const TARGETS: Record<TargetKind, { title: string; fields: Field[] }> = {
       { name: "StorageContainer", label: "Container", required: true },
       { name: "AccountKey", label: "Account key", type: "secret" },
       { name: "SasToken", label: "SAS token", hint: "Instead of the account key", type: "secret" },
-      FOLDER,
+      FOLDER_FIELD,
       { name: "CustomServerUrl", label: "Server URL", hint: "Azure Blob Storage", advanced: true },
-      SECRET,
+      SECRET_FIELD,
     ],
   },
   Sftp: {
@@ -46,16 +46,16 @@ export const TARGETS: Record<TargetKind, { title: string; fields: Field[] }> = {
       { name: "Port", label: "Port", hint: "22", type: "number", max: 65535 },
       { name: "UserName", label: "User name", required: true },
       { name: "Password", label: "Password", type: "secret" },
-      FOLDER,
+      FOLDER_FIELD,
       { name: "HostKeyFingerprint", label: "Host key fingerprint", hint: "SHA256:… (a test shows it)" },
       { name: "PrivateKey", label: "Private key, instead of the password", hint: "PEM", type: "lines", advanced: true },
       { name: "PrivateKeyPassphrase", label: "Passphrase of the private key", type: "secret", advanced: true },
-      SECRET,
+      SECRET_FIELD,
     ],
   },
 };
 
-export const KINDS = Object.keys(TARGETS) as TargetKind[];
+export const TARGET_KINDS = Object.keys(TARGETS) as TargetKind[];
 
 // settingsKey returns the property of a definition that holds the settings for a kind of target.
 export const settingsKey = (kind: TargetKind) => `${kind}Settings` as const;

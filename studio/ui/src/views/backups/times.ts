@@ -7,14 +7,14 @@ export const MINUTE = 60 * SECOND;
 export const HOUR = 60 * MINUTE;
 export const DAY = 24 * HOUR;
 
-export const iso = (ms: number) => new Date(ms).toISOString();
+export const toIsoString = (ms: number) => new Date(ms).toISOString();
 
 // parseTime converts a server timestamp, with any offset and up to nine fractional digits, to Unix
 // milliseconds.
 export const parseTime = (text: string) => Date.parse(text.replace(/(\.\d{3})\d*/, "$1"));
 
 // formatLocal returns a local time such as "2026-12-24 09:41:10".
-export const formatLocal = (ms: number) => formatTime(iso(ms));
+export const formatLocal = (ms: number) => formatTime(toIsoString(ms));
 
 // withLocalTimes converts the timestamps in a server message to local time.
 export const withLocalTimes = (text: string) => text.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, formatTime);
@@ -25,11 +25,11 @@ export const formatPrecise = (ms: number) => formatLocal(ms) + (ms % SECOND ? `.
 // parseTimeInput parses "2026-12-24", "2026-12-24 09:41" or "2026-12-24 09:41:10.5". A time may end
 // with "Z" or an offset. It returns NaN for anything else.
 export function parseTimeInput(text: string): number {
-  const found = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(Z|[+-]\d\d:\d\d)?)?$/.exec(text);
-  if (!found) return NaN;
-  const [, date, minute = "00:00", second = "", zone = ""] = found;
+  const match = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(:\d\d(?:\.\d+)?)? ?(Z|[+-]\d\d:\d\d)?)?$/.exec(text);
+  if (!match) return NaN;
+  const [, date, minute = "00:00", second = "", zone = ""] = match;
   const day = Date.parse(date!);
-  if (isNaN(day) || !iso(day).startsWith(date!)) return NaN; // Date turns February 30 into March 2
+  if (isNaN(day) || !toIsoString(day).startsWith(date!)) return NaN; // Date turns February 30 into March 2
   return parseTime(`${date}T${minute}${second}${zone}`);
 }
 
@@ -50,25 +50,25 @@ export function parseTimeSpan(text: string): number {
 
 export function formatTimeSpan(ms: number): string {
   const seconds = Math.round(ms / SECOND) * SECOND;
-  return `${seconds >= DAY ? Math.floor(seconds / DAY) + "." : ""}${iso(seconds % DAY).slice(11, 19)}`;
+  return `${seconds >= DAY ? Math.floor(seconds / DAY) + "." : ""}${toIsoString(seconds % DAY).slice(11, 19)}`;
 }
 
-const STEPS = [1, 5, 15, 30, 60, 300, 900, 1800, 3600, 3 * 3600, 6 * 3600, 12 * 3600].map((s) => s * SECOND);
-const DAYS = [1, 2, 7, 14, 30, 90, 365].map((days) => days * DAY);
+const SUB_DAY_STEPS = [1, 5, 15, 30, 60, 300, 900, 1800, 3600, 3 * 3600, 6 * 3600, 12 * 3600].map((s) => s * SECOND);
+const DAY_STEPS = [1, 2, 7, 14, 30, 90, 365].map((days) => days * DAY);
 const dayFormat = new Intl.DateTimeFormat("en-US", { month: "short", day: "numeric" });
 
 // roundStep returns the shortest round duration that is at least ms.
-export const roundStep = (ms: number) => [...STEPS, ...DAYS].find((step) => step >= ms) ?? Math.ceil(ms / DAY) * DAY;
+export const roundStep = (ms: number) => [...SUB_DAY_STEPS, ...DAY_STEPS].find((step) => step >= ms) ?? Math.ceil(ms / DAY) * DAY;
 
-// ticks returns at most count round times between from and to, with their labels.
-export function ticks(from: number, to: number, count: number): { at: number; label: string }[] {
+// axisTicks returns at most count round times between from and to, with their labels.
+export function axisTicks(from: number, to: number, count: number): { at: number; label: string }[] {
   const step = roundStep((to - from) / count);
   const offset = new Date(to).getTimezoneOffset() * MINUTE;
-  const all = [];
+  const result = [];
   for (let at = Math.ceil((from - offset) / step) * step + offset; at <= to; at += step) {
     const clock = formatLocal(at).slice(11, step < MINUTE ? 19 : 16);
     // Format noon of that day, because daylight saving time may shift a tick by an hour.
-    all.push({ at, label: step >= DAY || clock === "00:00" ? dayFormat.format(at + 12 * HOUR) : clock });
+    result.push({ at, label: step >= DAY || clock === "00:00" ? dayFormat.format(at + 12 * HOUR) : clock });
   }
-  return all;
+  return result;
 }

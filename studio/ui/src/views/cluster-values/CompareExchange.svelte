@@ -10,7 +10,7 @@
   import { currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import ValueDialog from "./ValueDialog.svelte";
-  import { isAtomicGuard, type CompareExchangeValue } from "./exchange";
+  import { isAtomicGuard, type CompareExchangeValue } from "./compare-exchange";
 
   const db = currentRoute.database;
   const columns: Column[] = [

@@ -7,7 +7,7 @@
   import { may } from "../../lib/session.svelte";
 
   const db = currentRoute.database;
-  let list = $state.raw<[string, string][] | null>(null);
+  let identities = $state.raw<[string, string][] | null>(null);
   let name = $state("");
   let value = $state("");
   let failure = $state<unknown>(null);
@@ -16,7 +16,7 @@
 
   async function load(signal?: AbortSignal) {
     try {
-      list = [...rawProperties(await (await send("GET", databasePath(db, "debug/identities"), { signal })).text())];
+      identities = [...rawProperties(await (await send("GET", databasePath(db, "debug/identities"), { signal })).text())];
     } catch (e) {
       if (!isAborted(e)) failure = e;
     }
@@ -49,18 +49,22 @@
     </form>{/if}
   {#if failure}<ErrorMessage error={failure} />{/if}
   <div class="body tight">
-    {#if list?.length === 0}
+    {#if identities?.length === 0}
       <p class="soft">No identities yet. Saving a document whose ID ends with | creates one.</p>
-    {:else if list}
+    {:else if identities}
       <table class="plain">
         <thead><tr><th>Prefix</th><th class="number">Latest value</th><th><span class="hidden-text">Actions</span></th></tr></thead>
         <tbody>
-          {#each list as [item, last] (item)}
+          {#each identities as [prefix, latestValue] (prefix)}
             <tr>
-              <td>{item}</td>
-              <td class="number">{last}</td>
+              <td>{prefix}</td>
+              <td class="number">{latestValue}</td>
               <td>
-                {#if may("write")}<button class="button bare" aria-label="Edit {item}" onclick={() => ([name, value] = [item, last])}>
+                {#if may("write")}<button
+                    class="button bare"
+                    aria-label="Edit {prefix}"
+                    onclick={() => ([name, value] = [prefix, latestValue])}
+                  >
                     Edit
                   </button>{/if}
               </td>

@@ -9,7 +9,7 @@
   import { rawElements, formatJson, rawProperties } from "../../lib/json";
   import { currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import { isAtomicGuard } from "./exchange";
+  import { isAtomicGuard } from "./compare-exchange";
 
   let { key, close }: { key: string; close: () => void } = $props();
 
@@ -25,10 +25,10 @@
 
   async function load() {
     try {
-      const [found] = key
+      const [json] = key
         ? rawElements(rawProperties(await (await send("GET", databasePath(db, "cmpxchg"), { query: { key } })).text()).get("Results")!)
         : [];
-      const item = rawProperties(found ?? "{}");
+      const item = rawProperties(json ?? "{}");
       const wrapper = rawProperties(item.get("Value") ?? "{}");
       text = formatJson(wrapper.get("Object") ?? (key ? "null" : ""));
       index = item.get("Index") ?? "0";

@@ -28,7 +28,7 @@
   import ObserverToggle from "./ObserverToggle.svelte";
   import type { TaskList } from "../tasks/tasks";
 
-  const DRAWN_MAX = 7; // with more nodes, the diagram has too many lines to be useful
+  const DIAGRAM_NODES_MAX = 7; // with more nodes, the diagram has too many lines to be useful
   const EVENTS_MAX = 30;
 
   const cluster = watchCluster();
@@ -41,7 +41,7 @@
   const nodes = $derived(status?.Nodes ?? []);
   const tasks = $derived(taskList.value?.Tasks ?? []);
 
-  async function handOver() {
+  async function transferLeadership() {
     try {
       await post("admin/cluster/reelect");
     } catch (e) {
@@ -55,9 +55,11 @@
   }
 
   // The link must open the database on a node that holds a replica of it.
-  function replicasLink(d: Database) {
-    const hostNode = replicaNodes(d).includes(status!.NodeTag) ? undefined : nodes.find((n) => n.Responds && d.Members.includes(n.Tag));
-    return (hostNode ? `${hostNode.Url}/studio/` : "") + link("replicas", {}, d.Name);
+  function replicasLink(database: Database) {
+    const hostNode = replicaNodes(database).includes(status!.NodeTag)
+      ? undefined
+      : nodes.find((n) => n.Responds && database.Members.includes(n.Tag));
+    return (hostNode ? `${hostNode.Url}/studio/` : "") + link("replicas", {}, database.Name);
   }
 </script>
 
@@ -67,7 +69,7 @@
     <div class="bar">
       {#if may("cluster admin")}<button class="button main" onclick={() => (adding = true)}><Plus size={15} /> Add node</button>{/if}
       {#if may("cluster admin") && status.Leader && nodes.length > 1}
-        <button class="button" onclick={handOver}>Hand over leadership</button>
+        <button class="button" onclick={transferLeadership}>Hand over leadership</button>
       {/if}
       {#if nodes.length > 1 && !status.ObserverSuspended}<ObserverToggle suspended={false} />{/if}
       <span class="push soft">Seen from node {status.NodeTag}, term {formatCount(status.Term)}</span>
@@ -107,8 +109,8 @@
       {/if}
       {#each nodes.filter((n) => n.Draining) as n (n.Tag)}<DrainStatus tag={n.Tag} />{/each}
       {#if nodes.length > 1}
-        <div class="columns" class:both={nodes.length <= DRAWN_MAX}>
-          {#if nodes.length <= DRAWN_MAX}<section class="card drawn"><ClusterDiagram {status} {tasks} /></section>{/if}
+        <div class="columns" class:both={nodes.length <= DIAGRAM_NODES_MAX}>
+          {#if nodes.length <= DIAGRAM_NODES_MAX}<section class="card drawn"><ClusterDiagram {status} {tasks} /></section>{/if}
           <section class="card events">
             <header>
               <h2>Events</h2>
@@ -134,36 +136,38 @@
             <table class="plain">
               <thead><tr><th>Database</th><th class="number">Documents</th><th>Replicas</th></tr></thead>
               <tbody>
-                {#each status.Databases as d (d.Name)}
+                {#each status.Databases as database (database.Name)}
                   <tr>
                     <td>
                       <div class="database">
-                        <a href={replicasLink(d)}>{d.Name}</a>
-                        {#if !d.SurvivesNodeLoss}<SingleReplicaTag members={d.Members} />{/if}
+                        <a href={replicasLink(database)}>{database.Name}</a>
+                        {#if !database.SurvivesNodeLoss}<SingleReplicaTag members={database.Members} />{/if}
                       </div>
                     </td>
-                    <td class="number">{d.Replicas.length ? formatCount(Math.max(...d.Replicas.map((r) => r.Documents))) : "–"}</td>
+                    <td class="number">
+                      {database.Replicas.length ? formatCount(Math.max(...database.Replicas.map((r) => r.Documents))) : "–"}
+                    </td>
                     <td>
-                      {#each replicaNodes(d) as tag (tag)}
-                        {@const up = nodes.find((n) => n.Tag === tag)?.Responds}
-                        {@const catching = d.CatchingUp.find((c) => c.Node === tag)}
-                        {@const to = d.Links.filter((l) => l.To === tag && (!catching || l.From === catching.Mentor))}
-                        {@const late = laggingLinks(to, nodes)}
-                        <div class="replica" class:late={late.length > 0}>
+                      {#each replicaNodes(database) as tag (tag)}
+                        {@const isUp = nodes.find((n) => n.Tag === tag)?.Responds}
+                        {@const catchingUp = database.CatchingUp.find((c) => c.Node === tag)}
+                        {@const incoming = database.Links.filter((l) => l.To === tag && (!catchingUp || l.From === catchingUp.Mentor))}
+                        {@const lagging = laggingLinks(incoming, nodes)}
+                        <div class="replica" class:late={lagging.length > 0}>
                           <NodeBadge {tag} {nodes} />
                           <div>
-                            {#if catching}
-                              <span class="tag warn">{catching.Role}</span>
-                              {#if catching.Replaces}<span class="soft">replaces {catching.Replaces}</span>{/if}
+                            {#if catchingUp}
+                              <span class="tag warn">{catchingUp.Role}</span>
+                              {#if catchingUp.Replaces}<span class="soft">replaces {catchingUp.Replaces}</span>{/if}
                             {/if}
-                            {#each late as l (l.From)}
+                            {#each lagging as l (l.From)}
                               <div>
                                 {lagText(l)} <span class="soft">from {l.From}{l.Reason ? `: ${l.Reason}` : ""}</span>
                               </div>
                             {:else}
-                              {#if d.Disabled}<span class="soft">Disabled</span>
-                              {:else if !up}<span class="soft">Unavailable</span>
-                              {:else if to.length > 0 && !catching}<span class="soft">Up to date</span>{/if}
+                              {#if database.Disabled}<span class="soft">Disabled</span>
+                              {:else if !isUp}<span class="soft">Unavailable</span>
+                              {:else if incoming.length > 0 && !catchingUp}<span class="soft">Up to date</span>{/if}
                             {/each}
                           </div>
                         </div>

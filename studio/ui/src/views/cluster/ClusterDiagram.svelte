@@ -7,7 +7,7 @@
 
   import { formatCount, formatDuration, pluralize, formatTime } from "../../lib/format";
   import { isUnreachable, laggingLinks, getNodeState, type Node, type Status } from "./cluster";
-  import { keyOf, TONES, type Task } from "../tasks/tasks";
+  import { taskKey, STATE_TONES, type Task } from "../tasks/tasks";
 
   let { status, tasks }: { status: Status; tasks: Task[] } = $props();
 
@@ -18,7 +18,7 @@
 
   const CARD_HEIGHT = 52; // in pixels, like all sizes in this file
   const CHIP_SIZE = 18;
-  const LAG_SHOWN_MS = 500; // shorter lag comes and goes with every write
+  const VISIBLE_LAG_MS_MIN = 500; // shorter lag comes and goes with every write
 
   let width = $state(0);
 
@@ -30,27 +30,29 @@
   // Two nodes are placed side by side, and more nodes around the center.
   const positions = $derived.by(() => {
     const n = nodes.length;
-    // the first node's angle in half turns: left, upper left or top
-    const begin = n === 2 ? 1 : n === 4 ? 1.25 : 1.5;
-    const angles = nodes.map((_, i) => Math.PI * (begin + (2 * i) / n));
-    const spread = (values: number[], from: number, to: number) => {
+    // The angle of the first node, in half turns: left, upper left or top.
+    const startAngle = n === 2 ? 1 : n === 4 ? 1.25 : 1.5;
+    const angles = nodes.map((_, i) => Math.PI * (startAngle + (2 * i) / n));
+    const scaleToRange = (values: number[], from: number, to: number) => {
       const [low, high] = [Math.min(...values), Math.max(...values)];
       return values.map((v) => from + (to - from) * (high - low < 0.01 ? 0.5 : (v - low) / (high - low)));
     };
-    const side = Math.max(cardWidth / 2 + 16, (width - 560) / 2);
-    const [xs, ys] = [spread(angles.map(Math.cos), side, width - side), spread(angles.map(Math.sin), 42, height - 42)];
+    const margin = Math.max(cardWidth / 2 + 16, (width - 560) / 2);
+    const [xs, ys] = [scaleToRange(angles.map(Math.cos), margin, width - margin), scaleToRange(angles.map(Math.sin), 42, height - 42)];
     return new Map(nodes.map((node, i) => [node.Tag, { x: xs[i]!, y: ys[i]! }]));
   });
 
-  const interpolate = (a: Point, b: Point, share: number) => ({ x: a.x + (b.x - a.x) * share, y: a.y + (b.y - a.y) * share });
+  const interpolate = (a: Point, b: Point, fraction: number) => ({ x: a.x + (b.x - a.x) * fraction, y: a.y + (b.y - a.y) * fraction });
 
-  // path returns an SVG path from the edge of one card to the edge of another, offset by aside
-  // pixels to the right of the line between their centers.
-  function path(a: Point, b: Point, aside = 0) {
+  // linkPath returns an SVG path from the edge of one card to the edge of another, shifted by
+  // offset pixels to the right of the line between their centers.
+  function linkPath(a: Point, b: Point, offset = 0) {
     const [dx, dy] = [b.x - a.x, b.y - a.y];
-    const inside = Math.min((cardWidth / 2 + 6) / Math.abs(dx), (CARD_HEIGHT / 2 + 12) / Math.abs(dy), 0.5);
-    const step = aside / (Math.hypot(dx, dy) || 1);
-    const [from, to] = [inside, 1 - inside].map((share) => interpolate(a, b, share)).map((p) => `${p.x - dy * step} ${p.y + dx * step}`);
+    const inset = Math.min((cardWidth / 2 + 6) / Math.abs(dx), (CARD_HEIGHT / 2 + 12) / Math.abs(dy), 0.5);
+    const step = offset / (Math.hypot(dx, dy) || 1);
+    const [from, to] = [inset, 1 - inset]
+      .map((fraction) => interpolate(a, b, fraction))
+      .map((p) => `${p.x - dy * step} ${p.y + dx * step}`);
     return `M${from}L${to}`;
   }
 
@@ -62,12 +64,12 @@
     if (isUnreachable(a, b) && isUnreachable(b, a)) return line("cut", "No link");
     const [from, to] = isUnreachable(b, a) ? [b, a] : [a, b];
     if (isUnreachable(from, to)) return line("one-way", `${from.Tag} can't reach ${to.Tag}`, from.Tag, to.Tag);
-    const isGone = (n: Node) => n.AwaySince && !status.Databases.some((d) => d.Links.some((l) => l.To === n.Tag && l.Connected));
-    // the leader knows that a node is away some seconds before the node shows as unresponsive
-    if (isGone(a) || isGone(b)) return line("down");
-    const joins = (...tags: (string | null)[]) => tags.includes(a.Tag) && tags.includes(b.Tag);
+    const isAway = (n: Node) => n.AwaySince && !status.Databases.some((d) => d.Links.some((l) => l.To === n.Tag && l.Connected));
+    // The leader marks a node as away some seconds before the node shows as unresponsive.
+    if (isAway(a) || isAway(b)) return line("down");
+    const connectsBoth = (...tags: (string | null)[]) => tags.includes(a.Tag) && tags.includes(b.Tag);
     const catchingUp = status.Databases.flatMap((d) =>
-      d.CatchingUp.filter((c) => joins(c.Node, c.Mentor)).map((c) => ({
+      d.CatchingUp.filter((c) => connectsBoth(c.Node, c.Mentor)).map((c) => ({
         ...c,
         link: d.Links.find((l) => l.From === c.Mentor && l.To === c.Node),
       })),
@@ -76,13 +78,13 @@
       const pending = catchingUp.reduce((sum, c) => sum + (c.link?.Pending ?? 0), 0);
       return line("feeding", pending ? `${formatCount(pending)} to go` : "Catching up", catchingUp[0].Mentor!, catchingUp[0].Node);
     }
-    const late = laggingLinks(
-      status.Databases.flatMap((d) => d.Links.filter((l) => joins(l.From, l.To) && d.Members.includes(l.To))),
+    const lagging = laggingLinks(
+      status.Databases.flatMap((d) => d.Links.filter((l) => connectsBoth(l.From, l.To) && d.Members.includes(l.To))),
       nodes,
     );
-    if (late.some((l) => !l.Connected)) return line("up", "Not replicating");
-    const lag = Math.max(0, ...late.map((l) => l.LagInMs));
-    return line("up", lag >= LAG_SHOWN_MS ? formatDuration(lag) : "");
+    if (lagging.some((l) => !l.Connected)) return line("up", "Not replicating");
+    const lag = Math.max(0, ...lagging.map((l) => l.LagInMs));
+    return line("up", lag >= VISIBLE_LAG_MS_MIN ? formatDuration(lag) : "");
   }
 
   const lines = $derived(
@@ -99,12 +101,12 @@
     ),
   );
 
-  const owned = $derived(new Map(nodes.map((n) => [n.Tag, tasks.filter((t) => t.Owner === n.Tag)])));
+  const tasksByOwner = $derived(new Map(nodes.map((n) => [n.Tag, tasks.filter((t) => t.Owner === n.Tag)])));
   const chipsMax = $derived(Math.floor((cardWidth - 10) / CHIP_SIZE));
   const chips = $derived(
     tasks.flatMap((task) => {
       const at = positions.get(task.Owner ?? "");
-      const i = owned.get(task.Owner ?? "")?.indexOf(task) ?? 0;
+      const i = tasksByOwner.get(task.Owner ?? "")?.indexOf(task) ?? 0;
       return at && i < chipsMax ? [{ task, x: at.x + cardWidth / 2 - 14 - i * CHIP_SIZE, y: at.y + CARD_HEIGHT / 2 + 1 }] : [];
     }),
   );
@@ -114,14 +116,14 @@
     leader ? { x: leader.x, y: leader.y - CARD_HEIGHT / 2 - 3 } : { x: width / 2, y: height / 2 + (nodes.length === 3 ? 20 : 0) },
   );
 
-  function detail(n: Node) {
+  function nodeDetail(n: Node) {
     if (!n.Responds) return n.LastHeard ? `since ${formatTime(n.LastHeard).slice(11)}` : "";
-    const taskCount = owned.get(n.Tag)?.length;
-    const feeds = status.Databases.flatMap((d) => d.CatchingUp).filter(
+    const taskCount = tasksByOwner.get(n.Tag)?.length;
+    const mentored = status.Databases.flatMap((d) => d.CatchingUp).filter(
       (c) => c.Mentor === n.Tag && nodes.some((to) => to.Tag === c.Node && to.Responds),
     );
     if (getNodeState(n).name !== "up") return n.Role + (taskCount ? `, ${pluralize(taskCount, "task")}` : "");
-    return feeds.length ? `feeds ${pluralize(feeds.length, "replica")}` : taskCount ? `owns ${pluralize(taskCount, "task")}` : "";
+    return mentored.length ? `feeds ${pluralize(mentored.length, "replica")}` : taskCount ? `owns ${pluralize(taskCount, "task")}` : "";
   }
 
   const toTranslate = (p: Point) => `${p.x}px ${p.y}px`;
@@ -139,10 +141,10 @@
         {@const [a, b] = [positions.get(l.from)!, positions.get(l.to)!]}
         <g data-link={l.key} data-state={l.kind}>
           {#if l.kind === "one-way"}
-            <path class="line cut" d={path(a, b, 5)} marker-end="url(#arrow-cut)" />
-            <path class="line up" d={path(b, a, 5)} marker-end="url(#arrow-up)" />
+            <path class="line cut" d={linkPath(a, b, 5)} marker-end="url(#arrow-cut)" />
+            <path class="line up" d={linkPath(b, a, 5)} marker-end="url(#arrow-up)" />
           {:else}
-            <path class="line {l.kind}" d={path(a, b)} marker-end={l.kind === "feeding" ? "url(#arrow-feeding)" : undefined} />
+            <path class="line {l.kind}" d={linkPath(a, b)} marker-end={l.kind === "feeding" ? "url(#arrow-feeding)" : undefined} />
           {/if}
         </g>
       {/each}
@@ -163,13 +165,13 @@
       >
         {#key `${nodeState.name} ${n.Role} ${n.Role === "Leader" && status.Term}`}<i class="ripple"></i>{/key}
         <b>{n.Tag}</b>
-        <div><strong>{nodeState.name === "up" ? n.Role : nodeState.label}</strong><span class="soft small">{detail(n)}</span></div>
+        <div><strong>{nodeState.name === "up" ? n.Role : nodeState.label}</strong><span class="soft small">{nodeDetail(n)}</span></div>
       </div>
     {/each}
-    {#each chips as c (keyOf(c.task))}
+    {#each chips as c (taskKey(c.task))}
       <span
-        class="placed chip {(status.Leader && TONES[c.task.State]) || 'soft'}"
-        data-task={keyOf(c.task)}
+        class="placed chip {(status.Leader && STATE_TONES[c.task.State]) || 'soft'}"
+        data-task={taskKey(c.task)}
         data-owner={c.task.Owner}
         title="{c.task.Name} of {c.task.Database}: {c.task.State}"
         style:translate={toTranslate(c)}

@@ -3,14 +3,14 @@
   import { formatCount } from "../../lib/format";
   import type { Event } from "./cluster";
 
-  let { event: e }: { event: Event } = $props();
+  let { event }: { event: Event } = $props();
 </script>
 
 <div>
-  <i class={e.Severity} role="img" aria-label={e.Severity}></i>
+  <i class={event.Severity} role="img" aria-label={event.Severity}></i>
   <span>
-    {e.Text}
-    {#if e.Count}<span class="tag">Repeated {e.Count === 1 ? "once" : `${formatCount(e.Count)} times`}</span>{/if}
+    {event.Text}
+    {#if event.Count}<span class="tag">Repeated {event.Count === 1 ? "once" : `${formatCount(event.Count)} times`}</span>{/if}
   </span>
 </div>
 

@@ -4,15 +4,17 @@
   import { replicaNodes, laggingLinks, type Database, type Node } from "./cluster";
   import NodeBadge from "./NodeBadge.svelte";
 
-  let { database: d, nodes }: { database: Database; nodes: Node[] } = $props();
+  let { database, nodes }: { database: Database; nodes: Node[] } = $props();
 
   const SLOW_MS = 5000;
 
-  const tags = $derived(replicaNodes(d).sort());
+  const tags = $derived(replicaNodes(database).sort());
   const responds = (tag: string) => nodes.find((n) => n.Tag === tag)?.Responds;
-  const mentorOf = (tag: string) => d.CatchingUp.find((c) => c.Node === tag)?.Mentor;
-  const explained = $derived(
-    laggingLinks(d.Links, nodes).filter((l) => l.Reason && responds(l.From) && (mentorOf(l.To) ?? l.From) === l.From),
+  const findMentor = (tag: string) => database.CatchingUp.find((c) => c.Node === tag)?.Mentor;
+  const linksWithReason = $derived(
+    laggingLinks(database.Links, nodes).filter(
+      (link) => link.Reason && responds(link.From) && (findMentor(link.To) ?? link.From) === link.From,
+    ),
   );
 </script>
 
@@ -28,15 +30,15 @@
       <tr>
         <th scope="row"><NodeBadge tag={from} {nodes} /></th>
         {#each tags as to (to)}
-          {@const l = d.Links.find((l) => l.From === from && l.To === to)}
+          {@const link = database.Links.find((link) => link.From === from && link.To === to)}
           {#if from === to}<td class="self"></td>
-          {:else if !l || !responds(from)}<td class="soft">Unknown</td>
-          {:else if l.Connected && (mentorOf(to) ?? from) !== from}<td class="soft">{mentorOf(to)} feeds {to}</td>
+          {:else if !link || !responds(from)}<td class="soft">Unknown</td>
+          {:else if link.Connected && (findMentor(to) ?? from) !== from}<td class="soft">{findMentor(to)} feeds {to}</td>
           {:else}
-            <td class:late={!l.Connected || l.LagInMs >= SLOW_MS}>
-              <b>{!l.Connected ? "No connection" : l.LagInMs ? formatDuration(l.LagInMs) : "0 s"}</b>
+            <td class:late={!link.Connected || link.LagInMs >= SLOW_MS}>
+              <b>{!link.Connected ? "No connection" : link.LagInMs ? formatDuration(link.LagInMs) : "0 s"}</b>
               <div class="soft small">
-                {l.Pending ? `${formatCount(l.Pending)} pending, ${formatBytes(l.PendingBytes)}` : "Nothing pending"}
+                {link.Pending ? `${formatCount(link.Pending)} pending, ${formatBytes(link.PendingBytes)}` : "Nothing pending"}
               </div>
             </td>
           {/if}
@@ -45,7 +47,9 @@
     {/each}
   </tbody>
 </table>
-{#each explained as l (l.From + " " + l.To)}<p><b>{l.From} → {l.To}</b> <span class="soft">{l.Reason}</span></p>{/each}
+{#each linksWithReason as link (link.From + " " + link.To)}<p>
+    <b>{link.From} → {link.To}</b> <span class="soft">{link.Reason}</span>
+  </p>{/each}
 
 <style>
   table {

@@ -7,14 +7,14 @@
   import { formatClock } from "../../lib/format";
   import type { Polled } from "../../lib/polled.svelte";
 
-  let { polled }: { polled: Pick<Polled<unknown>, "seenAt" | "failure"> } = $props();
+  let { polled }: { polled: Pick<Polled<unknown>, "receivedAt" | "failure"> } = $props();
 
   const STALE_MS = 4000;
 
   let stale = $state(false);
 
   $effect(() => {
-    void polled.seenAt;
+    void polled.receivedAt;
     stale = false;
     const timer = setTimeout(() => (stale = true), STALE_MS);
     return () => clearTimeout(timer);
@@ -23,7 +23,7 @@
 
 {#if polled.failure || stale}
   <span class="tag warn" title={polled.failure ? errorMessage(polled.failure) : undefined}>
-    Last seen {formatClock(polled.seenAt).slice(0, 8)}
+    Last seen {formatClock(polled.receivedAt).slice(0, 8)}
   </span>
 {:else}<span class="live soft small"><i></i>Live</span>{/if}
 

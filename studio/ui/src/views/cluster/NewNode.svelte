@@ -7,7 +7,7 @@
   let { close }: { close: () => void } = $props();
 
   let url = $state("");
-  let watcher = $state(false);
+  let isWatcher = $state(false);
   let busy = $state(false);
   let failure = $state("");
 
@@ -16,7 +16,7 @@
     busy = true;
     failure = "";
     try {
-      await put("admin/cluster/node", { query: { url: url.trim(), watcher } });
+      await put("admin/cluster/node", { query: { url: url.trim(), watcher: isWatcher } });
       notifySuccess(`The node at ${url.trim()} has joined.`);
       close();
     } catch (e) {
@@ -33,7 +33,7 @@
     <input class="input" bind:value={url} placeholder="http://10.0.0.2:8080" autocomplete="off" />
   </label>
   <label class="check">
-    <input type="checkbox" bind:checked={watcher} /> Watcher: holds databases, but does not vote
+    <input type="checkbox" bind:checked={isWatcher} /> Watcher: holds databases, but does not vote
   </label>
   {#if failure}<p class="bad" role="alert">{failure}</p>{/if}
   {#snippet actions()}

@@ -19,19 +19,19 @@
 
   let removing = $state.raw<Node | null>(null);
   // A membership change that the server rejected because the cluster would lose its majority.
-  let unsafe = $state.raw<{ action: Action; tag: string; reason: string } | null>(null);
+  let unsafeChange = $state.raw<{ action: Action; tag: string; reason: string } | null>(null);
   let draining = $state("");
   let moveReplicas = $state(false);
 
   const nodes = $derived(status.Nodes);
   const hasMixedVersions = $derived(new Set(nodes.map((n) => n.Version).filter(Boolean)).size > 1);
-  const soleReplicas = $derived(
+  const unreplicatedDatabases = $derived(
     removing ? status.Databases.filter((d) => replicaNodes(d).join() === removing!.Tag).map((d) => d.Name) : [],
   );
 
-  const hostOf = (n: Node) => n.Url.replace(/^https?:\/\//, "");
+  const nodeHost = (n: Node) => n.Url.replace(/^https?:\/\//, "");
 
-  async function send(action: Action, tag: string, force?: true) {
+  async function sendChange(action: Action, tag: string, force?: true) {
     const query = { nodeTag: tag, force };
     if (action !== "remove") return void (await post(`admin/cluster/${action}`, { query }));
     const { Warnings = [] } = await del("admin/cluster/node", { query });
@@ -40,20 +40,20 @@
     await refreshDatabases();
   }
 
-  // attempt makes a membership change, and offers to force it if the cluster would lose its
+  // tryChange makes a membership change, and offers to force it if the cluster would lose its
   // majority.
-  async function attempt(action: Action, tag: string) {
+  async function tryChange(action: Action, tag: string) {
     try {
-      await send(action, tag);
+      await sendChange(action, tag);
     } catch (e) {
       if (!(e instanceof ApiError) || e.type !== "UnsafeMembershipChangeException") throw e;
       // drop the hint about overriding, because the dialog's button does that
-      unsafe = { action, tag, reason: e.message.replace(/, or override this check .*/, "") };
+      unsafeChange = { action, tag, reason: e.message.replace(/, or override this check .*/, "") };
     }
   }
 
-  const change = (action: Action, node: Node) =>
-    attempt(action, node.Tag).catch((e) => notifyError(e, `Couldn't ${action} node ${node.Tag}`));
+  const changeMembership = (action: Action, node: Node) =>
+    tryChange(action, node.Tag).catch((e) => notifyError(e, `Couldn't ${action} node ${node.Tag}`));
 
   async function drain() {
     await post("admin/cluster/drain", { query: { nodeTag: draining, moveReplicas } });
@@ -77,7 +77,7 @@
         <tr>
           <td class="name">
             <NodeBadge tag={n.Tag} {nodes} />
-            {#if n.Tag === status.NodeTag}{hostOf(n)}{:else}<a href="{n.Url}/studio/#/cluster">{hostOf(n)}</a>{/if}
+            {#if n.Tag === status.NodeTag}{nodeHost(n)}{:else}<a href="{n.Url}/studio/#/cluster">{nodeHost(n)}</a>{/if}
             {#if hasMixedVersions && n.Version}<div class="soft small">Version {n.Version}</div>{/if}
           </td>
           <td>{n.Role}</td>
@@ -98,9 +98,11 @@
                 </button>
               {/if}
               {#if n.Role === "Watcher"}
-                <button class="button bare" aria-label="Promote node {n.Tag}" onclick={() => change("promote", n)}>Promote</button>
+                <button class="button bare" aria-label="Promote node {n.Tag}" onclick={() => changeMembership("promote", n)}>
+                  Promote
+                </button>
               {:else if n.Role === "Member"}
-                <button class="button bare" aria-label="Demote node {n.Tag}" onclick={() => change("demote", n)}>Demote</button>
+                <button class="button bare" aria-label="Demote node {n.Tag}" onclick={() => changeMembership("demote", n)}>Demote</button>
               {/if}
               <button class="button bare danger" aria-label="Remove node {n.Tag}" onclick={() => (removing = n)}>Remove</button>
             {/if}
@@ -139,28 +141,28 @@
     title="Remove node {removing.Tag}?"
     confirmLabel="Remove node"
     confirmText={removing.Tag}
-    onConfirm={() => attempt("remove", removing!.Tag)}
+    onConfirm={() => tryChange("remove", removing!.Tag)}
     close={() => (removing = null)}
   >
     <p>
       {removing.Role} at {removing.Url}. It leaves the cluster and the groups of all databases. Its files stay on its disk.
     </p>
-    {#if soleReplicas.length}
+    {#if unreplicatedDatabases.length}
       <p class="bad">
-        {joinWithAnd(soleReplicas)}
-        {soleReplicas.length === 1 ? "has" : "have"} no replica elsewhere, and will no longer be available in the cluster.
+        {joinWithAnd(unreplicatedDatabases)}
+        {unreplicatedDatabases.length === 1 ? "has" : "have"} no replica elsewhere, and will no longer be available in the cluster.
       </p>
     {/if}
   </Confirm>
-{:else if unsafe}
+{:else if unsafeChange}
   <Confirm
-    title="{VERBS[unsafe.action]} node {unsafe.tag} anyway?"
-    confirmLabel="{VERBS[unsafe.action]} anyway"
-    confirmText={unsafe.tag}
-    onConfirm={() => send(unsafe!.action, unsafe!.tag, true)}
-    close={() => (unsafe = null)}
+    title="{VERBS[unsafeChange.action]} node {unsafeChange.tag} anyway?"
+    confirmLabel="{VERBS[unsafeChange.action]} anyway"
+    confirmText={unsafeChange.tag}
+    onConfirm={() => sendChange(unsafeChange!.action, unsafeChange!.tag, true)}
+    close={() => (unsafeChange = null)}
   >
-    <p class="bad">{toSentence(unsafe.reason)}</p>
+    <p class="bad">{toSentence(unsafeChange.reason)}</p>
     <p>Without a majority, the cluster can't change databases, indexes or nodes, and you can't undo this until enough nodes are back.</p>
   </Confirm>
 {/if}

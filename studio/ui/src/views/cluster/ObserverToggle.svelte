@@ -6,7 +6,7 @@
 
   let { suspended }: { suspended: boolean } = $props();
 
-  async function change(value: boolean) {
+  async function setSuspended(value: boolean) {
     try {
       await post("admin/cluster/observer/suspend", { query: { value } });
       notifySuccess(value ? "Observer suspended." : "Observer resumed.");
@@ -17,5 +17,5 @@
 </script>
 
 {#if may("cluster admin")}
-  <button class="button" onclick={() => change(!suspended)}>{suspended ? "Resume" : "Suspend"} observer</button>
+  <button class="button" onclick={() => setSuspended(!suspended)}>{suspended ? "Resume" : "Suspend"} observer</button>
 {/if}

@@ -11,7 +11,7 @@
   import { formatCount, pluralize } from "../../lib/format";
   import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
   import { currentRoute } from "../../lib/router.svelte";
-  import RemainingCopies from "../databases/RemainingCopies.svelte";
+  import RemainingReplicas from "../databases/RemainingReplicas.svelte";
   import { replicaNodes, getNodeState, watchCluster } from "./cluster";
   import LagMatrix from "./LagMatrix.svelte";
   import NodeBadge from "./NodeBadge.svelte";
@@ -27,10 +27,12 @@
 
   const status = $derived(cluster.value);
   const nodes = $derived(status?.Nodes ?? []);
-  const d = $derived(status?.Databases.find((d) => d.Name.toLowerCase() === name.toLowerCase()));
-  const availableNodes = $derived(d ? nodes.filter((n) => !replicaNodes(d).includes(n.Tag) && !d.Leaving.includes(n.Tag)) : []);
+  const database = $derived(status?.Databases.find((d) => d.Name.toLowerCase() === name.toLowerCase()));
+  const availableNodes = $derived(
+    database ? nodes.filter((n) => !replicaNodes(database).includes(n.Tag) && !database.Leaving.includes(n.Tag)) : [],
+  );
 
-  const documentsOn = (tag: string | null) => d?.Replicas.find((r) => r.Node === tag)?.Documents;
+  const countDocuments = (tag: string | null) => database?.Replicas.find((r) => r.Node === tag)?.Documents;
 
   async function add() {
     await put("admin/databases/node", { query: { name, ...adding } });
@@ -44,7 +46,7 @@
   }
 
   async function moveUp(i: number) {
-    const order = [...d!.Members];
+    const order = [...database!.Members];
     order.splice(i - 1, 0, ...order.splice(i, 1));
     try {
       await post("admin/databases/reorder", { query: { name }, body: { MembersOrder: order } });
@@ -66,7 +68,7 @@
   }
 </script>
 
-{#if status && d}
+{#if status && database}
   <div class="view">
     <div class="bar">
       <button
@@ -77,50 +79,52 @@
       >
         <Plus size={15} /> Add replica
       </button>
-      <span class="factor" title="Add or remove a replica to change it">Replication factor: <b>{d.ReplicationFactor}</b></span>
+      <span class="factor" title="Add or remove a replica to change it">Replication factor: <b>{database.ReplicationFactor}</b></span>
       <label class="check">
-        <input type="checkbox" bind:checked={() => pendingDistribution ?? d.DynamicNodesDistribution, setDynamicDistribution} />
+        <input type="checkbox" bind:checked={() => pendingDistribution ?? database.DynamicNodesDistribution, setDynamicDistribution} />
         Dynamic distribution <span class="soft">(replace lost replicas automatically)</span>
       </label>
       <span class="push"><LiveIndicator polled={cluster} /></span>
     </div>
     <div class="body">
-      <StatusSummary {...summarizeReplicas(d, status)} />
+      <StatusSummary {...summarizeReplicas(database, status)} />
       <section class="card sideways">
         <table class="plain" aria-label="Replicas">
           <thead>
             <tr><th>Node</th><th>Role</th><th>Data</th><th>Mentor</th><th>Why</th><th><span class="hidden-text">Actions</span></th></tr>
           </thead>
           <tbody>
-            {#each replicaNodes(d) as tag, i (tag)}
+            {#each replicaNodes(database) as tag, i (tag)}
               {@const node = nodes.find((n) => n.Tag === tag)}
               {@const nodeState = node && getNodeState(node)}
-              {@const c = d.CatchingUp.find((c) => c.Node === tag)}
-              {@const [documentCount, mentorCount] = [documentsOn(tag), documentsOn(c?.Mentor ?? null)]}
+              {@const catchingUp = database.CatchingUp.find((catchingUp) => catchingUp.Node === tag)}
+              {@const [documentCount, mentorDocumentCount] = [countDocuments(tag), countDocuments(catchingUp?.Mentor ?? null)]}
               <tr>
                 <td class="whole"><NodeBadge {tag} {nodes} />{node?.Url}</td>
                 <td class="whole">
-                  <span class="tag {c ? 'warn' : 'good'}">{c?.Role ?? "Member"}</span>
+                  <span class="tag {catchingUp ? 'warn' : 'good'}">{catchingUp?.Role ?? "Member"}</span>
                   {#if nodeState && nodeState.name !== "up"}<span class="tag {nodeState.tone}">{nodeState.label}</span>{/if}
                 </td>
                 <td class="whole">
                   {#if documentCount === undefined || !node?.Responds}<span class="soft">Unknown</span>
-                  {:else if mentorCount && documentCount < mentorCount}
-                    <progress value={documentCount} max={mentorCount} aria-label="Documents on node {tag}"></progress>
-                    <div class="soft small">{formatCount(documentCount)} of {pluralize(mentorCount, "document")}</div>
+                  {:else if mentorDocumentCount && documentCount < mentorDocumentCount}
+                    <progress value={documentCount} max={mentorDocumentCount} aria-label="Documents on node {tag}"></progress>
+                    <div class="soft small">{formatCount(documentCount)} of {pluralize(mentorDocumentCount, "document")}</div>
                   {:else}{pluralize(documentCount, "document")}{/if}
                 </td>
                 <td>
-                  {#if c?.Mentor}<NodeBadge tag={c.Mentor} {nodes} />{:else if c}<span class="warn">None</span>{/if}
+                  {#if catchingUp?.Mentor}<NodeBadge tag={catchingUp.Mentor} {nodes} />{:else if catchingUp}<span class="warn">
+                      None
+                    </span>{/if}
                 </td>
-                <td class="why">{c ? catchUpReason(c) : i === 0 ? "First choice of clients" : ""}</td>
+                <td class="why">{catchingUp ? catchUpReason(catchingUp) : i === 0 ? "First choice of clients" : ""}</td>
                 <td class="buttons">
-                  {#if !c && i > 0}
+                  {#if !catchingUp && i > 0}
                     <button class="button bare icon" aria-label="Move node {tag} up" title="Move up" onclick={() => moveUp(i)}>
                       <ChevronUp size={15} />
                     </button>
                   {/if}
-                  {#if c || d.Members.length > 1}
+                  {#if catchingUp || database.Members.length > 1}
                     <button class="button bare danger" aria-label="Remove the replica on node {tag}" onclick={() => (removing = tag)}>
                       Remove
                     </button>
@@ -128,7 +132,7 @@
                 </td>
               </tr>
             {/each}
-            {#each d.Leaving as tag (tag)}
+            {#each database.Leaving as tag (tag)}
               <tr>
                 <td class="whole"><NodeBadge {tag} {nodes} />{nodes.find((n) => n.Tag === tag)?.Url}</td>
                 <td><span class="tag">Leaving</span></td>
@@ -139,10 +143,10 @@
           </tbody>
         </table>
       </section>
-      {#if replicaNodes(d).length > 1}
+      {#if replicaNodes(database).length > 1}
         <section class="card">
           <h2>Replication lag</h2>
-          <LagMatrix database={d} {nodes} />
+          <LagMatrix {database} {nodes} />
         </section>
       {/if}
     </div>
@@ -160,7 +164,7 @@
         <span>Mentor</span>
         <select class="input" bind:value={adding.mentor}>
           <option value="">Chosen by the cluster</option>
-          {#each d.Members as tag (tag)}<option>{tag}</option>{/each}
+          {#each database.Members as tag (tag)}<option>{tag}</option>{/each}
         </select>
       </label>
     </FormDialog>
@@ -173,8 +177,8 @@
       onConfirm={remove}
       close={() => (removing = "")}
     >
-      <p>Node {removing} hands over its last writes, and then deletes its files of {d.Name}.</p>
-      <RemainingCopies database={d.Name} node={removing} />
+      <p>Node {removing} hands over its last writes, and then deletes its files of {database.Name}.</p>
+      <RemainingReplicas database={database.Name} node={removing} />
     </Confirm>
   {/if}
 {:else if status}<ErrorMessage error="The database {name} doesn't exist." />

@@ -85,7 +85,7 @@ export const joinWithAnd = (names: string[]) =>
 // toSentence capitalizes a reason from the server, and ends it with a period.
 export const toSentence = (text: string) => text.charAt(0).toUpperCase() + text.slice(1) + (/[.…]$/.test(text) ? "" : ".");
 
-const nodesNamed = (nodes: Node[]) => (nodes.length === 1 ? "Node " : "Nodes ") + joinWithAnd(nodes.map((n) => n.Tag));
+const formatNodes = (nodes: Node[]) => (nodes.length === 1 ? "Node " : "Nodes ") + joinWithAnd(nodes.map((n) => n.Tag));
 
 export const problemText = (p: Node["Problems"][number]) => (p.Database ? `${p.Database}: ${p.Text}` : p.Text);
 
@@ -101,7 +101,7 @@ const PROBLEM_LABELS: Record<string, string> = {
 };
 
 // getNodeState returns the most severe known state of a node. An unresponsive node is "suspect"
-// until the leader declares it away.
+// until the leader declares it away, that is, out of contact.
 export function getNodeState(n: Node): { name: "away" | "suspect" | "sick" | "draining" | "differs" | "up"; label: string; tone: Tone } {
   if (n.AwaySince) return { name: "away", label: "Away", tone: "bad" };
   if (!n.Responds) return { name: "suspect", label: "No response", tone: "warn" };
@@ -118,8 +118,8 @@ export const isUnreachable = (from: Node, to: Node) => from.Responds && to.Respo
 // laggingLinks returns the replication links that have pending changes, or that are disconnected
 // although both nodes respond.
 export function laggingLinks(links: Link[], nodes: Node[]): Link[] {
-  const up = (tag: string) => nodes.find((n) => n.Tag === tag)?.Responds ?? false;
-  return links.filter((l) => l.Pending > 0 || (!l.Connected && up(l.From) && up(l.To)));
+  const isUp = (tag: string) => nodes.find((n) => n.Tag === tag)?.Responds ?? false;
+  return links.filter((l) => l.Pending > 0 || (!l.Connected && isUp(l.From) && isUp(l.To)));
 }
 
 // lagText describes how far a replica is behind another.
@@ -140,7 +140,7 @@ export interface HealthSummary {
 export function summarizeCluster(status: Status): HealthSummary {
   const { Nodes: nodes, Leader } = status;
   const warn = (title: string, text: string) => ({ good: false, title, text });
-  const withVerb = (list: Node[], item: string, more: string) => `${nodesNamed(list)} ${list.length === 1 ? item : more}`;
+  const withVerb = (list: Node[], singular: string, plural: string) => `${formatNodes(list)} ${list.length === 1 ? singular : plural}`;
   if (!Leader)
     return {
       good: false,
@@ -152,15 +152,16 @@ export function summarizeCluster(status: Status): HealthSummary {
   if (down.length) return { good: false, title: `${withVerb(down, "does", "do")} not respond`, ...describeOutage(status, down) };
   const unhealthy = nodes.filter((n) => getNodeState(n).name === "sick");
   if (unhealthy.length) return warn(`${withVerb(unhealthy, "needs", "need")} attention`, problemText(unhealthy[0]!.Problems[0]!));
-  const cuts = nodes.flatMap((a) => nodes.filter((b) => isUnreachable(a, b)).map((b) => `${a.Tag} can't connect to ${b.Tag}`));
-  if (cuts.length) return warn("Some nodes can't reach each other", `${joinWithAnd(cuts.slice(0, 6))}. Check the network between them.`);
+  const brokenLinks = nodes.flatMap((a) => nodes.filter((b) => isUnreachable(a, b)).map((b) => `${a.Tag} can't connect to ${b.Tag}`));
+  if (brokenLinks.length)
+    return warn("Some nodes can't reach each other", `${joinWithAnd(brokenLinks.slice(0, 6))}. Check the network between them.`);
   const away = nodes.filter((n) => n.AwaySince);
   if (away.length) return warn(`${withVerb(away, "is", "are")} away`, "The leader has no steady contact. Tasks run on the other nodes.");
-  const differs = nodes.flatMap((n) => n.Problems);
-  if (differs.length)
+  const settingProblems = nodes.flatMap((n) => n.Problems);
+  if (settingProblems.length)
     return warn(
       "Settings differ between nodes",
-      `${differs[0]!.Text} Set the same value everywhere, and restart the nodes that you change.`,
+      `${settingProblems[0]!.Text} Set the same value everywhere, and restart the nodes that you change.`,
     );
   const draining = nodes.filter((n) => n.Draining);
   if (draining.length) return warn(withVerb(draining, "is draining", "are draining"), "Tasks and clients move to the other nodes.");
@@ -179,15 +180,15 @@ export function summarizeCluster(status: Status): HealthSummary {
 // describeOutage explains the consequences of some nodes being down.
 function describeOutage({ Databases }: Status, down: Node[]): { bad: boolean; text: string } {
   const isDown = (tag: string | null) => down.some((n) => n.Tag === tag);
-  const lost = Databases.filter((d) => d.Members.every(isDown)).map((d) => d.Name);
-  if (lost.length)
+  const unavailable = Databases.filter((d) => d.Members.every(isDown)).map((d) => d.Name);
+  if (unavailable.length)
     return {
       bad: true,
-      text: `${joinWithAnd(lost)} ${lost.length === 1 ? "has" : "have"} no other up-to-date replica, and can't be used until then.`,
+      text: `${joinWithAnd(unavailable)} ${unavailable.length === 1 ? "has" : "have"} no other up-to-date replica, and can't be used until then.`,
     };
   const replaced = Databases.filter((d) => d.CatchingUp.some((c) => isDown(c.Replaces))).map((d) => d.Name);
-  const others = replaced.length
+  const outlook = replaced.length
     ? `Other nodes get new replicas of ${joinWithAnd(replaced)}.`
     : "The other nodes continue, and send the changes when the connection is back.";
-  return { bad: false, text: `${others} Writes that reached only ${joinWithAnd(down.map((n) => n.Tag))} are missing until then.` };
+  return { bad: false, text: `${outlook} Writes that reached only ${joinWithAnd(down.map((n) => n.Tag))} are missing until then.` };
 }

@@ -3,7 +3,7 @@
 import { pluralize } from "../../lib/format";
 import { joinWithAnd, toSentence, type CatchingUp, type Database, type Status, type HealthSummary } from "./cluster";
 
-const WAITS_FOR: Record<string, string> = {
+const STATUS_TEXTS: Record<string, string> = {
   NotResponding: "The node does not respond.",
   Faulted: "The database has failed there.",
   ChangeVectorNotMerged: "It is receiving data.",
@@ -14,33 +14,38 @@ const WAITS_FOR: Record<string, string> = {
 // catchUpReason explains why a replica is not a member, and what it is waiting for.
 export function catchUpReason(c: CatchingUp): string {
   const cause = c.Replaces ? `Replaces ${c.Replaces}.` : c.Reason ? toSentence(c.Reason) : c.Role === "Promotable" ? "New replica." : "";
-  return `${cause} ${c.Reason && c.Status === "NotResponding" ? "" : (WAITS_FOR[c.Status] ?? "")}`.trim();
+  return `${cause} ${c.Reason && c.Status === "NotResponding" ? "" : (STATUS_TEXTS[c.Status] ?? "")}`.trim();
 }
 
-export function summarizeReplicas(d: Database, { Nodes, Leader, ObserverSuspended }: Status): HealthSummary {
-  const up = d.Members.filter((tag) => Nodes.find((n) => n.Tag === tag)?.Responds);
-  if (d.Disabled) return { good: false, title: `${d.Name} is disabled`, text: "Its replicas keep their data, and answer no requests." };
-  if (up.length === 0)
+export function summarizeReplicas(database: Database, { Nodes, Leader, ObserverSuspended }: Status): HealthSummary {
+  const responding = database.Members.filter((tag) => Nodes.find((n) => n.Tag === tag)?.Responds);
+  if (database.Disabled)
+    return { good: false, title: `${database.Name} is disabled`, text: "Its replicas keep their data, and answer no requests." };
+  if (responding.length === 0)
     return { good: false, bad: true, title: "No member responds", text: "The database can't be used until one is back." };
-  if (up.length === d.Members.length && d.CatchingUp.length === 0) {
-    if (up.length === 1)
-      return { good: Nodes.length === 1, title: `${d.Name} has one replica`, text: `It is unavailable whenever node ${up[0]} is down.` };
+  if (responding.length === database.Members.length && database.CatchingUp.length === 0) {
+    if (responding.length === 1)
+      return {
+        good: Nodes.length === 1,
+        title: `${database.Name} has one replica`,
+        text: `It is unavailable whenever node ${responding[0]} is down.`,
+      };
     return {
       good: true,
-      title: up.length === 2 ? "Both replicas are members" : `All ${up.length} replicas are members`,
-      text: `Clients prefer ${up[0]}, and fail over in the order below.`,
+      title: responding.length === 2 ? "Both replicas are members" : `All ${responding.length} replicas are members`,
+      text: `Clients prefer ${responding[0]}, and fail over in the order below.`,
     };
   }
-  const next = !Leader
+  const outlook = !Leader
     ? "The group can't change until the cluster has a leader."
     : ObserverSuspended
       ? "The observer is suspended, so no replica is promoted or replaced."
-      : d.Rehabs.length && !d.DynamicNodesDistribution
+      : database.Rehabs.length && !database.DynamicNodesDistribution
         ? "A replica in rehab serves clients again when it has caught up. It isn't replaced: dynamic distribution is off."
         : "The others serve clients once they are up to date.";
   return {
     good: false,
-    title: `${up.length} of ${pluralize(d.ReplicationFactor, "replica")} ${up.length === 1 ? "is" : "are"} available`,
-    text: `Clients use ${joinWithAnd(up)}. ${next}`,
+    title: `${responding.length} of ${pluralize(database.ReplicationFactor, "replica")} ${responding.length === 1 ? "is" : "are"} available`,
+    text: `Clients use ${joinWithAnd(responding)}. ${outlook}`,
   };
 }

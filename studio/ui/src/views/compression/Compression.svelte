@@ -25,7 +25,7 @@
     DocumentsSizeBeforeCompression: { SizeInBytes: number };
   }
 
-  const c = new Configuration({
+  const configuration = new Configuration({
     path: "documents-compression",
     toDraft: (stored: Stored | null) => ({
       ...stored,
@@ -37,9 +37,9 @@
     toStored: (draft) => draft,
   });
   const sizes = new Polled<{ Collections: Record<string, Sizes> }>(databasePath(currentRoute.database, "collections/stats/detailed"));
-  let added = $state<string[]>([]);
+  let addedCollections = $state<string[]>([]);
 
-  const same = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();
+  const sameName = (a: string, b: string) => a.toLowerCase() === b.toLowerCase();
 
   // Collections that have documents come first, then collections that are only named in the
   // configuration.
@@ -48,12 +48,16 @@
       .filter((s) => s.Name !== "@hilo")
       .map((s) => ({ name: s.Name, sizes: s }))
       .sort((a, b) => a.name.localeCompare(b.name));
-    for (const name of [...(c.stored?.Collections ?? []), ...added]) if (!list.some((row) => same(row.name, name))) list.push({ name });
+    for (const name of [...(configuration.stored?.Collections ?? []), ...addedCollections])
+      if (!list.some((row) => sameName(row.name, name))) list.push({ name });
     return list;
   });
 
-  function choose(name: string, on: boolean) {
-    c.draft!.Collections = [...c.draft!.Collections.filter((n) => !same(n, name)), ...(on ? [name] : [])].sort();
+  function setCompressed(name: string, enabled: boolean) {
+    configuration.draft!.Collections = [
+      ...configuration.draft!.Collections.filter((n) => !sameName(n, name)),
+      ...(enabled ? [name] : []),
+    ].sort();
   }
 
   function savings({ DocumentsSize: after, DocumentsSizeBeforeCompression: before }: Sizes) {
@@ -62,12 +66,12 @@
   }
 
   async function save() {
-    if (await c.save()) notifySuccess("Compression saved. It applies to each document the next time it is written.");
+    if (await configuration.save()) notifySuccess("Compression saved. It applies to each document the next time it is written.");
   }
 </script>
 
-<ConfigurationForm configuration={c} {save}>
-  {@const draft = c.draft!}
+<ConfigurationForm {configuration} {save}>
+  {@const draft = configuration.draft!}
   <section>
     <h2>Document compression</h2>
     <p class="soft">
@@ -99,8 +103,8 @@
                     <input
                       type="checkbox"
                       disabled={draft.CompressAllCollections}
-                      checked={draft.CompressAllCollections || draft.Collections.some((n) => same(n, name))}
-                      onchange={(e) => choose(name, e.currentTarget.checked)}
+                      checked={draft.CompressAllCollections || draft.Collections.some((n) => sameName(n, name))}
+                      onchange={(e) => setCompressed(name, e.currentTarget.checked)}
                     />
                     {name}
                   </label>
@@ -119,7 +123,7 @@
       <p class="soft">No collections yet. You can choose one before it has documents.</p>
     {/if}
     {#if may("admin") && !draft.CompressAllCollections}
-      <AddCollection existing={rows.map((row) => row.name)} add={(name) => (added.push(name), choose(name, true))} />
+      <AddCollection existing={rows.map((row) => row.name)} add={(name) => (addedCollections.push(name), setCompressed(name, true))} />
     {/if}
   </section>
 </ConfigurationForm>

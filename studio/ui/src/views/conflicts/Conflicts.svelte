@@ -23,22 +23,22 @@
   let scriptFailure = $state.raw<{ Start: string; Error: string } | null>(null);
   let failure = $state<unknown>(null);
 
-  const conflicts = $derived(currentDatabase.stats?.CountOfDocumentsConflicts);
-  const selected = $derived(currentRoute.query.id ?? "");
+  const conflictCount = $derived(currentDatabase.stats?.CountOfDocumentsConflicts);
+  const selectedId = $derived(currentRoute.query.id ?? "");
 
   // The URL names the open conflict, so that the user's draft survives changes to the list.
   $effect(() => {
-    if (!selected && ids?.[0]) setQuery({ id: ids[0] });
+    if (!selectedId && ids?.[0]) setQuery({ id: ids[0] });
   });
 
   function onResolved() {
-    ids = ids!.filter((id) => id.toLowerCase() !== selected.toLowerCase());
+    ids = ids!.filter((id) => id.toLowerCase() !== selectedId.toLowerCase());
     setQuery({ id: ids[0] });
     void load();
   }
 
   $effect(() => {
-    void conflicts; // reload when the number of conflicts changes
+    void conflictCount; // reload when the number of conflicts changes
     const controller = new AbortController();
     void load(limit, controller.signal);
     return () => controller.abort();
@@ -46,12 +46,12 @@
 
   async function load(pageSize = limit, signal?: AbortSignal) {
     try {
-      const found = await get(databasePath(currentRoute.database, "replication/conflicts"), { query: { pageSize }, signal });
-      const wasListed = ids?.includes(selected);
-      ids = [...new Set<string>(found.Results.map((v: { Id: string }) => v.Id))];
-      [loadedVersions, total, failure] = [found.Results.length, found.TotalResults, null];
+      const response = await get(databasePath(currentRoute.database, "replication/conflicts"), { query: { pageSize }, signal });
+      const wasListed = ids?.includes(selectedId);
+      ids = [...new Set<string>(response.Results.map((v: { Id: string }) => v.Id))];
+      [loadedVersions, total, failure] = [response.Results.length, response.TotalResults, null];
       // A script or another user has resolved the open conflict.
-      if (wasListed && !ids.includes(selected) && !resolver?.isInUse()) setQuery({ id: ids[0] });
+      if (wasListed && !ids.includes(selectedId) && !resolver?.isInUse()) setQuery({ id: ids[0] });
       const { Jobs } = await get(databasePath(currentRoute.database, "debug/jobs"), { signal });
       scriptFailure = Jobs.find((j: { Name: string }) => j.Name === "ConflictResolution").LastFailure;
     } catch (e) {
@@ -75,14 +75,14 @@
     {:else if ids}
       <nav aria-label="Documents in conflict">
         {#each ids as id (id)}
-          <a href={link("conflicts", { id })} aria-current={id === selected ? "page" : undefined}>{id}</a>
+          <a href={link("conflicts", { id })} aria-current={id === selectedId ? "page" : undefined}>{id}</a>
         {/each}
         {#if total > loadedVersions}<button class="button" onclick={() => (limit += PAGE_SIZE)}>
             Show more ({pluralize(total, "version")} total)
           </button>{/if}
       </nav>
       <div class="one">
-        {#key selected}{#if selected}<ResolveConflict bind:this={resolver} id={selected} {onResolved} />{/if}{/key}
+        {#key selectedId}{#if selectedId}<ResolveConflict bind:this={resolver} id={selectedId} {onResolved} />{/if}{/key}
       </div>
     {/if}
   </div>

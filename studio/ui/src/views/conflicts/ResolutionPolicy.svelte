@@ -14,13 +14,13 @@
 
   const EXAMPLE = "if (hasTombstone) return resolveToTombstone;\nreturn docs[0];";
 
-  let latest = $state(true);
+  let resolveToLatest = $state(true);
   let scripts = $state<{ collection: string; text: string }[] | null>(null);
   let failure = $state<unknown>(null);
 
   get(databasePath(currentRoute.database, "admin/record")).then(
     ({ ConflictSolverConfig: saved }) => {
-      latest = saved?.ResolveToLatest ?? true;
+      resolveToLatest = saved?.ResolveToLatest ?? true;
       scripts = Object.entries<{ Script: string }>(saved?.ResolveByCollection ?? {}).map(([collection, s]) => ({
         collection,
         text: s.Script,
@@ -36,7 +36,7 @@
         throw new Error("A collection can only have one script.");
       await post("admin/replication/conflicts/solver", {
         query: { name: currentRoute.database },
-        body: { ResolveToLatest: latest, ResolveByCollection: Object.fromEntries(entries) },
+        body: { ResolveToLatest: resolveToLatest, ResolveByCollection: Object.fromEntries(entries) },
       });
       notifySuccess("Conflict resolution saved.");
       close();
@@ -58,7 +58,7 @@
       <div class="script"><Editor label="Script" language="javascript" bind:value={script.text} /></div>
     {/each}
     <div><button class="button" type="button" onclick={() => scripts!.push({ collection: "", text: EXAMPLE })}>Add script</button></div>
-    <label class="check"><input type="checkbox" bind:checked={latest} /> If no script decides, the latest version wins</label>
+    <label class="check"><input type="checkbox" bind:checked={resolveToLatest} /> If no script decides, the latest version wins</label>
   {/if}
   {#snippet actions()}
     <button class="button" type="button" onclick={close}>Cancel</button>

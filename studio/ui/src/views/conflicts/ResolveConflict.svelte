@@ -15,12 +15,12 @@
   import { guardUnsaved, link, currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import { parseDocument } from "../document/stored";
-  import { withCollection, merge, mergeVectors, type Merged } from "./merge";
+  import { withCollection, merge, mergeChangeVectors, type Merged } from "./merge";
 
   let { id, onResolved }: { id: string; onResolved: () => void } = $props();
 
   interface Version {
-    vector: string;
+    changeVector: string;
     modified: string;
     collection?: string;
     text: string; // empty if this version is a deletion
@@ -28,7 +28,7 @@
 
   const db = currentRoute.database;
   let versions = $state.raw<Version[] | null>(null);
-  let shown = $state(0);
+  let comparedIndex = $state(0);
   let proposal = $state.raw<Merged>({ text: "", differingPaths: [] });
   let text = $state("");
   let editorKey = $state(0); // incremented whenever the text is set from outside the editor
@@ -38,33 +38,33 @@
 
   $effect(() => {
     const controller = new AbortController();
-    void read(controller.signal);
+    void load(controller.signal);
     return () => controller.abort();
   });
   guardUnsaved(() => text !== proposal.text);
   export const isInUse = () => busy || deleting || text !== proposal.text;
   $effect(() => (may("write") ? registerShortcuts({ keys: "mod+s", description: "Resolve and save", run: save }) : undefined));
 
-  async function read(signal?: AbortSignal) {
+  async function load(signal?: AbortSignal) {
     try {
       const response = await send("GET", databasePath(db, "replication/conflicts"), { query: { docId: id }, signal });
-      const found = rawElements(rawProperties(await response.text()).get("Results")!).map((json): Version => {
+      const loaded = rawElements(rawProperties(await response.text()).get("Results")!).map((json): Version => {
         const v = rawProperties(json);
         const doc = v.get("Doc");
         return {
-          vector: displayValue(v.get("ChangeVector")),
+          changeVector: displayValue(v.get("ChangeVector")),
           modified: displayValue(v.get("LastModified")),
           collection: JSON.parse(doc ?? "null")?.["@metadata"]?.["@collection"],
           text: doc && doc !== "null" ? parseDocument(doc).text : "",
         };
       });
-      found.sort((a, b) => b.modified.localeCompare(a.modified));
-      const existing = found.map((v) => v.text).filter(Boolean);
+      loaded.sort((a, b) => b.modified.localeCompare(a.modified));
+      const existing = loaded.map((v) => v.text).filter(Boolean);
       if (existing.length > 0) proposal = merge(existing);
       text = proposal.text;
-      versions = found;
+      versions = loaded;
       // compare with the second version, because the proposal resembles the newest
-      shown = Math.min(1, found.length - 1);
+      comparedIndex = Math.min(1, loaded.length - 1);
       editorKey++;
     } catch (e) {
       if (!isAborted(e)) failure = e;
@@ -85,7 +85,7 @@
       await send(method, databasePath(db, "docs"), {
         query: { id },
         body,
-        headers: { "If-Match": `"${mergeVectors(versions!.map((v) => v.vector))}"` },
+        headers: { "If-Match": `"${mergeChangeVectors(versions!.map((v) => v.changeVector))}"` },
       });
       finish(outcome);
     } catch (e) {
@@ -93,7 +93,7 @@
       failure = e;
       if (conflictChanged) {
         const edited = text === proposal.text ? null : text;
-        await read();
+        await load();
         if (edited !== null) setText(edited);
         failure = new Error(
           versions!.length > 0
@@ -125,7 +125,7 @@
         <Editor label="Your unsaved version" language="json" value={text} readonly />
       </div>{/if}
   {:else if versions}
-    {@const version = versions[shown]!}
+    {@const version = versions[comparedIndex]!}
     <div class="bar">
       <b class="id">{id}</b>
       <span class="push"></span>
@@ -138,12 +138,12 @@
       </p>
     {/if}
     <div class="versions">
-      {#each versions as v, i (v.vector)}
+      {#each versions as v, i (v.changeVector)}
         <section aria-label="Version {i + 1}">
           <header>
             <label class="check" title="Compare with the resolved version">
-              <input type="radio" value={i} bind:group={shown} />
-              Version {i + 1} <span class="soft small" title={v.vector}>{formatTime(v.modified)}</span>
+              <input type="radio" value={i} bind:group={comparedIndex} />
+              Version {i + 1} <span class="soft small" title={v.changeVector}>{formatTime(v.modified)}</span>
             </label>
             {#if may("write")}<button
                 class="button"
@@ -165,7 +165,7 @@
       {#key editorKey}<DiffView
           before={version.text}
           bind:value={text}
-          labels={[`Version ${shown + 1}`, "Resolved version"]}
+          labels={[`Version ${comparedIndex + 1}`, "Resolved version"]}
           readonly={!may("write")}
         />{/key}
     </div>

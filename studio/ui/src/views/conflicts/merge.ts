@@ -14,26 +14,26 @@ const isObject = (value: string) => value[0] === "{";
 export function merge(versions: string[]): Merged {
   const differingPaths: string[] = [];
 
-  function join(values: string[], path: string): string {
+  function mergeValues(values: string[], path: string): string {
     const newest = values[0]!;
     if (values.every((v) => v === newest)) return newest;
     if (!values.every(isObject)) {
       if (!values.every((v) => isNested(v) && formatJson(v) === formatJson(newest))) differingPaths.push(path);
       return newest;
     }
-    const all = values.map(rawProperties);
-    const names = [...new Set(all.flatMap((m) => [...m.keys()]))].sort((a, b) => Number(a === "@metadata") - Number(b === "@metadata"));
+    const objects = values.map(rawProperties);
+    const names = [...new Set(objects.flatMap((m) => [...m.keys()]))].sort((a, b) => Number(a === "@metadata") - Number(b === "@metadata"));
     return rawObject(
       names.map((name): [string, string] => {
-        const present = all.filter((m) => m.has(name)).map((m) => m.get(name)!);
+        const present = objects.filter((m) => m.has(name)).map((m) => m.get(name)!);
         const childPath = path ? `${path}.${name}` : name;
-        if (present.length < all.length) differingPaths.push(childPath);
-        return [name, join(present, childPath)];
+        if (present.length < objects.length) differingPaths.push(childPath);
+        return [name, mergeValues(present, childPath)];
       }),
     );
   }
 
-  return { text: formatJson(join(versions, "")), differingPaths: [...new Set(differingPaths)] };
+  return { text: formatJson(mergeValues(versions, "")), differingPaths: [...new Set(differingPaths)] };
 }
 
 // withCollection adds collection to the document's metadata unless the metadata already names one.
@@ -51,13 +51,13 @@ export function withCollection(text: string, collection: string | undefined): st
   );
 }
 
-// mergeVectors returns the change vector that has the highest etag of each replica.
-export function mergeVectors(vectors: string[]): string {
-  const etagOf = (entry: string) => BigInt(/:(\d+)-/.exec(entry)![1]!);
+// mergeChangeVectors returns the change vector that has the highest etag of each replica.
+export function mergeChangeVectors(vectors: string[]): string {
+  const parseEtag = (entry: string) => BigInt(/:(\d+)-/.exec(entry)![1]!);
   const highest = new Map<string, string>();
   for (const entry of vectors.flatMap((v) => v.split(/,\s*/))) {
     const replica = entry.replace(/:\d+-/, ":");
-    if (etagOf(entry) >= etagOf(highest.get(replica) ?? entry)) highest.set(replica, entry);
+    if (parseEtag(entry) >= parseEtag(highest.get(replica) ?? entry)) highest.set(replica, entry);
   }
   return [...highest.keys()]
     .sort()

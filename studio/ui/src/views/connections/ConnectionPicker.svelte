@@ -4,7 +4,7 @@
 
   import { notifyError } from "../../lib/notifications.svelte";
   import { TestRun } from "../tasks/test-run.svelte";
-  import { readConnections, systemOf, testStored, type Connection, type TestReport } from "./connections";
+  import { loadConnections, findSystem, testSavedConnection, type Connection, type TestReport } from "./connections";
   import EditConnection from "./EditConnection.svelte";
   import TestReports from "./TestReports.svelte";
 
@@ -26,20 +26,20 @@
 
   const testRun = new TestRun<TestReport[]>();
 
-  let list = $state.raw<Connection[] | null>(null);
-  let editing = $state.raw<{ before?: Connection } | null>(null);
+  let connections = $state.raw<Connection[] | null>(null);
+  let editing = $state.raw<{ original?: Connection } | null>(null);
 
-  const current = $derived(list?.find((c) => c.Name.toLowerCase() === name?.toLowerCase()));
+  const current = $derived(connections?.find((c) => c.Name.toLowerCase() === name?.toLowerCase()));
 
   async function load(requested?: string) {
-    list = (await readConnections()).filter((c) => c.Type === type);
+    connections = (await loadConnections()).filter((c) => c.Type === type);
     testRun.inputKey = "";
-    if (requested) choose(requested);
+    if (requested) selectConnection(requested);
   }
 
-  function choose(requested: string) {
+  function selectConnection(requested: string) {
     name = requested;
-    const connection = list?.find((c) => c.Name === requested);
+    const connection = connections?.find((c) => c.Name === requested);
     if (connection) onSelect?.(connection);
   }
 
@@ -48,21 +48,27 @@
 
 <label class="check">
   <span class="soft">Connection string</span>
-  <select class="input" required {form} bind:value={() => current?.Name ?? name ?? "", choose}>
-    {#if !current}<option value={name ?? ""}>{name || (list?.length === 0 ? "None yet" : "Choose one")}</option>{/if}
-    {#each list ?? [] as c (c.Name)}<option value={c.Name}>{c.Name} ({systemOf(c).title})</option>{/each}
+  <select class="input" required {form} bind:value={() => current?.Name ?? name ?? "", selectConnection}>
+    {#if !current}<option value={name ?? ""}>{name || (connections?.length === 0 ? "None yet" : "Choose one")}</option>{/if}
+    {#each connections ?? [] as c (c.Name)}<option value={c.Name}>{c.Name} ({findSystem(c).title})</option>{/each}
   </select>
 </label>
 <button class="button" aria-label="New connection string" onclick={() => (editing = {})}>New</button>
 {#if current}
-  <button class="button" aria-label="Edit connection string" onclick={() => (editing = { before: current })}>Edit</button>
-  <button class="button" onclick={() => testRun.run(name, check ?? ((signal) => testStored(name, type, signal, taskType)))}>
+  <button class="button" aria-label="Edit connection string" onclick={() => (editing = { original: current })}>Edit</button>
+  <button class="button" onclick={() => testRun.run(name, check ?? ((signal) => testSavedConnection(name, type, signal, taskType)))}>
     Test connection
   </button>
   {#if testRun.busy || testRun.inputKey === name}<TestReports {testRun} />{/if}
 {/if}
 
-{#if editing}<EditConnection original={editing.before} {type} all={list ?? []} onSaved={load} close={() => (editing = null)} />{/if}
+{#if editing}<EditConnection
+    original={editing.original}
+    {type}
+    existing={connections ?? []}
+    onSaved={load}
+    close={() => (editing = null)}
+  />{/if}
 
 <style>
   span {

@@ -11,83 +11,90 @@
   import { notifySuccess } from "../../lib/notifications.svelte";
   import { Polled } from "../../lib/polled.svelte";
   import { apiPath } from "../tasks/draft.svelte";
-  import { kindOf, taskLink, tabs } from "../tasks/kinds";
+  import { taskKind, taskLink, taskTabs } from "../tasks/kinds";
   import type { TaskList } from "../tasks/tasks";
   import { TestRun } from "../tasks/test-run.svelte";
-  import { listConnections, systemOf, testStored, type Connection, type TestReport, type Stored } from "./connections";
+  import {
+    listConnections,
+    findSystem,
+    testSavedConnection,
+    type Connection,
+    type TestReport,
+    type ConnectionsResponse,
+  } from "./connections";
   import EditConnection from "./EditConnection.svelte";
   import TestReports from "./TestReports.svelte";
 
-  const stored = new Polled<Stored>(apiPath("admin/connection-strings"));
+  const stored = new Polled<ConnectionsResponse>(apiPath("admin/connection-strings"));
   const tasks = new Polled<TaskList>(apiPath("tasks/status"));
-  const trials = new SvelteMap<string, TestRun<TestReport[]>>();
+  const testRuns = new SvelteMap<string, TestRun<TestReport[]>>();
 
-  let editing = $state.raw<{ before?: Connection } | null>(null);
+  let editing = $state.raw<{ original?: Connection } | null>(null);
   let deleting = $state.raw<Connection | null>(null);
 
-  const list = $derived(listConnections(stored.value));
+  const connections = $derived(listConnections(stored.value));
 
-  const keyOf = (c: Connection) => `${c.Type}/${c.Name}`;
-  const usersOf = (c: Connection) =>
-    tasks.value?.Tasks.filter((t) => kindOf(t).connection === c.Type && t.ConnectionString?.toLowerCase() === c.Name.toLowerCase());
+  const connectionKey = (c: Connection) => `${c.Type}/${c.Name}`;
+  const dependentTasks = (c: Connection) =>
+    tasks.value?.Tasks.filter((t) => taskKind(t).connection === c.Type && t.ConnectionString?.toLowerCase() === c.Name.toLowerCase());
 
   function test(c: Connection) {
     const testRun = new TestRun<TestReport[]>();
-    trials.set(keyOf(c), testRun);
-    void testRun.run("", (signal) => testStored(c.Name, c.Type, signal));
+    testRuns.set(connectionKey(c), testRun);
+    void testRun.run("", (signal) => testSavedConnection(c.Name, c.Type, signal));
   }
 
-  function changed() {
-    trials.clear();
+  function refresh() {
+    testRuns.clear();
     return stored.refresh();
   }
 
   async function remove({ Name, Type }: Connection) {
     await del(apiPath("admin/connection-strings"), { query: { connectionString: Name, type: Type } });
     notifySuccess(`${Name} deleted.`);
-    await changed();
+    await refresh();
   }
 </script>
 
 <div class="view">
-  <Tabs label="Tasks" tabs={tabs()} />
+  <Tabs label="Tasks" tabs={taskTabs()} />
   <div class="bar">
     <button class="button main" onclick={() => (editing = {})}><Plus size={15} /> New connection string</button>
     <span class="soft">Secrets stay in the cluster. Tasks only name a connection string, so their definitions fit every environment.</span>
   </div>
   {#if stored.failure}<ErrorMessage error={stored.failure} />{/if}
   <div class="body">
-    {#if list.length > 0}
+    {#if connections.length > 0}
       <HorizontalScroll card>
         <table class="plain">
           <thead>
             <tr><th>Name</th><th>System</th><th>Location</th><th>Used by</th><th><span class="hidden-text">Actions</span></th></tr>
           </thead>
           <tbody>
-            {#each list as { connection: c, location, serverWide } (keyOf(c))}
-              {@const users = usersOf(c)}
-              {@const testRun = trials.get(keyOf(c))}
+            {#each connections as { connection: c, location, serverWide } (connectionKey(c))}
+              {@const dependents = dependentTasks(c)}
+              {@const testRun = testRuns.get(connectionKey(c))}
               <tr>
                 <td class="long">
                   <b>{c.Name}</b>
                   {#if serverWide}<span class="tag">Server-wide</span>{/if}
                 </td>
-                <td>{systemOf(c).title}</td>
+                <td>{findSystem(c).title}</td>
                 <td class="long">{location}</td>
                 <td>
-                  {#each users ?? [] as t (t.Name)}<a href={taskLink(t)}>{t.Name}</a>{/each}
-                  {#if users?.length === 0}<span class="soft">No task</span>{/if}
+                  {#each dependents ?? [] as t (t.Name)}<a href={taskLink(t)}>{t.Name}</a>{/each}
+                  {#if dependents?.length === 0}<span class="soft">No task</span>{/if}
                 </td>
                 <td class="buttons">
                   <button class="button bare" aria-label="Test {c.Name}" onclick={() => test(c)}>Test</button>
-                  <button class="button bare" aria-label="Edit {c.Name}" disabled={serverWide} onclick={() => (editing = { before: c })}>
+                  <button class="button bare" aria-label="Edit {c.Name}" disabled={serverWide} onclick={() => (editing = { original: c })}>
                     Edit
                   </button>
                   <button
                     class="button bare danger"
                     aria-label="Delete {c.Name}"
-                    title={users?.length ? "Tasks use it" : undefined}
-                    disabled={Boolean(users?.length)}
+                    title={dependents?.length ? "Tasks use it" : undefined}
+                    disabled={Boolean(dependents?.length)}
                     onclick={() => (deleting = c)}
                   >
                     Delete
@@ -107,9 +114,9 @@
 </div>
 
 {#if editing}<EditConnection
-    original={editing.before}
-    all={list.map((item) => item.connection)}
-    onSaved={changed}
+    original={editing.original}
+    existing={connections.map((item) => item.connection)}
+    onSaved={refresh}
     close={() => (editing = null)}
   />{/if}
 {#if deleting}

@@ -8,29 +8,29 @@
   import { notifySuccess } from "../../lib/notifications.svelte";
   import { apiPath } from "../tasks/draft.svelte";
   import { TestRun } from "../tasks/test-run.svelte";
-  import { toConnection, toForm, systemOf, systemsOf, type Connection, type TestReport } from "./connections";
+  import { toConnection, toForm, findSystem, listSystems, type Connection, type TestReport } from "./connections";
   import TestReports from "./TestReports.svelte";
 
   let {
     original,
     type,
-    all,
+    existing,
     onSaved,
     close,
-  }: { original?: Connection; type?: string; all: Connection[]; onSaved: (name: string) => unknown; close: () => void } = $props();
+  }: { original?: Connection; type?: string; existing: Connection[]; onSaved: (name: string) => unknown; close: () => void } = $props();
 
   const stored = untrack(() => original);
-  const systems = systemsOf(untrack(() => stored?.Type ?? type));
+  const systems = listSystems(untrack(() => stored?.Type ?? type));
   const testRun = new TestRun<TestReport[]>();
 
   let name = $state(stored?.Name ?? "");
-  let selected = $state(stored ? systems.indexOf(systemOf(stored)) : 0);
-  let forms = $state(systems.map((s) => toForm(s, stored && systemOf(stored) === s ? stored : undefined)));
+  let systemIndex = $state(stored ? systems.indexOf(findSystem(stored)) : 0);
+  let forms = $state(systems.map((s) => toForm(s, stored && findSystem(stored) === s ? stored : undefined)));
 
-  const system = $derived(systems[selected]!);
-  const body = $derived(toConnection(system, name.trim(), $state.snapshot(forms[selected]!), stored));
+  const system = $derived(systems[systemIndex]!);
+  const body = $derived(toConnection(system, name.trim(), $state.snapshot(forms[systemIndex]!), stored));
   // The server treats saving under an existing name as an update.
-  const isTaken = $derived(!stored && all.some((c) => c.Type === body.Type && c.Name.toLowerCase() === body.Name.toLowerCase()));
+  const isTaken = $derived(!stored && existing.some((c) => c.Type === body.Type && c.Name.toLowerCase() === body.Name.toLowerCase()));
 
   const test = () =>
     testRun.run(JSON.stringify(body), async (signal) => [
@@ -59,12 +59,12 @@
   {#if systems.length > 1}
     <label class="field">
       <span>System</span>
-      <select class="input" bind:value={selected}>
+      <select class="input" bind:value={systemIndex}>
         {#each systems as { title }, i (title)}<option value={i}>{title}</option>{/each}
       </select>
     </label>
   {/if}
-  {#key selected}<FieldsForm fields={system.fields} bind:settings={forms[selected]!} />{/key}
+  {#key systemIndex}<FieldsForm fields={system.fields} bind:settings={forms[systemIndex]!} />{/key}
   {#if system.help && (stored || system.defaults.Type === "Olap")}<p class="soft small">{system.help}</p>{/if}
   <div class="test">
     <button type="button" class="button" onclick={test}>Test connection</button>

@@ -3,13 +3,13 @@
 
 import { get, post } from "../../lib/api";
 import type { Field } from "../../lib/fields";
-import { KINDS, settingsKey, TARGETS, type TargetKind } from "../backups/targets";
+import { TARGET_KINDS, settingsKey, TARGETS, type TargetKind } from "../backups/targets";
 import { apiPath } from "../tasks/draft.svelte";
 
 export interface Connection {
   Name: string;
   Type: string;
-  [member: string]: any;
+  [property: string]: any;
 }
 
 // TestReport is the result of a connection test.
@@ -32,10 +32,10 @@ export interface TargetSystem {
   help?: string;
 }
 
-const OPTIONS = "KafkaConnectionSettings.ConnectionOptions";
+const KAFKA_OPTIONS = "KafkaConnectionSettings.ConnectionOptions";
 const SECRETS_HELP = "Secrets show as ***. Leave that in place to keep them, unless you change the server or the account.";
 
-const sql = (title: string, FactoryName: string, factories: RegExp, hint: string): TargetSystem => ({
+const sqlSystem = (title: string, FactoryName: string, factories: RegExp, hint: string): TargetSystem => ({
   title,
   defaults: { Type: "Sql", FactoryName },
   matches: (c) => factories.test(c.FactoryName),
@@ -43,7 +43,7 @@ const sql = (title: string, FactoryName: string, factories: RegExp, hint: string
   help: SECRETS_HELP,
 });
 
-const parquet = (kind: TargetKind): TargetSystem => ({
+const parquetSystem = (kind: TargetKind): TargetSystem => ({
   title: kind === "Local" ? "Parquet in a folder" : `Parquet on ${TARGETS[kind].title}`,
   defaults: { Type: "Olap" },
   matches: (c) => c[settingsKey(kind)] && !c[settingsKey(kind)].Disabled,
@@ -63,15 +63,15 @@ export const SYSTEMS: TargetSystem[] = [
       { name: "Authority", label: "Certificate authority to trust", type: "lines", hint: "PEM", advanced: true },
     ],
   },
-  sql("PostgreSQL", "Npgsql", /npgsql|postgres/i, "Host=db.example.com;Port=5432;Database=reports;Username=etl;Password=…"),
-  sql(
+  sqlSystem("PostgreSQL", "Npgsql", /npgsql|postgres/i, "Host=db.example.com;Port=5432;Database=reports;Username=etl;Password=…"),
+  sqlSystem(
     "MySQL or MariaDB",
     "MySqlConnector.MySqlConnectorFactory",
     /mysql|maria/i,
     "Server=db.example.com;Database=reports;User ID=etl;Password=…",
   ),
-  sql("SQL Server", "Microsoft.Data.SqlClient", /./, "Server=db.example.com,1433;Database=reports;User ID=etl;Password=…"),
-  ...KINDS.map(parquet),
+  sqlSystem("SQL Server", "Microsoft.Data.SqlClient", /./, "Server=db.example.com,1433;Database=reports;User ID=etl;Password=…"),
+  ...TARGET_KINDS.map(parquetSystem),
   {
     title: "Elasticsearch or OpenSearch",
     defaults: { Type: "ElasticSearch" },
@@ -96,7 +96,7 @@ export const SYSTEMS: TargetSystem[] = [
     matches: (c) => c.BrokerType === "Kafka",
     fields: [
       { name: "KafkaConnectionSettings.BootstrapServers", label: "Bootstrap servers", hint: "k1:9092,k2:9092", required: true, wide: true },
-      { name: OPTIONS, label: "Options, one on each line", type: "list", hint: "security.protocol=SASL_SSL" },
+      { name: KAFKA_OPTIONS, label: "Options, one on each line", type: "list", hint: "security.protocol=SASL_SSL" },
       { name: "KafkaConnectionSettings.UseRavenCertificate", label: "Sign in with the node's certificate", type: "check", wide: true },
     ],
     help: SECRETS_HELP,
@@ -111,15 +111,15 @@ export const SYSTEMS: TargetSystem[] = [
   },
 ];
 
-export const systemsOf = (type?: string) => SYSTEMS.filter((s) => !type || s.defaults.Type === type);
+export const listSystems = (type?: string) => SYSTEMS.filter((s) => !type || s.defaults.Type === type);
 
-export const systemOf = (c: Connection) => systemsOf(c.Type).find((s) => s.matches?.(c) ?? true) ?? systemsOf(c.Type)[0]!;
+export const findSystem = (c: Connection) => listSystems(c.Type).find((s) => s.matches?.(c) ?? true) ?? listSystems(c.Type)[0]!;
 
 // toForm returns the values of a system's form fields.
 export function toForm(system: TargetSystem, c?: Connection): Record<string, any> {
-  const valueOf = (path: string) => path.split(".").reduce<any>((parent, name) => parent?.[name], c);
-  const form = Object.fromEntries(system.fields.map(({ name }) => [name, valueOf(name) ?? undefined]));
-  if (form[OPTIONS]) form[OPTIONS] = Object.entries(form[OPTIONS]).map(([name, value]) => `${name}=${value}`);
+  const getPath = (path: string) => path.split(".").reduce<any>((parent, name) => parent?.[name], c);
+  const form = Object.fromEntries(system.fields.map(({ name }) => [name, getPath(name) ?? undefined]));
+  if (form[KAFKA_OPTIONS]) form[KAFKA_OPTIONS] = Object.entries(form[KAFKA_OPTIONS]).map(([name, value]) => `${name}=${value}`);
   return form;
 }
 
@@ -127,7 +127,7 @@ export function toForm(system: TargetSystem, c?: Connection): Record<string, any
 // that this leaves empty, because the server treats an object that is present as selected.
 function setPath(parent: Record<string, any>, [name, ...rest]: string[], value: unknown) {
   if (rest.length) value = setPath(parent[name!] ?? {}, rest, value);
-  const isEmpty = !value || (typeof value === "object" && Object.values(value).every((member) => !member));
+  const isEmpty = !value || (typeof value === "object" && Object.values(value).every((child) => !child));
   if (isEmpty) delete parent[name!];
   else parent[name!] = value;
   return parent;
@@ -137,23 +137,23 @@ const parseOption = (line: string) => [line.split("=", 1)[0]!.trim(), line.split
 
 // toConnection applies form values to a connection string, and preserves the properties that the
 // form lacks.
-export function toConnection(system: TargetSystem, Name: string, form: Record<string, any>, before?: Connection): Connection {
-  const c = { ...structuredClone(before && systemOf(before) === system ? before : system.defaults), Name } as Connection;
+export function toConnection(system: TargetSystem, Name: string, form: Record<string, any>, original?: Connection): Connection {
+  const c = { ...structuredClone(original && findSystem(original) === system ? original : system.defaults), Name } as Connection;
   for (const { name, type } of system.fields) {
-    const value = name === OPTIONS ? Object.fromEntries((form[name] ?? []).map(parseOption)) : form[name];
+    const value = name === KAFKA_OPTIONS ? Object.fromEntries((form[name] ?? []).map(parseOption)) : form[name];
     setPath(c, name.split("."), typeof value === "string" && type !== "secret" ? value.trim() : value);
   }
   return c;
 }
 
-// Stored is the server's response: a map of connection strings for each type, and a summary of each
-// connection string.
-export interface Stored {
+// ConnectionsResponse is the server's response: a map of connection strings for each type, and a
+// summary of each connection string.
+export interface ConnectionsResponse {
   Results: { Name: string; Type: string; Target: { Location: string }; ServerWide: boolean }[];
   [map: `${string}ConnectionStrings`]: Record<string, Connection>;
 }
 
-export const listConnections = (stored: Stored | null) =>
+export const listConnections = (stored: ConnectionsResponse | null) =>
   (stored?.Results ?? [])
     .map(({ Name, Type, Target, ServerWide }) => ({
       connection: { ...stored![`${Type}ConnectionStrings`]![Name], Name, Type } as Connection,
@@ -162,8 +162,8 @@ export const listConnections = (stored: Stored | null) =>
     }))
     .sort((a, b) => a.connection.Name.localeCompare(b.connection.Name));
 
-export const readConnections = async () => listConnections(await get(apiPath("admin/connection-strings"))).map((item) => item.connection);
+export const loadConnections = async () => listConnections(await get(apiPath("admin/connection-strings"))).map((item) => item.connection);
 
-export const testStored = async (name: string, type: string, signal: AbortSignal, taskType = ""): Promise<TestReport[]> => [
+export const testSavedConnection = async (name: string, type: string, signal: AbortSignal, taskType = ""): Promise<TestReport[]> => [
   await post(apiPath("admin/connection-strings/test"), { query: { name, type, taskType }, signal }),
 ];

@@ -11,7 +11,7 @@
   import { may } from "../../lib/session.svelte";
   import { isOpen, isRestoring, refreshDatabases, server, type Database, type Stats } from "../../lib/state.svelte";
   import BackupStatusLink from "../backups/BackupStatusLink.svelte";
-  import RemainingCopies from "./RemainingCopies.svelte";
+  import RemainingReplicas from "./RemainingReplicas.svelte";
   import NewDatabase from "./NewDatabase.svelte";
   import SingleReplicaTag from "./SingleReplicaTag.svelte";
   import { countNodes, defaultReplicas } from "./replicas";
@@ -21,25 +21,25 @@
   let creating = $state(false);
   let busy = $state(false);
   let deleting = $state("");
-  // a string is the error that prevented loading
+  // The statistics of each database, or the message of the error that prevented loading them.
   let statsByName = $state<Record<string, Stats | string>>({});
 
   const filter = $derived(currentRoute.query.filter ?? "");
-  const list = $derived((server.databases ?? []).filter((d) => d.Name.toLowerCase().includes(filter.toLowerCase())));
-  const names = $derived(
-    list
+  const databases = $derived((server.databases ?? []).filter((database) => database.Name.toLowerCase().includes(filter.toLowerCase())));
+  const openNames = $derived(
+    databases
       .filter(isOpen)
-      .map((d) => d.Name)
+      .map((database) => database.Name)
       .join("\n"),
   );
 
   $effect(() => {
-    const open = names.split("\n").filter(Boolean);
+    const open = openNames.split("\n").filter(Boolean);
     let timer: ReturnType<typeof setTimeout>;
     let stopped = false;
     async function load() {
       for (const name of open) {
-        await read(name).catch((e) => (statsByName[name] = errorMessage(e)));
+        await loadStats(name).catch((e) => (statsByName[name] = errorMessage(e)));
         if (stopped) return;
       }
       timer = setTimeout(load, POLL_MS);
@@ -51,14 +51,14 @@
     };
   });
 
-  const read = async (name: string) => (statsByName[name] = await get<Stats>(databasePath(name, "stats")));
+  const loadStats = async (name: string) => (statsByName[name] = await get<Stats>(databasePath(name, "stats")));
 
   // createSampleDatabase creates a database with the sample data and opens it.
   async function createSampleDatabase() {
     busy = true;
     try {
       let name = "Northwind";
-      for (let i = 2; server.databases?.some((d) => d.Name === name); i++) name = `Northwind${i}`;
+      for (let i = 2; server.databases?.some((database) => database.Name === name); i++) name = `Northwind${i}`;
       const replicationFactor = defaultReplicas(await countNodes());
       await put("admin/databases", { query: { name, replicationFactor }, body: { DatabaseName: name } });
       await post(databasePath(name, "studio/sample-data"));
@@ -70,27 +70,27 @@
     busy = false;
   }
 
-  async function toggle(d: Database) {
+  async function toggleDisabled(database: Database) {
     try {
-      await post(`admin/databases/${d.Disabled ? "enable" : "disable"}`, { body: { DatabaseNames: [d.Name] } });
+      await post(`admin/databases/${database.Disabled ? "enable" : "disable"}`, { body: { DatabaseNames: [database.Name] } });
       await refreshDatabases();
     } catch (e) {
-      notifyError(e, d.Disabled ? "Couldn't enable the database" : "Couldn't disable the database");
+      notifyError(e, database.Disabled ? "Couldn't enable the database" : "Couldn't disable the database");
     }
   }
 
-  const sizeOf = (f: Stats) => formatBytes(f.SizeOnDisk.SizeInBytes);
+  const formatSize = (stats: Stats) => formatBytes(stats.SizeOnDisk.SizeInBytes);
 
-  async function compact(d: Database) {
+  async function compact(database: Database) {
     try {
-      const before = await read(d.Name);
-      const { OperationId } = await post("admin/compact", { body: { DatabaseName: d.Name, Documents: true } });
+      const before = await loadStats(database.Name);
+      const { OperationId } = await post("admin/compact", { body: { DatabaseName: database.Name, Documents: true } });
       await waitForOperation("", OperationId);
       // this size includes the indexes, which the operation does not report
-      const after = await read(d.Name);
-      notifySuccess(`${d.Name} compacted from ${sizeOf(before)} to ${sizeOf(after)}.`);
+      const after = await loadStats(database.Name);
+      notifySuccess(`${database.Name} compacted from ${formatSize(before)} to ${formatSize(after)}.`);
     } catch (e) {
-      notifyError(e, `Compaction of ${d.Name}`);
+      notifyError(e, `Compaction of ${database.Name}`);
     }
   }
 
@@ -140,55 +140,67 @@
           </tr>
         </thead>
         <tbody>
-          {#each list as d (d.Name)}
-            {@const f = statsByName[d.Name]}
+          {#each databases as database (database.Name)}
+            {@const stats = statsByName[database.Name]}
             <tr>
               <td>
                 <div class="database">
-                  {#if !isOpen(d)}<b>{d.Name}</b>{:else}<a href={link("documents", {}, d.Name)}><b>{d.Name}</b></a>{/if}
-                  {#if d.IsEncrypted}<span title="Encrypted"><Lock size={13} aria-label="Encrypted" /></span>{/if}
-                  {#if !d.SurvivesNodeLoss && !isRestoring(d)}<SingleReplicaTag members={d.NodesTopology.Members} />{/if}
+                  {#if !isOpen(database)}<b>{database.Name}</b>{:else}<a href={link("documents", {}, database.Name)}>
+                      <b>{database.Name}</b>
+                    </a>{/if}
+                  {#if database.IsEncrypted}<span title="Encrypted"><Lock size={13} aria-label="Encrypted" /></span>{/if}
+                  {#if !database.SurvivesNodeLoss && !isRestoring(database)}<SingleReplicaTag
+                      members={database.NodesTopology.Members}
+                    />{/if}
                 </div>
               </td>
-              {#if isRestoring(d)}
+              {#if isRestoring(database)}
                 <td><span class="tag warn">Restoring</span></td>
                 <td colspan="3">
                   {#if may("operator")}<a href={link("operations")}>View progress</a>{/if}
                 </td>
-              {:else if d.Disabled}
+              {:else if database.Disabled}
                 <td><span class="tag">Disabled</span></td>
                 <td colspan="3"></td>
-              {:else if typeof f === "string"}
+              {:else if typeof stats === "string"}
                 <td><span class="tag bad">Error</span></td>
-                <td colspan="3" class="bad">{f}</td>
-              {:else if f}
-                {@const stale = f.Indexes.filter((i) => i.IsStale).length}
-                {@const failing = f.Indexes.filter((i) => i.State === "Error").length}
+                <td colspan="3" class="bad">{stats}</td>
+              {:else if stats}
+                {@const staleCount = stats.Indexes.filter((i) => i.IsStale).length}
+                {@const erroredCount = stats.Indexes.filter((i) => i.State === "Error").length}
                 <td>
                   <span class="tag good">Online</span>
-                  {#if d.RestoredFrom?.TasksOff}<a class="tag warn" href={link("tasks", {}, d.Name)} title="Restored from a backup">
+                  {#if database.RestoredFrom?.TasksOff}<a
+                      class="tag warn"
+                      href={link("tasks", {}, database.Name)}
+                      title="Restored from a backup"
+                    >
                       Tasks off
                     </a>{/if}
                 </td>
-                <td class="number">{formatCount(f.CountOfDocuments)}</td>
+                <td class="number">{formatCount(stats.CountOfDocuments)}</td>
                 <td>
-                  {formatCount(f.CountOfIndexes)}
-                  {#if stale}<span class="tag warn">{stale} stale</span>{/if}
-                  {#if failing}<span class="tag bad">{failing} errored</span>{/if}
+                  {formatCount(stats.CountOfIndexes)}
+                  {#if staleCount}<span class="tag warn">{staleCount} stale</span>{/if}
+                  {#if erroredCount}<span class="tag bad">{erroredCount} errored</span>{/if}
                 </td>
-                <td class="number">{sizeOf(f)}</td>
+                <td class="number">{formatSize(stats)}</td>
               {:else}
                 <td colspan="4" class="soft">…</td>
               {/if}
               <td>
-                {#if !isRestoring(d)}<BackupStatusLink database={d} />{/if}
+                {#if !isRestoring(database)}<BackupStatusLink {database} />{/if}
               </td>
               <td class="actions">
-                {#if may("operator") && !isRestoring(d)}<button class="button bare" disabled={d.Disabled} onclick={() => compact(d)}>
+                {#if may("operator") && !isRestoring(database)}<button
+                    class="button bare"
+                    disabled={database.Disabled}
+                    onclick={() => compact(database)}
+                  >
                     Compact
                   </button>
-                  <button class="button bare" onclick={() => toggle(d)}>{d.Disabled ? "Enable" : "Disable"}</button>
-                  <button class="button bare danger" disabled={d.LockMode !== "Unlock"} onclick={() => (deleting = d.Name)}>
+                  <button class="button bare" onclick={() => toggleDisabled(database)}>{database.Disabled ? "Enable" : "Disable"}</button>
+                  <button class="button bare danger" disabled={database.LockMode !== "Unlock"} onclick={() => (deleting = database.Name)}>
                     Delete
                   </button>{/if}
               </td>
@@ -204,7 +216,7 @@
 
 {#if creating}<NewDatabase close={() => (creating = false)} />{/if}
 {#if deleting}
-  {@const f = statsByName[deleting]}
+  {@const stats = statsByName[deleting]}
   <Confirm
     title="Delete {deleting}?"
     confirmLabel="Delete database"
@@ -213,10 +225,10 @@
     close={() => (deleting = "")}
   >
     <p>
-      This permanently deletes the database{typeof f === "object" ? ` and its ${pluralize(f.CountOfDocuments, "document")}` : ""}. You can
-      recover it only from an export or a backup.
+      This permanently deletes the database{typeof stats === "object" ? ` and its ${pluralize(stats.CountOfDocuments, "document")}` : ""}.
+      You can recover it only from an export or a backup.
     </p>
-    <RemainingCopies database={deleting} />
+    <RemainingReplicas database={deleting} />
   </Confirm>
 {/if}
 

@@ -13,15 +13,15 @@
 
   let { close }: { close: () => void } = $props();
 
-  let typed = $state("");
-  const name = $derived(typed.trim());
+  let nameInput = $state("");
+  const name = $derived(nameInput.trim());
   let replicas = $state<number>();
   let key = $state(""); // set if the database will be encrypted
   let keySaved = $state(false); // the user has confirmed that they saved the key
   let busy = $state(false);
   let failure = $state("");
 
-  async function encrypt(event: Event) {
+  async function toggleEncryption(event: Event) {
     failure = "";
     keySaved = false;
     key = "";
@@ -55,10 +55,10 @@
 <Dialog title="New database" {close} submit={create}>
   <label class="field">
     <span>Name</span>
-    <input class="input" bind:value={typed} autocomplete="off" spellcheck="false" />
+    <input class="input" bind:value={nameInput} autocomplete="off" spellcheck="false" />
   </label>
   <ReplicasField bind:value={replicas} />
-  <label class="check"><input type="checkbox" onchange={encrypt} /> Encrypt at rest</label>
+  <label class="check"><input type="checkbox" onchange={toggleEncryption} /> Encrypt at rest</label>
   {#if key}
     <div class="field">
       <span>Encryption key</span>

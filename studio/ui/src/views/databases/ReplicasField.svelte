@@ -8,12 +8,12 @@
 
   let { value = $bindable() }: { value?: number } = $props();
 
-  let nodes = $state<number>();
+  let nodeCount = $state<number>();
   let failure = $state("");
 
   countNodes().then(
     (n) => {
-      nodes = n;
+      nodeCount = n;
       value ??= defaultReplicas(n);
     },
     (e) => (failure = errorMessage(e)),
@@ -23,9 +23,9 @@
 <div class="field">
   <label class="field">
     <span>Replicas</span>
-    <input class="input" type="number" required min="1" max={nodes} bind:value />
+    <input class="input" type="number" required min="1" max={nodeCount} bind:value />
   </label>
   {#if failure}<p class="bad">Couldn't count the nodes: {failure}</p>
-  {:else if nodes === 1}<p class="soft">This server runs alone. Add nodes to keep more replicas.</p>
+  {:else if nodeCount === 1}<p class="soft">This server runs alone. Add nodes to keep more replicas.</p>
   {:else if value === 1}<p class="warn">With one replica, the database won't survive the loss of its node.</p>{/if}
 </div>

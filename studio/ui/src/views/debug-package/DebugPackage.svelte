@@ -21,9 +21,9 @@
   let files = $state.raw<File[] | null>(null);
   let failure = $state<unknown>(null);
 
-  const names = $derived((server.databases ?? []).filter((d) => !d.Disabled).map((d) => ({ name: d.Name, title: d.Name })));
+  const databaseOptions = $derived((server.databases ?? []).filter((d) => !d.Disabled).map((d) => ({ name: d.Name, title: d.Name })));
   const selected = $derived(parseNameList(currentRoute.query.databases)); // empty means all databases
-  const archive = $derived(
+  const archiveUrl = $derived(
     currentRoute.database
       ? apiUrl(databasePath(currentRoute.database, "debug/info-package")).href
       : apiUrl("admin/debug/info-package", { database: selected }).href,
@@ -32,7 +32,7 @@
   $effect(() => {
     const controller = new AbortController();
     failure = null;
-    get<{ Files: File[] }>(archive, { query: { list: true }, signal: controller.signal }).then(
+    get<{ Files: File[] }>(archiveUrl, { query: { list: true }, signal: controller.signal }).then(
       ({ Files }) => (files = Files),
       (e) => isAborted(e) || (failure = e),
     );
@@ -49,16 +49,16 @@
         {#if currentRoute.database && may("operator")}<a href={link("debug-package", {}, "")}>The server's debug package</a> also includes logs
           and memory details.{/if}
       </p>
-      {#if !currentRoute.database && names.length > 1}
+      {#if !currentRoute.database && databaseOptions.length > 1}
         <CheckboxList
           title="Databases"
           allLabel="All databases"
-          {names}
+          names={databaseOptions}
           {selected}
           onChange={(selected) => setQuery({ databases: formatNameList(selected) })}
         />
       {/if}
-      <div><a class="button main" href={archive} download><Download size={15} /> Download</a></div>
+      <div><a class="button main" href={archiveUrl} download><Download size={15} /> Download</a></div>
     </div>
     {#if failure}<ErrorMessage error={failure} />{/if}
     {#if files}

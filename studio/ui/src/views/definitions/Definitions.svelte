@@ -15,13 +15,22 @@
   import { notifySuccess, showToast, notifyError } from "../../lib/notifications.svelte";
   import { currentRoute } from "../../lib/router.svelte";
   import { zip } from "../../lib/zip";
-  import { tabs } from "../tasks/kinds";
+  import { taskTabs } from "../tasks/kinds";
   import { TestRun } from "../tasks/test-run.svelte";
-  import { ACTIONS, apply, exportDefinitions, FOLDERS, guessFolder, readFiles, type Change, type DefinitionFile } from "./definitions";
+  import {
+    ACTIONS,
+    applyDefinitions,
+    exportDefinitions,
+    FOLDERS,
+    guessFolder,
+    readFiles,
+    type Change,
+    type DefinitionFile,
+  } from "./definitions";
 
   const database = currentRoute.database;
   const testRun = new TestRun<{ files: DefinitionFile[]; prune: boolean; changes: Change[]; plan: string }>();
-  const ORDER = Object.keys(ACTIONS);
+  const ACTION_ORDER = Object.keys(ACTIONS);
 
   let files = $state.raw<Promise<DefinitionFile[]> | null>(null);
   // individual files are never treated as the complete set of definitions
@@ -34,14 +43,14 @@
 
   const changes = $derived(
     (testRun.result?.changes ?? [])
-      .filter((c) => isFolder || c.Action !== "Keep")
-      .sort((a, b) => ORDER.indexOf(a.Action) - ORDER.indexOf(b.Action)),
+      .filter((change) => isFolder || change.Action !== "Keep")
+      .sort((a, b) => ACTION_ORDER.indexOf(a.Action) - ACTION_ORDER.indexOf(b.Action)),
   );
-  const countOf = (action: Change["Action"]) => changes.filter((c) => c.Action === action).length;
-  const pending = $derived(changes.filter((c) => ACTIONS[c.Action].applies).length);
+  const countChanges = (action: Change["Action"]) => changes.filter((change) => change.Action === action).length;
+  const applicableCount = $derived(changes.filter((change) => ACTIONS[change.Action].applies).length);
 
   const summary = $derived.by(() => {
-    const [refused, locked] = [countOf("Refused"), countOf("Locked")];
+    const [refused, locked] = [countChanges("Refused"), countChanges("Locked")];
     if (refused)
       return {
         good: false,
@@ -55,9 +64,9 @@
   });
 
   async function download() {
-    const all = await exportDefinitions();
-    if (all.length === 0) return showToast(`${database} has no definitions yet.`);
-    saveFile(`${database}-definitions.zip`, zip(all.map((f) => [f.path, f.text])), "application/zip");
+    const exported = await exportDefinitions();
+    if (exported.length === 0) return showToast(`${database} has no definitions yet.`);
+    saveFile(`${database}-definitions.zip`, zip(exported.map((f) => [f.path, f.text])), "application/zip");
   }
 
   const compare = () =>
@@ -66,12 +75,12 @@
       if (!isFolder) folder ||= await guessFolder(selected[0]!.path);
       if (!isFolder && !folder) throw new Error("Choose the folder that these files belong in: it says what they define.");
       const list = isFolder ? selected : selected.map((f) => ({ ...f, path: `${folder}/${f.path}` }));
-      const prunes = isFolder && prune;
-      const { Changes, Plan } = await apply(list, { dryRun: true, prune: prunes }, signal);
-      return { files: list, prune: prunes, changes: Changes, plan: Plan };
+      const shouldPrune = isFolder && prune;
+      const { Changes, Plan } = await applyDefinitions(list, { dryRun: true, prune: shouldPrune }, signal);
+      return { files: list, prune: shouldPrune, changes: Changes, plan: Plan };
     });
 
-  function choose({ currentTarget: input }: { currentTarget: HTMLInputElement }) {
+  function onFilesSelected({ currentTarget: input }: { currentTarget: HTMLInputElement }) {
     [files, isFolder, folder] = [readFiles([...input.files!]), input === folderInput, ""];
     input.value = ""; // lets the user choose the same files again after correcting them
     void compare();
@@ -80,9 +89,9 @@
   async function applyAll() {
     const compared = testRun.result!;
     try {
-      const { Applied, Changes } = await apply(compared.files, { dryRun: false, prune: compared.prune, plan: compared.plan });
-      if (!Applied) throw new Error(Changes.find((c) => c.Action === "Refused")?.Note ?? "Nothing was applied.");
-      notifySuccess(`${pluralize(Changes.filter((c) => ACTIONS[c.Action].applies).length, "change")} applied to ${database}.`);
+      const { Applied, Changes } = await applyDefinitions(compared.files, { dryRun: false, prune: compared.prune, plan: compared.plan });
+      if (!Applied) throw new Error(Changes.find((change) => change.Action === "Refused")?.Note ?? "Nothing was applied.");
+      notifySuccess(`${pluralize(Changes.filter((change) => ACTIONS[change.Action].applies).length, "change")} applied to ${database}.`);
     } finally {
       await compare();
     }
@@ -90,15 +99,15 @@
 </script>
 
 <div class="view">
-  <Tabs label="Tasks" tabs={tabs()} />
+  <Tabs label="Tasks" tabs={taskTabs()} />
   <div class="bar">
     <button class="button" onclick={() => download().catch((e) => notifyError(e, "Couldn't download the definitions"))}>
       <Download size={15} /> Download all
     </button>
     <button class="button" onclick={() => folderInput.click()}>Compare a folder…</button>
     <button class="button" onclick={() => filesInput.click()}>Compare files…</button>
-    <input type="file" hidden webkitdirectory aria-label="Folder of definitions" onchange={choose} bind:this={folderInput} />
-    <input type="file" hidden multiple accept=".json" aria-label="Files of definitions" onchange={choose} bind:this={filesInput} />
+    <input type="file" hidden webkitdirectory aria-label="Folder of definitions" onchange={onFilesSelected} bind:this={folderInput} />
+    <input type="file" hidden multiple accept=".json" aria-label="Files of definitions" onchange={onFilesSelected} bind:this={filesInput} />
     {#if isFolder}
       <label class="check">
         <input type="checkbox" bind:checked={() => prune, (on) => ((prune = on), compare())} /> Delete what the folder doesn't have
@@ -112,7 +121,11 @@
         </select>
       </label>
     {/if}
-    <button class="button main push" disabled={testRun.busy || pending === 0 || countOf("Refused") > 0} onclick={() => (confirming = true)}>
+    <button
+      class="button main push"
+      disabled={testRun.busy || applicableCount === 0 || countChanges("Refused") > 0}
+      onclick={() => (confirming = true)}
+    >
       Apply
     </button>
   </div>
@@ -120,20 +133,20 @@
   <div class="body" aria-busy={testRun.busy}>
     {#if testRun.result}
       <StatusSummary {...summary} />
-      {#each changes as c (c)}
-        <section class="card flush" aria-label={c.File || c.Name}>
+      {#each changes as change (change)}
+        <section class="card flush" aria-label={change.File || change.Name}>
           <header>
-            <span class="tag {ACTIONS[c.Action].tone}">{c.Action}</span>
-            <b>{c.Name}</b> <span class="soft mono">{c.File}</span>
-            {#if c.Action === "Keep"}<p class="soft">Only the database has it.</p>{:else if c.Note}<p
-                class={c.Action === "Refused" ? "bad" : "soft"}
+            <span class="tag {ACTIONS[change.Action].tone}">{change.Action}</span>
+            <b>{change.Name}</b> <span class="soft mono">{change.File}</span>
+            {#if change.Action === "Keep"}<p class="soft">Only the database has it.</p>{:else if change.Note}<p
+                class={change.Action === "Refused" ? "bad" : "soft"}
               >
-                {c.Note}
+                {change.Note}
               </p>{/if}
           </header>
-          {#if c.Diff && c.Action !== "Keep"}
+          {#if change.Diff && change.Action !== "Keep"}
             <div class="diff">
-              {#each c.Diff.trimEnd().split("\n").slice(2) as line, i (i)}<pre
+              {#each change.Diff.trimEnd().split("\n").slice(2) as line, i (i)}<pre
                   class:soft={line[0] === "@"}
                   class:added={line[0] === "+"}
                   class:removed={line[0] === "-"}>{line}</pre>{/each}
@@ -156,14 +169,15 @@
 {#if confirming}
   <Confirm
     title="Apply to {database}?"
-    confirmLabel="Apply {pluralize(pending, 'change')}"
-    confirmText={countOf("Delete") ? database : ""}
+    confirmLabel="Apply {pluralize(applicableCount, 'change')}"
+    confirmText={countChanges("Delete") ? database : ""}
     onConfirm={applyAll}
     close={() => (confirming = false)}
   >
     <p>
-      This creates {formatCount(countOf("Create"))}, updates {formatCount(countOf("Update"))} and deletes {formatCount(countOf("Delete"))}.
-      A changed index is built beside the old one, which answers queries until then.
+      This creates {formatCount(countChanges("Create"))}, updates {formatCount(countChanges("Update"))} and deletes {formatCount(
+        countChanges("Delete"),
+      )}. A changed index is built beside the old one, which answers queries until then.
     </p>
   </Confirm>
 {/if}

@@ -38,16 +38,16 @@ const TOTAL_BYTES_MAX = 16 << 20; // a larger total suggests that the user chose
 // version control sees no difference between the two.
 export async function exportDefinitions(): Promise<DefinitionFile[]> {
   const response = await (await send("GET", apiPath("admin/definitions"))).text();
-  const unescaped = (json: string) => json.replace(/"(?:[^"\\]|\\.)*"/g, (text) => JSON.stringify(JSON.parse(text)));
+  const normalizeEscapes = (json: string) => json.replace(/"(?:[^"\\]|\\.)*"/g, (text) => JSON.stringify(JSON.parse(text)));
   return rawElements(rawProperties(response).get("Definitions")!)
     .map(rawProperties)
-    .map((d) => ({ path: JSON.parse(d.get("File")!), text: formatJson(unescaped(d.get("Definition")!), "", 0) + "\n" }));
+    .map((d) => ({ path: JSON.parse(d.get("File")!), text: formatJson(normalizeEscapes(d.get("Definition")!), "", 0) + "\n" }));
 }
 
 // guessFolder returns the folder in which the database has a definition file with this name.
 export async function guessFolder(name: string): Promise<string> {
-  const same = (await exportDefinitions()).find((f) => f.path.toLowerCase().endsWith(`/${name.toLowerCase()}`));
-  return same?.path.split("/")[0] ?? "";
+  const match = (await exportDefinitions()).find((f) => f.path.toLowerCase().endsWith(`/${name.toLowerCase()}`));
+  return match?.path.split("/")[0] ?? "";
 }
 
 // relativePath strips the name of the chosen folder. A file that was chosen individually has no
@@ -72,9 +72,9 @@ export async function readFiles(selected: File[]): Promise<DefinitionFile[]> {
   );
 }
 
-// apply sends the files as raw text. Given the plan from a dry run, the server refuses to make any
-// other changes.
-export function apply(files: DefinitionFile[], query: { dryRun: boolean; prune: boolean; plan?: string }, signal?: AbortSignal) {
+// applyDefinitions sends the files as raw text. If query has the plan from a dry run, the server
+// refuses to make changes that differ from that plan.
+export function applyDefinitions(files: DefinitionFile[], query: { dryRun: boolean; prune: boolean; plan?: string }, signal?: AbortSignal) {
   const list = files.map(({ path, text }) => rawObject(Object.entries({ File: JSON.stringify(path), Definition: text })));
   return post<{ Changes: Change[]; Plan: string; Applied: boolean }>(apiPath("admin/definitions"), {
     query,

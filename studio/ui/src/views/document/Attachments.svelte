@@ -11,7 +11,7 @@
 
   let { draft }: { draft: Draft } = $props();
 
-  const list = $derived(draft.stored?.metadata["@attachments"] ?? []);
+  const attachments = $derived(draft.stored?.metadata["@attachments"] ?? []);
   let input = $state<HTMLInputElement>();
   let uploading = $state(""); // the name of the file that is being uploaded
   let deleting = $state("");
@@ -20,9 +20,9 @@
 
   // svelte-ignore state_referenced_locally (the view is recreated for another document)
   const path = databasePath(draft.db, "attachments");
-  const isTaken = (file: File) => list.some((a) => a.Name.toLowerCase() === file.name.toLowerCase());
+  const isTaken = (file: File) => attachments.some((attachment) => attachment.Name.toLowerCase() === file.name.toLowerCase());
 
-  async function add(files: File[]) {
+  async function upload(files: File[]) {
     failure = null;
     try {
       for (const file of files) {
@@ -36,11 +36,11 @@
     await draft.reload();
   }
 
-  function choose(files: File[]) {
+  function onFilesSelected(files: File[]) {
     if (!may("write")) return; // files can be dropped even without the upload button
     replacing = files.filter(isTaken);
     const newFiles = files.filter((file) => !isTaken(file));
-    if (newFiles.length > 0) void add(newFiles);
+    if (newFiles.length > 0) void upload(newFiles);
   }
 
   async function remove() {
@@ -54,7 +54,7 @@
   role="group"
   aria-label="Attachments"
   ondragover={(event) => event.preventDefault()}
-  ondrop={(event) => (event.preventDefault(), choose([...event.dataTransfer!.files]))}
+  ondrop={(event) => (event.preventDefault(), onFilesSelected([...event.dataTransfer!.files]))}
 >
   {#if may("write")}<p class="add">
       <button class="button" disabled={!draft.stored || uploading !== ""} onclick={() => input!.click()}>
@@ -67,21 +67,25 @@
         hidden
         aria-label="Files to add"
         bind:this={input}
-        onchange={() => (choose([...input!.files!]), (input!.value = ""))}
+        onchange={() => (onFilesSelected([...input!.files!]), (input!.value = ""))}
       />
     </p>{/if}
   {#if failure}<ErrorMessage error={failure} />{/if}
   <table class="plain">
     <tbody>
-      {#each list as a (a.Name)}
+      {#each attachments as attachment (attachment.Name)}
         <tr>
           <td>
-            <a href={apiUrl(path, { id: draft.id, name: a.Name }).href} download={a.Name}>{a.Name}</a>
-            <div class="soft small">{a.ContentType}</div>
+            <a href={apiUrl(path, { id: draft.id, name: attachment.Name }).href} download={attachment.Name}>{attachment.Name}</a>
+            <div class="soft small">{attachment.ContentType}</div>
           </td>
-          <td class="number">{formatBytes(a.Size)}</td>
+          <td class="number">{formatBytes(attachment.Size)}</td>
           <td class="act">
-            {#if may("write")}<button class="button bare danger" aria-label="Delete {a.Name}" onclick={() => (deleting = a.Name)}>
+            {#if may("write")}<button
+                class="button bare danger"
+                aria-label="Delete {attachment.Name}"
+                onclick={() => (deleting = attachment.Name)}
+              >
                 Delete
               </button>{/if}
           </td>
@@ -98,7 +102,7 @@
   <Confirm
     title="Replace {replacing.map((f) => f.name).join(', ')}?"
     confirmLabel="Replace"
-    onConfirm={() => add(replacing)}
+    onConfirm={() => upload(replacing)}
     close={() => (replacing = [])}
   />
 {/if}

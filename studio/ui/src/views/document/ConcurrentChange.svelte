@@ -18,15 +18,20 @@
 <div class="newer">
   <div class="strip" role="alert">
     <p>
-      {draft.newer ? "This document was changed elsewhere." : "This document was deleted elsewhere."}
+      {draft.newerVersion ? "This document was changed elsewhere." : "This document was deleted elsewhere."}
       {draft.saveRejected ? "Your changes were not saved." : ""}
     </p>
-    <button class="button" onclick={() => draft.reset(draft.newer ?? null)}>
+    <button class="button" onclick={() => draft.reset(draft.newerVersion ?? null)}>
       {draft.dirty ? "Discard my changes" : "Reload"}
     </button>
     {#if draft.dirty}<button class="button" disabled={draft.busy} onclick={() => draft.overwrite()}>Overwrite with mine</button>{/if}
   </div>
-  <DiffView before={draft.newer?.text ?? ""} bind:value={draft.text} labels={["Server version", "Your version"]} readonly={!draft.dirty} />
+  <DiffView
+    before={draft.newerVersion?.text ?? ""}
+    bind:value={draft.text}
+    labels={["Server version", "Your version"]}
+    readonly={!draft.dirty}
+  />
 </div>
 
 <style>

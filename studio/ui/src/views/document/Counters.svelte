@@ -18,7 +18,7 @@
     byReplica: [string, string][]; // the amount that each replica has contributed
   }
 
-  let list = $state.raw<Counter[]>([]);
+  let counters = $state.raw<Counter[]>([]);
   let name = $state("");
   let value = $state("1");
   let deleting = $state("");
@@ -38,7 +38,7 @@
   async function load(signal?: AbortSignal) {
     try {
       const response = await send("GET", path, { query: { docId: draft.id, full: true }, signal });
-      list = rawElements(rawProperties(await response.text()).get("Counters")!).map((text) => {
+      counters = rawElements(rawProperties(await response.text()).get("Counters")!).map((text) => {
         const c = rawProperties(text);
         return {
           name: displayValue(c.get("CounterName")),
@@ -81,10 +81,10 @@
 {#if failure}<ErrorMessage error={failure} />{/if}
 <table class="plain">
   <tbody>
-    {#each list as c (c.name)}
+    {#each counters as c (c.name)}
       <tr>
         <td>{c.name}</td>
-        <td class="number" title={c.byReplica.map(([copy, part]) => `${copy}: ${part}`).join("\n")}>{c.value}</td>
+        <td class="number" title={c.byReplica.map(([replica, amount]) => `${replica}: ${amount}`).join("\n")}>{c.value}</td>
         <td class="act">
           {#if may("write")}<button class="button bare" aria-label="Edit {c.name}" onclick={() => edit(c)}>Edit</button>
             <button class="button bare danger" aria-label="Delete {c.name}" onclick={() => (deleting = c.name)}>Delete</button>{/if}

@@ -63,8 +63,8 @@
   <div class="both">
     <div class="text">
       {#if currentRoute.query.revision}
-        {#key currentRoute.query.revision}<Revision {draft} vector={currentRoute.query.revision} />{/key}
-      {:else if draft.newer !== undefined}
+        {#key currentRoute.query.revision}<Revision {draft} changeVector={currentRoute.query.revision} />{/key}
+      {:else if draft.newerVersion !== undefined}
         <ConcurrentChange {draft} />
       {:else if draft.stored || draft.dirty}
         {#key draft.editorKey}

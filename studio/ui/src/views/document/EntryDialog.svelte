@@ -23,7 +23,7 @@
   /* svelte-ignore state_referenced_locally */
   let name = $state(series);
   /* svelte-ignore state_referenced_locally */
-  let [at, values, tag] = $state([entry?.Timestamp ?? new Date().toISOString(), entry?.Values.join(", ") ?? "", entry?.Tag ?? ""]);
+  let [timestamp, values, tag] = $state([entry?.Timestamp ?? new Date().toISOString(), entry?.Values.join(", ") ?? "", entry?.Tag ?? ""]);
   let failure = $state("");
 
   const numbers = $derived(values.split(/[\s,;]+/).filter(Boolean));
@@ -34,8 +34,8 @@
     try {
       const invalid = numbers.find((n) => !isFinite(Number(n)));
       if (invalid) throw new Error(`“${invalid}” is not a number.`);
-      if (isNaN(Date.parse(at))) throw new Error("Enter the time as 2026-01-31 13:05, or 2026-01-31T13:05Z for UTC.");
-      const entry = { Timestamp: new Date(at).toISOString(), Values: numbers.map(Number), Tag: tag.trim() || null };
+      if (isNaN(Date.parse(timestamp))) throw new Error("Enter the time as 2026-01-31 13:05, or 2026-01-31T13:05Z for UTC.");
+      const entry = { Timestamp: new Date(timestamp).toISOString(), Values: numbers.map(Number), Tag: tag.trim() || null };
       // An incremental time series adds up values that have the same timestamp.
       const operations = /^INC:/i.test(name) ? { Increments: [{ ...entry, Tag: undefined }] } : { Appends: [entry] };
       await post(databasePath(draft.db, "timeseries"), { query: { docId: draft.id }, body: { Name: name.trim(), ...operations } });
@@ -53,7 +53,7 @@
     <p>Entry at {formatTime(entry.Timestamp)}</p>
   {:else}
     <label class="field"><span>Time series</span><input class="input" bind:value={name} autocomplete="off" /></label>
-    <label class="field"><span>Time</span><input class="input mono" bind:value={at} autocomplete="off" /></label>
+    <label class="field"><span>Time</span><input class="input mono" bind:value={timestamp} autocomplete="off" /></label>
   {/if}
   <label class="field"><span>Values</span><input class="input mono" bind:value={values} placeholder="59.5, 61" autocomplete="off" /></label>
   <label class="field"><span>Tag</span><input class="input" bind:value={tag} placeholder="watches/1-A" autocomplete="off" /></label>

@@ -11,12 +11,12 @@
   import IdTakenDialog from "./IdTakenDialog.svelte";
   import { blankTemplate, cloneTemplate } from "./template";
 
-  let { collection, cloneFrom, id: requested }: { collection: string; cloneFrom: string; id: string } = $props();
+  let { collection, cloneFrom, id: initialId }: { collection: string; cloneFrom: string; id: string } = $props();
 
   const draft = new Draft(currentRoute.database, "");
   // svelte-ignore state_referenced_locally (the view is recreated when the ID in the URL changes)
-  let id = $state(requested);
-  let field: HTMLInputElement;
+  let id = $state(initialId);
+  let idInput: HTMLInputElement;
 
   async function loadTemplate() {
     try {
@@ -30,18 +30,18 @@
   }
 
   async function save() {
-    const stored = await draft.save(id.trim());
-    if (!stored) return;
-    notifySuccess(`${stored} saved.`);
+    const savedId = await draft.save(id.trim());
+    if (!savedId) return;
+    notifySuccess(`${savedId} saved.`);
     guardUnsaved(undefined);
-    setQuery({ id: stored, new: null, like: null });
+    setQuery({ id: savedId, new: null, like: null });
   }
 
-  async function changeID() {
+  async function changeId() {
     draft.takenId = "";
     await tick(); // let the dialog restore the focus first
-    field.focus();
-    field.setSelectionRange(id.lastIndexOf("/") + 1, id.length);
+    idInput.focus();
+    idInput.setSelectionRange(id.lastIndexOf("/") + 1, id.length);
   }
 
   const idHint = $derived(
@@ -65,7 +65,7 @@
     <label class="id">
       ID <input
         class="input mono"
-        bind:this={field}
+        bind:this={idInput}
         bind:value={id}
         onkeydown={(event) => event.key === "Enter" && draft.loaded && (event.preventDefault(), save())}
         autocomplete="off"
@@ -85,7 +85,7 @@
   </div>
 </div>
 
-{#if draft.takenId}<IdTakenDialog id={draft.takenId} close={() => (draft.takenId = "")} onChangeId={changeID} />{/if}
+{#if draft.takenId}<IdTakenDialog id={draft.takenId} close={() => (draft.takenId = "")} onChangeId={changeId} />{/if}
 
 <style>
   .id {

@@ -11,19 +11,19 @@
 </script>
 
 {#if stored}
-  {@const m = stored.metadata}
+  {@const metadata = stored.metadata}
   <dl>
     <dt>ID</dt>
-    <dd>{m["@id"]} <button class="button bare" onclick={() => copy(m["@id"])}>Copy</button></dd>
+    <dd>{metadata["@id"]} <button class="button bare" onclick={() => copy(metadata["@id"])}>Copy</button></dd>
     <dt>Collection</dt>
-    <dd>{m["@collection"] ?? "@empty"}</dd>
+    <dd>{metadata["@collection"] ?? "@empty"}</dd>
     <dt>Modified</dt>
-    <dd>{formatTime(m["@last-modified"])} <span class="soft">{formatAgo(m["@last-modified"])}</span></dd>
+    <dd>{formatTime(metadata["@last-modified"])} <span class="soft">{formatAgo(metadata["@last-modified"])}</span></dd>
     <dt>Change vector</dt>
-    <dd class="mono">{m["@change-vector"]}</dd>
-    {#if m["@flags"]}
+    <dd class="mono">{metadata["@change-vector"]}</dd>
+    {#if metadata["@flags"]}
       <dt>Flags</dt>
-      <dd>{m["@flags"]}</dd>
+      <dd>{metadata["@flags"]}</dd>
     {/if}
     <dt>Size</dt>
     <dd>{formatBytes(stored.size)}</dd>

@@ -7,9 +7,9 @@
 
   let { draft }: { draft: Draft } = $props();
 
-  const IDS_MAX = 500; // the most IDs to look up
+  const IDS_MAX = 500; // the maximum number of IDs to look up
 
-  let list = $state.raw<{ id: string; path: string; collection: string }[] | null>(null);
+  let related = $state.raw<{ id: string; path: string; collection: string }[] | null>(null);
   let failure = $state<unknown>(null);
 
   // candidateIds yields every string that could be a document ID, with its path.
@@ -26,7 +26,7 @@
   $effect(() => {
     const paths = new Map([...candidateIds(JSON.parse(draft.stored?.text || "{}"))].reverse().slice(-IDS_MAX));
     if (paths.size === 0) {
-      list = [];
+      related = [];
       return;
     }
     const controller = new AbortController();
@@ -36,7 +36,7 @@
       signal: controller.signal,
     }).then(
       ({ Results }) => {
-        list = Results.filter(Boolean)
+        related = Results.filter(Boolean)
           .map(({ "@metadata": m }: any) => ({ id: m["@id"], path: paths.get(m["@id"]) ?? "", collection: m["@collection"] ?? "" }))
           .reverse();
       },
@@ -49,7 +49,7 @@
 {#if failure}<ErrorMessage error={failure} />{/if}
 <table class="plain">
   <tbody>
-    {#each list ?? [] as r (r.id)}
+    {#each related ?? [] as r (r.id)}
       <tr>
         <td><a href={link("document", { id: r.id })}>{r.id}</a></td>
         <td class="soft">{r.path}</td>
@@ -57,7 +57,7 @@
     {/each}
   </tbody>
 </table>
-{#if list?.length === 0}<p class="soft">This document doesn't reference other documents.</p>{/if}
+{#if related?.length === 0}<p class="soft">This document doesn't reference other documents.</p>{/if}
 
 <style>
   td {

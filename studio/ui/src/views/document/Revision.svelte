@@ -11,13 +11,13 @@
   import type { Draft } from "./draft.svelte";
   import { loadRevision } from "./stored";
 
-  let { draft, vector }: { draft: Draft; vector: string } = $props();
+  let { draft, changeVector }: { draft: Draft; changeVector: string } = $props();
 
   let reverting = $state(false);
-  const found = $derived(loadRevision(draft.db, vector));
+  const revisionPromise = $derived(loadRevision(draft.db, changeVector));
 
   async function revert() {
-    await post(databasePath(draft.db, "revisions/revert/docs"), { body: { IdToChangeVector: { [draft.id]: vector } } });
+    await post(databasePath(draft.db, "revisions/revert/docs"), { body: { IdToChangeVector: { [draft.id]: changeVector } } });
     draft.loaded = false; // makes the reload discard unsaved changes
     await draft.reload();
     notifySuccess(`${draft.id} reverted.`);
@@ -25,17 +25,17 @@
   }
 </script>
 
-{#await found then old}
+{#await revisionPromise then revision}
   <div class="revision">
     <div class="strip">
-      <p>{old ? `Revision from ${formatTime(old.metadata["@last-modified"])}` : "This revision no longer exists."}</p>
+      <p>{revision ? `Revision from ${formatTime(revision.metadata["@last-modified"])}` : "This revision no longer exists."}</p>
       <button class="button" onclick={() => setQuery({ revision: null })}>Close</button>
-      {#if old && may("write")}<button class="button" onclick={() => (reverting = true)}>Revert to this revision</button>{/if}
+      {#if revision && may("write")}<button class="button" onclick={() => (reverting = true)}>Revert to this revision</button>{/if}
     </div>
-    {#if old}
-      {@const deleted = old.metadata["@flags"]?.includes("DeleteRevision")}
+    {#if revision}
+      {@const deleted = revision.metadata["@flags"]?.includes("DeleteRevision")}
       <DiffView
-        before={deleted ? "" : old.text}
+        before={deleted ? "" : revision.text}
         value={draft.stored?.text ?? ""}
         labels={[deleted ? "Deleted" : "This revision", draft.stored ? "Current" : "Current: deleted"]}
       />

@@ -12,7 +12,7 @@
 
   const PAGE_SIZE = 50;
 
-  let list = $state.raw<Metadata[]>([]);
+  let revisions = $state.raw<Metadata[]>([]);
   let total = $state<number>();
   let limit = $state(PAGE_SIZE);
   let failure = $state<unknown>(null);
@@ -22,33 +22,35 @@
     const controller = new AbortController();
     const query = { id: draft.id, pageSize: limit, metadataOnly: true };
     get(databasePath(draft.db, "revisions"), { query, signal: controller.signal }).then(
-      (found) => {
-        list = found.Results.map((r: { "@metadata": Metadata }) => r["@metadata"]);
-        total = found.TotalResults;
+      (response) => {
+        revisions = response.Results.map((r: { "@metadata": Metadata }) => r["@metadata"]);
+        total = response.TotalResults;
       },
       (e) => isAborted(e) || (failure = e),
     );
     return () => controller.abort();
   });
 
-  const kind = (m: Metadata) =>
+  const flagLabel = (metadata: Metadata) =>
     [
       ["DeleteRevision", "Deleted"],
       ["Reverted", "Reverted"],
       ["Conflicted", "Conflicted"],
       ["Resolved", "Resolved"],
-    ].find(([flag]) => m["@flags"]?.includes(flag!))?.[1] ?? "";
+    ].find(([flag]) => metadata["@flags"]?.includes(flag!))?.[1] ?? "";
 </script>
 
 {#if failure}<ErrorMessage error={failure} />{/if}
 <ul>
-  {#each list as m (m["@change-vector"])}
-    {@const vector = m["@change-vector"]}
+  {#each revisions as metadata (metadata["@change-vector"])}
+    {@const changeVector = metadata["@change-vector"]}
     <li>
-      <button aria-pressed={vector === currentRoute.query.revision} onclick={() => setQuery({ revision: vector })}>
-        <span>{formatTime(m["@last-modified"])}</span>
-        <span class="soft">{kind(m)}</span>
-        <span class="soft small">{vector === draft.stored?.metadata["@change-vector"] ? "Current" : formatAgo(m["@last-modified"])}</span>
+      <button aria-pressed={changeVector === currentRoute.query.revision} onclick={() => setQuery({ revision: changeVector })}>
+        <span>{formatTime(metadata["@last-modified"])}</span>
+        <span class="soft">{flagLabel(metadata)}</span>
+        <span class="soft small">
+          {changeVector === draft.stored?.metadata["@change-vector"] ? "Current" : formatAgo(metadata["@last-modified"])}
+        </span>
       </button>
     </li>
   {/each}
@@ -57,7 +59,7 @@
   <p class="soft">
     No revisions. {#if may("admin")}<a href={link("keeping")}>Configure revisions</a>{/if}
   </p>
-{:else if total && total > list.length}
+{:else if total && total > revisions.length}
   <p><button class="button" onclick={() => (limit += PAGE_SIZE)}>Show more ({formatCount(total)} total)</button></p>
 {/if}
 

@@ -30,7 +30,7 @@
   let deleting = $state(false);
   let editing = $state.raw<Entry | null>(null);
   let selected = $state.raw<Range[]>([]);
-  let last = 0; // the index of the last toggled row
+  let lastToggled = 0; // the index of the last toggled row
 
   // Entries are stored oldest first, but the table shows the newest first.
   const pages = new PagedRows<Entry>(async (start, size, signal) => {
@@ -54,10 +54,10 @@
   });
   $effect(() => () => pages.close());
 
-  const width = $derived(Math.max(1, ...chartEntries.map((e) => e.Values.length)));
+  const valueCount = $derived(Math.max(1, ...chartEntries.map((e) => e.Values.length)));
   const lines = $derived(
-    Array.from({ length: Math.min(width, COLORS.length) }, (_, i) => ({
-      name: width === 1 ? name : `Value ${i + 1}`,
+    Array.from({ length: Math.min(valueCount, COLORS.length) }, (_, i) => ({
+      name: valueCount === 1 ? name : `Value ${i + 1}`,
       color: COLORS[i]!,
     })),
   );
@@ -79,15 +79,15 @@
   // toggle selects row i, or deselects the range that contains it. With extendRange, it selects all
   // rows from the last toggled row to i.
   function toggle(i: number, extendRange: boolean) {
-    const [item, other] = [pages.row(i), pages.row(extendRange ? last : i)];
-    if (!item || !other) return;
-    const [From, To] = [item.Timestamp, other.Timestamp].sort() as [string, string];
+    const [entry, other] = [pages.row(i), pages.row(extendRange ? lastToggled : i)];
+    if (!entry || !other) return;
+    const [From, To] = [entry.Timestamp, other.Timestamp].sort() as [string, string];
     if (extendRange) selected = [...selected.filter((r) => r.From < From || r.To > To), { From, To }];
     else selected = selected.some(containsRow(i)) ? selected.filter((r) => !containsRow(i)(r)) : [...selected, { From, To }];
-    last = i;
+    lastToggled = i;
   }
 
-  const single = $derived(selected.length === 1 && selected[0]!.From === selected[0]!.To);
+  const isSingleEntry = $derived(selected.length === 1 && selected[0]!.From === selected[0]!.To);
   // Entries of incremental time series are sums, and rollups are derived from other series, so
   // neither can be edited.
   const isEditable = $derived(!/^INC:/i.test(name) && !name.includes("@"));
@@ -115,7 +115,7 @@
   <p class="selected">
     {selected.every((r) => r.From === r.To) ? pluralize(selected.length, "entry", "entries") : selected.map(formatRange).join(", ")} selected
     <span>
-      {#if single && isEditable}<button class="button" onclick={editSelected}>Edit</button>{/if}
+      {#if isSingleEntry && isEditable}<button class="button" onclick={editSelected}>Edit</button>{/if}
       <button class="button danger" onclick={() => (deleting = true)}>Delete</button>
     </span>
   </p>

@@ -19,17 +19,17 @@
     NumberOfEntries: number;
   }
 
-  let list = $state.raw<SeriesStats[]>([]);
+  let allSeries = $state.raw<SeriesStats[]>([]);
   let adding = $state(false);
   let failure = $state<unknown>(null);
 
-  const selected = $derived(list.find((s) => s.Name.toLowerCase() === currentRoute.query.series?.toLowerCase()) ?? list[0]);
+  const selected = $derived(allSeries.find((s) => s.Name.toLowerCase() === currentRoute.query.series?.toLowerCase()) ?? allSeries[0]);
 
   $effect(() => {
     void [draft.changeCount, draft.stored];
     const controller = new AbortController();
     get(databasePath(draft.db, "timeseries/stats"), { query: { docId: draft.id }, signal: controller.signal }).then(
-      (found) => (list = found.TimeSeries),
+      (response) => (allSeries = response.TimeSeries),
       (e) => isAborted(e) || (failure = e),
     );
     return () => controller.abort();
@@ -38,14 +38,14 @@
 
 <div class="all">
   <div class="choice">
-    {#if list.length > 0}
+    {#if allSeries.length > 0}
       <select
         class="input"
         aria-label="Time series"
         value={selected?.Name}
         onchange={(event) => setQuery({ series: event.currentTarget.value })}
       >
-        {#each list as s (s.Name)}<option value={s.Name}>{s.Name} ({formatCount(s.NumberOfEntries)})</option>{/each}
+        {#each allSeries as s (s.Name)}<option value={s.Name}>{s.Name} ({formatCount(s.NumberOfEntries)})</option>{/each}
       </select>
     {/if}
     {#if may("write")}<button class="button" disabled={!draft.stored} onclick={() => (adding = true)}>Add entry</button>{/if}

@@ -9,7 +9,7 @@ import { formatJson } from "../../lib/json";
 import { openFeed } from "../../lib/live";
 import { loadDocument, type StoredDocument } from "./stored";
 
-// delay between a change notification and the reload, because changes come in bursts
+// The delay between a change notification and the reload. Changes come in bursts.
 const RELOAD_DELAY_MS = 300;
 
 export class Draft {
@@ -17,10 +17,10 @@ export class Draft {
   readonly id: string; // empty for a new document, until the server assigns an ID
 
   text = $state(""); // the text in the editor
-  // the version that the edits are based on; null if the document does not exist
+  // The version that the edits are based on, or null if the document does not exist.
   stored = $state.raw<StoredDocument | null>(null);
-  // the version written elsewhere since then; null if the document was deleted
-  newer = $state.raw<StoredDocument | null | undefined>();
+  // The version written elsewhere since then: null for a deletion, undefined if there is none.
+  newerVersion = $state.raw<StoredDocument | null | undefined>();
   saveRejected = $state(false); // a save was rejected because of a newer version
   takenId = $state(""); // the ID that a new document could not use, because it already exists
   loaded = $state(false);
@@ -51,25 +51,25 @@ export class Draft {
   }
 
   // reset shows the given server version and discards the user's edits.
-  reset(found: StoredDocument | null) {
-    this.stored = found;
-    [this.newer, this.saveRejected, this.failure, this.markers] = [undefined, false, null, []];
-    this.start(found?.text ?? "");
+  reset(version: StoredDocument | null) {
+    this.stored = version;
+    [this.newerVersion, this.saveRejected, this.failure, this.markers] = [undefined, false, null, []];
+    this.start(version?.text ?? "");
   }
 
   // watch loads the document, and reloads it whenever the document or its extensions change, until
   // the returned function is called.
-  // a calling effect must not depend on this state
+  // It runs untracked, because a calling effect must not depend on the state of the draft.
   watch = (): (() => void) => untrack(() => this.#watch());
 
   #watch(): () => void {
     const feed = openFeed(databasePath(this.db, "changes"), {
-      opened: (feed) => {
+      onOpen: (feed) => {
         const commands = ["watch-doc", "watch-document-counters", "watch-all-document-timeseries"];
         commands.forEach((Command, i) => feed.send({ CommandId: i + 1, Command, Param: this.id }));
         this.scheduleReload(); // changes made while disconnected are not replayed
       },
-      message: (m) => {
+      onMessage: (m) => {
         if (m.Type !== "Confirm" && m.Value?.ChangeVector !== this.stored?.metadata["@change-vector"]) this.scheduleReload();
       },
     });
@@ -95,11 +95,11 @@ export class Draft {
     if (this.busy) return;
     const reloadId = ++this.#reloadCount;
     try {
-      const found = await loadDocument(this.db, this.id, this.#controller.signal);
+      const version = await loadDocument(this.db, this.id, this.#controller.signal);
       if (this.busy || reloadId !== this.#reloadCount) return; // a later reload has newer data
-      if (!this.loaded || (!this.stored && !this.dirty)) this.reset(found);
-      else if (found?.text === this.stored?.text) [this.stored, this.newer] = [found, undefined];
-      else this.newer = found;
+      if (!this.loaded || (!this.stored && !this.dirty)) this.reset(version);
+      else if (version?.text === this.stored?.text) [this.stored, this.newerVersion] = [version, undefined];
+      else this.newerVersion = version;
     } catch (e) {
       if (!isAborted(e)) this.failure = e;
     }
@@ -112,15 +112,15 @@ export class Draft {
     this.busy = true;
     [this.failure, this.markers, this.saveRejected] = [null, [], false];
     const text = this.text;
-    const vector = this.stored?.metadata["@change-vector"];
+    const changeVector = this.stored?.metadata["@change-vector"];
     try {
-      const headers: Record<string, string> = vector ? { "If-Match": `"${vector}"` } : { "If-None-Match": "*" };
-      const put = await (await send("PUT", databasePath(this.db, "docs"), { query: { id }, body: text, headers })).json();
+      const headers: Record<string, string> = changeVector ? { "If-Match": `"${changeVector}"` } : { "If-None-Match": "*" };
+      const result = await (await send("PUT", databasePath(this.db, "docs"), { query: { id }, body: text, headers })).json();
       this.#savedText = text;
-      const found = await loadDocument(this.db, put.Id);
-      if (found?.metadata["@change-vector"] === put.ChangeVector) [this.stored, this.newer] = [found, undefined];
-      else this.newer = found; // another write followed at once
-      return put.Id;
+      const version = await loadDocument(this.db, result.Id);
+      if (version?.metadata["@change-vector"] === result.ChangeVector) [this.stored, this.newerVersion] = [version, undefined];
+      else this.newerVersion = version; // another write followed at once
+      return result.Id;
     } catch (e) {
       await this.#handleSaveError(e, id);
     } finally {
@@ -148,8 +148,8 @@ export class Draft {
 
   // overwrite saves the text over the version that was written elsewhere.
   overwrite() {
-    this.stored = this.newer ?? null;
-    this.newer = undefined;
+    this.stored = this.newerVersion ?? null;
+    this.newerVersion = undefined;
     return this.save();
   }
 
@@ -160,7 +160,7 @@ export class Draft {
         return;
       }
       try {
-        this.newer = await loadDocument(this.db, id);
+        this.newerVersion = await loadDocument(this.db, id);
         this.saveRejected = true;
       } catch (reason) {
         // for example a conflict, which does not mean that the document was deleted

@@ -55,11 +55,11 @@ export function parseDocument(json: string): StoredDocument {
   return { text: formatJson(stripServerMetadata(fields)), size: json.length, metadata: JSON.parse(fields.get("@metadata") ?? "{}") };
 }
 
-async function fetchOne(path: string, query: Query, signal?: AbortSignal): Promise<StoredDocument | null> {
+async function fetchDocument(path: string, query: Query, signal?: AbortSignal): Promise<StoredDocument | null> {
   try {
     const response = await send("GET", path, { query, signal });
-    const [found] = rawElements(rawProperties(await response.text()).get("Results")!);
-    return found && found !== "null" ? parseDocument(found) : null;
+    const [json] = rawElements(rawProperties(await response.text()).get("Results")!);
+    return json && json !== "null" ? parseDocument(json) : null;
   } catch (e) {
     if (e instanceof ApiError && e.status === 404 && !e.type) return null;
     throw e;
@@ -67,8 +67,8 @@ async function fetchOne(path: string, query: Query, signal?: AbortSignal): Promi
 }
 
 // loadDocument returns a document, or null if it does not exist.
-export const loadDocument = (db: string, id: string, signal?: AbortSignal) => fetchOne(databasePath(db, "docs"), { id }, signal);
+export const loadDocument = (db: string, id: string, signal?: AbortSignal) => fetchDocument(databasePath(db, "docs"), { id }, signal);
 
 // loadRevision returns the revision with this change vector, or null if it is not kept.
 export const loadRevision = (db: string, changeVector: string, signal?: AbortSignal) =>
-  fetchOne(databasePath(db, "revisions"), { changeVector }, signal);
+  fetchDocument(databasePath(db, "revisions"), { changeVector }, signal);

@@ -10,9 +10,9 @@ export interface Template {
   text: string;
 }
 
-function emptied(value: unknown): unknown {
-  if (Array.isArray(value)) return typeof value[0] === "object" && value[0] ? [emptied(value[0])] : [];
-  if (value && typeof value === "object") return Object.fromEntries(Object.entries(value).map(([name, v]) => [name, emptied(v)]));
+function clearValues(value: unknown): unknown {
+  if (Array.isArray(value)) return typeof value[0] === "object" && value[0] ? [clearValues(value[0])] : [];
+  if (value && typeof value === "object") return Object.fromEntries(Object.entries(value).map(([name, v]) => [name, clearValues(v)]));
   return { string: "", number: 0, boolean: false }[typeof value as string] ?? null;
 }
 
@@ -20,9 +20,9 @@ const idPrefix = (id: string) => id.slice(0, id.lastIndexOf("/") + 1);
 
 // cloneTemplate returns a copy of document id.
 export async function cloneTemplate(db: string, id: string): Promise<Template> {
-  const found = await loadDocument(db, id);
-  if (!found) throw new Error(`Document ${id} no longer exists.`);
-  return { id: idPrefix(id), text: found.text };
+  const document = await loadDocument(db, id);
+  if (!document) throw new Error(`Document ${id} no longer exists.`);
+  return { id: idPrefix(id), text: document.text };
 }
 
 // blankTemplate returns the fields of the collection's most recently written document, with empty
@@ -32,11 +32,11 @@ export async function blankTemplate(db: string, collection: string): Promise<Tem
   const fallback =
     collection === "@empty" ? { Name: "", "@metadata": { "@collection": "" } } : { "@metadata": { "@collection": collection } };
   const [sibling] = collection === "@empty" ? [] : (await loadPreview(db, collection, ["@id"], 0, 1)).rows;
-  const found = sibling && (await loadDocument(db, sibling.id));
-  if (!found) return { id: collection === "@empty" ? "" : `${collection.toLowerCase()}/`, text: formatJson(JSON.stringify(fallback)) };
-  const { "@metadata": metadata, ...fields } = JSON.parse(found.text);
+  const document = sibling && (await loadDocument(db, sibling.id));
+  if (!document) return { id: collection === "@empty" ? "" : `${collection.toLowerCase()}/`, text: formatJson(JSON.stringify(fallback)) };
+  const { "@metadata": metadata, ...fields } = JSON.parse(document.text);
   const userMetadata = Object.fromEntries(
     Object.entries(metadata ?? {}).filter(([name]) => name === "@collection" || !name.startsWith("@")),
   );
-  return { id: idPrefix(sibling!.id), text: formatJson(JSON.stringify({ ...(emptied(fields) as object), "@metadata": userMetadata })) };
+  return { id: idPrefix(sibling!.id), text: formatJson(JSON.stringify({ ...(clearValues(fields) as object), "@metadata": userMetadata })) };
 }

@@ -7,9 +7,9 @@
   import { pluralize } from "../../lib/format";
   import { link, setQuery } from "../../lib/router.svelte";
   import Hints from "../query/Hints.svelte";
-  import { isIndex, shortName } from "../query/run.svelte";
+  import { isIndex, shortIndexName } from "../query/run.svelte";
   import { parsePath } from "../../editor/rql-names";
-  import { describe, METADATA, serializeFilter, type Condition, type Order } from "./filter";
+  import { describeCondition, METADATA_COLUMNS, serializeFilter, type Condition, type Order } from "./filter";
   import type { Search } from "./search.svelte";
 
   let {
@@ -33,11 +33,14 @@
     onRemove();
   }
 
-  const names = (path: string) => JSON.stringify(parsePath(path).filter(Boolean));
+  const pathKey = (path: string) => JSON.stringify(parsePath(path).filter(Boolean));
 
-  function correct(wrong: string, right: string) {
-    const corrected = (path: string) => (names(path) === names(wrong) ? right : path);
-    setQuery({ filter: serializeFilter(conditions.map((c) => ({ ...c, path: corrected(c.path) }))), sort: order && corrected(order.key) });
+  function replaceField(oldPath: string, newPath: string) {
+    const replacePath = (path: string) => (pathKey(path) === pathKey(oldPath) ? newPath : path);
+    setQuery({
+      filter: serializeFilter(conditions.map((c) => ({ ...c, path: replacePath(c.path) }))),
+      sort: order && replacePath(order.key),
+    });
   }
 </script>
 
@@ -50,15 +53,18 @@
 
 <div class="bar">
   {#each conditions as condition, i (i)}
-    {@render chip(describe(condition), { filter: serializeFilter(conditions.filter((other) => other !== condition)) })}
+    {@render chip(describeCondition(condition), { filter: serializeFilter(conditions.filter((other) => other !== condition)) })}
   {/each}
   {#if order}
-    {@render chip(`Sorted by ${METADATA.get(order.key) ?? order.key}${order.descending ? ", descending" : ""}`, { sort: null, desc: null })}
+    {@render chip(`Sorted by ${METADATA_COLUMNS.get(order.key) ?? order.key}${order.descending ? ", descending" : ""}`, {
+      sort: null,
+      desc: null,
+    })}
   {/if}
   <p class="push small" role="status">
     {#if search.index}
       {pluralize(total, "document")}{#if isIndex(search.index)}, from {search.createsIndex ? "the new auto-index" : ""}
-        <a href={link("index", { name: search.index })} title={search.index}>{shortName(search.index)}</a>
+        <a href={link("index", { name: search.index })} title={search.index}>{shortIndexName(search.index)}</a>
       {/if}
       {#if search.isStale}<b class="tag warn">Stale: some changes are not indexed yet</b>{/if}
     {:else if search.createsIndex}
@@ -67,16 +73,16 @@
   </p>
   <a class="button" href={link("query", search.query)}>Open as query</a>
 </div>
-{#if search.toIndex}
+{#if search.documentsToIndex}
   <div class="bar" role="alert">
-    No index has these fields yet. Creating one reads {pluralize(search.toIndex, "document")}, and adds work to later writes.
+    No index has these fields yet. Creating one reads {pluralize(search.documentsToIndex, "document")}, and adds work to later writes.
     <button class="button main" onclick={() => (search.confirmIndexing(), onIndexConfirmed())}>Create auto-index</button>
   </div>
 {/if}
 <Hints
   hints={search.hints}
   fix={({ Kind, Name, Suggestion }) =>
-    Kind === "UnknownField" ? () => correct(Name, Suggestion!) : () => setQuery({ collection: Suggestion })}
+    Kind === "UnknownField" ? () => replaceField(Name, Suggestion!) : () => setQuery({ collection: Suggestion })}
 />
 
 <style>

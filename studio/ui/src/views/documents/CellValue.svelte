@@ -20,20 +20,20 @@
 
   const isArray = $derived(value?.startsWith('["') ?? false);
   const items = $derived(isArray ? rawElements(value!) : value?.[0] === '"' ? [value] : []);
-  const shown = $derived(items.slice(0, ITEMS_MAX).map((json) => ({ json, id: json[0] === '"' ? displayValue(json) : "" })));
+  const visibleItems = $derived(items.slice(0, ITEMS_MAX).map((json) => ({ json, id: json[0] === '"' ? displayValue(json) : "" })));
   const isLink = (id: string) => id.toLowerCase() !== rowId.toLowerCase() && references.has(id);
 
-  $effect(() => shown.forEach(({ id }) => references.lookUp(id)));
+  $effect(() => visibleItems.forEach(({ id }) => references.lookUp(id)));
 </script>
 
 {#snippet item(json: string, id: string)}
   {#if isLink(id)}<a href={link("document", { id })} tabindex={active ? 0 : -1}>{id}</a>{:else}{json}{/if}
 {/snippet}
 
-{#if !shown.some(({ id }) => isLink(id))}
+{#if !visibleItems.some(({ id }) => isLink(id))}
   <span class:soft={value === "null"}>{abbreviate(value)}</span>
 {:else if isArray}
-  [{#each shown as { json, id }, i (i)}{i > 0 ? ", " : ""}{@render item(json, id)}{/each}{items.length > ITEMS_MAX ? ", …" : ""}]
+  [{#each visibleItems as { json, id }, i (i)}{i > 0 ? ", " : ""}{@render item(json, id)}{/each}{items.length > ITEMS_MAX ? ", …" : ""}]
 {:else}
-  {@render item(value!, shown[0]!.id)}
+  {@render item(value!, visibleItems[0]!.id)}
 {/if}

@@ -16,30 +16,30 @@
   import { formatCount } from "../../lib/format";
   import { link } from "../../lib/router.svelte";
 
-  let { view, chosen, children }: { view: "documents" | "schema"; chosen: string; children: Snippet } = $props();
+  let { view, selected, children }: { view: "documents" | "schema"; selected: string; children: Snippet } = $props();
 
   let nav: HTMLElement;
 
   const names = $derived(collectionNames());
-  const isChosen = (name: string) => (name.toLowerCase() === chosen.toLowerCase() ? "page" : undefined);
-  const at = $derived(names.findIndex(isChosen));
+  const ariaCurrent = (name: string) => (name.toLowerCase() === selected.toLowerCase() ? "page" : undefined);
+  const selectedIndex = $derived(names.findIndex(ariaCurrent));
 
   $effect(() => {
-    if (at >= 0) nav.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
+    if (selectedIndex >= 0) nav.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest", inline: "center" });
   });
 </script>
 
 <div class="both">
   <nav aria-label="Collections" bind:this={nav}>
     {#if view === "documents"}
-      <a href={link(view)} aria-current={isChosen("")}>
+      <a href={link(view)} aria-current={ariaCurrent("")}>
         <span>All documents</span><span class="soft">
           {currentDatabase.stats ? formatCount(currentDatabase.stats.CountOfDocuments) : ""}
         </span>
       </a>
     {/if}
     {#each names as name (name)}
-      <a href={link(view, { collection: name })} aria-current={isChosen(name)} title={name}>
+      <a href={link(view, { collection: name })} aria-current={ariaCurrent(name)} title={name}>
         <span>{name}</span><span class="soft">{formatCount(currentDatabase.collections[name]!)}</span>
       </a>
     {/each}

@@ -23,7 +23,7 @@
   } = $props();
 
   // svelte-ignore state_referenced_locally (only the initial value is needed)
-  let list = $state([
+  let choices = $state([
     ...columns.map((c) => ({ ...c, shown: true })),
     ...[...available, ...Object.keys(BUILT_IN_COLUMNS)]
       .filter((path) => !columns.some((c) => c.key === path))
@@ -41,26 +41,26 @@
     }).then(
       ({ Fields }) => {
         suggestions = Fields.map((f) => f.Name).filter((name) => !name.includes("[]"));
-        const listed = new Set(list.map((c) => c.key));
-        list.push(...suggestions.filter((name) => !listed.has(name)).map((name) => ({ ...createColumn(name), shown: false })));
+        const listed = new Set(choices.map((c) => c.key));
+        choices.push(...suggestions.filter((name) => !listed.has(name)).map((name) => ({ ...createColumn(name), shown: false })));
       },
       () => {}, // the user can still type a path
     );
     return () => controller.abort();
   });
 
-  const selected = $derived(list.filter((c) => c.shown));
-  const matching = $derived(list.filter((c) => c.title.toLowerCase().includes(search.trim().toLowerCase())));
+  const selected = $derived(choices.filter((c) => c.shown));
+  const matching = $derived(choices.filter((c) => c.title.toLowerCase().includes(search.trim().toLowerCase())));
 
-  const fields = $derived(selected.filter((c) => isField(c.key)).length);
-  const isValid = $derived(selected.length > 0 && fields <= FIELDS_MAX);
+  const fieldCount = $derived(selected.filter((c) => isField(c.key)).length);
+  const isValid = $derived(selected.length > 0 && fieldCount <= FIELDS_MAX);
 
   function add() {
     const key = path.trim();
     if (!key) return;
-    const existing = list.find((c) => c.key === key);
+    const existing = choices.find((c) => c.key === key);
     if (existing) existing.shown = true;
-    else list.splice(selected.length, 0, { ...createColumn(key), shown: true });
+    else choices.splice(selected.length, 0, { ...createColumn(key), shown: true });
     path = search = "";
   }
 
@@ -82,12 +82,12 @@
     {#each matching as c, i (c.key)}
       <li>
         <label class="check"><input type="checkbox" bind:checked={c.shown} /> {c.title}</label>
-        {#if i > 0 && matching.length === list.length}
+        {#if i > 0 && matching.length === choices.length}
           <button
             type="button"
             class="button bare icon"
             aria-label="Move {c.title} up"
-            onclick={() => list.splice(i - 1, 2, c, list[i - 1]!)}
+            onclick={() => choices.splice(i - 1, 2, c, choices[i - 1]!)}
           >
             <ArrowUp size={14} />
           </button>
@@ -97,7 +97,9 @@
       <li class="soft">No columns match.</li>
     {/each}
   </ul>
-  {#if fields > FIELDS_MAX}<p class="bad" role="alert">A table can show up to {FIELDS_MAX} fields. You have selected {fields}.</p>{/if}
+  {#if fieldCount > FIELDS_MAX}<p class="bad" role="alert">
+      A table can show up to {FIELDS_MAX} fields. You have selected {fieldCount}.
+    </p>{/if}
   <label class="field">
     <span>Add a field</span>
     <span class="path">

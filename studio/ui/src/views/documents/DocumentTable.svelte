@@ -26,9 +26,9 @@
   import ColumnsDialog from "./ColumnsDialog.svelte";
   import EmptyDatabase from "./EmptyDatabase.svelte";
   import ExportDialog from "./ExportDialog.svelte";
-  import { METADATA, buildQuery, parseFilter, serializeFilter } from "./filter";
+  import { METADATA_COLUMNS, buildQuery, parseFilter, serializeFilter } from "./filter";
   import FilterForm from "./FilterForm.svelte";
-  import Preview from "./Preview.svelte";
+  import DocumentPreview from "./DocumentPreview.svelte";
   import { References } from "./references.svelte";
   import { Search } from "./search.svelte";
   import { createColumn, isField, loadPreview, documentsQuery, defaultColumns, cellText, type Row } from "./table";
@@ -48,40 +48,40 @@
   let firstRow = $state.raw<Row>(); // determines which columns are numeric
 
   const filter = $derived(currentRoute.query.filter ?? "");
-  const parsed = $derived(parseFilter(filter));
-  const conditions = $derived(parsed ?? []);
-  const sorted = $derived(isQueryable(currentRoute.query.sort ?? "") ? currentRoute.query.sort! : "");
+  const parsedFilter = $derived(parseFilter(filter));
+  const conditions = $derived(parsedFilter ?? []);
+  const sortKey = $derived(isQueryable(currentRoute.query.sort ?? "") ? currentRoute.query.sort! : "");
   const descending = $derived(currentRoute.query.desc !== undefined);
-  const order = $derived(sorted ? { key: sorted, descending } : undefined);
+  const order = $derived(sortKey ? { key: sortKey, descending } : undefined);
   const search = $derived(conditions.length > 0 || order ? new Search(db, collection, buildQuery(collection, conditions, order)) : null);
 
   // Fields that are used for filtering or sorting are always shown.
-  const base = $derived(customColumns ?? defaultColumns(collection, available, firstRow));
+  const baseColumns = $derived(customColumns ?? defaultColumns(collection, available, firstRow));
   const columns = $derived.by(() => {
-    const used = new Set([...conditions.map((c) => c.path), sorted].filter((path) => path && !path.includes("[]")));
-    const more = [...used].filter((path) => !base.some((c) => c.key === path)).map((path) => createColumn(path, firstRow));
-    return [...base.slice(0, 1), ...more, ...base.slice(1)].map((c) => ({
+    const used = new Set([...conditions.map((c) => c.path), sortKey].filter((path) => path && !path.includes("[]")));
+    const extraColumns = [...used].filter((path) => !baseColumns.some((c) => c.key === path)).map((path) => createColumn(path, firstRow));
+    return [...baseColumns.slice(0, 1), ...extraColumns, ...baseColumns.slice(1)].map((c) => ({
       ...c,
-      sortable: isField(c.key) ? isQueryable(c.key) : METADATA.has(c.key),
+      sortable: isField(c.key) ? isQueryable(c.key) : METADATA_COLUMNS.has(c.key),
     }));
   });
 
   async function load(activeSearch: Search | null, start: number, size: number, signal: AbortSignal) {
-    const isFirst = available.length === 0;
+    const isFirstLoad = available.length === 0;
     const fields = () => columns.map((c) => c.key).filter(isField);
     // The Contents column needs all fields, and so does the choice of default columns.
-    const all = columns.some((c) => c.key === "@contents");
-    if (activeSearch && !isFirst) return activeSearch.read(fields(), all, start, size, signal);
+    const needsAllFields = columns.some((c) => c.key === "@contents");
+    if (activeSearch && !isFirstLoad) return activeSearch.loadRows(fields(), needsAllFields, start, size, signal);
     const page = await loadPreview(
       db,
       collection,
-      all || (isFirst && !customColumns) ? [] : fields(),
+      needsAllFields || (isFirstLoad && !customColumns) ? [] : fields(),
       activeSearch ? 0 : start,
       size,
       signal,
     );
-    if (isFirst && !signal.aborted) [available, firstRow] = [page.available, page.rows[0]];
-    return activeSearch ? activeSearch.read(fields(), all, start, size, signal) : page;
+    if (isFirstLoad && !signal.aborted) [available, firstRow] = [page.available, page.rows[0]];
+    return activeSearch ? activeSearch.loadRows(fields(), needsAllFields, start, size, signal) : page;
   }
 
   const pages = $derived.by(() => {
@@ -90,17 +90,17 @@
   });
 
   let selected = $state.raw(new Set<string>()); // document IDs
-  let last = 0;
+  let lastToggled = 0;
 
   let grid: Grid<Row>;
   $effect.pre(() => {
-    const shown = pages;
+    const currentPages = pages;
     untrack(() => {
-      grid?.rewind();
+      grid?.scrollToTop();
       // clear the selection, so that documents hidden by a filter cannot be deleted
-      [selected, last] = [new Set(), 0];
+      [selected, lastToggled] = [new Set(), 0];
     });
-    return () => shown.close();
+    return () => currentPages.close();
   });
 
   const references = new References(db);
@@ -115,19 +115,19 @@
     untrack(() => {
       if (lastEtag === undefined || etag === lastEtag) return;
       references.recheck();
-      if (atTop && !search?.isReading) pages.refresh();
+      if (atTop && !search?.isLoading) pages.refresh();
     });
     lastEtag = etag;
   });
   $effect(() => {
     if (!search?.isStale) return;
-    const timer = setInterval(() => atTop && !search?.isReading && pages.refresh(), STALE_POLL_MS);
+    const timer = setInterval(() => atTop && !search?.isLoading && pages.refresh(), STALE_POLL_MS);
     return () => clearInterval(timer);
   });
 
   // sort cycles through ascending, descending and unsorted.
   function sort({ key }: Column) {
-    const isSame = key === sorted;
+    const isSame = key === sortKey;
     setQuery({ sort: isSame && descending ? null : key, desc: isSame && !descending });
   }
 
@@ -140,23 +140,23 @@
   }
 
   async function toggle(i: number, extendRange: boolean) {
-    const item = pages.row(i);
-    if (!item) return;
-    const set = new Set(selected);
+    const toggledRow = pages.row(i);
+    if (!toggledRow) return;
+    const newSelection = new Set(selected);
     if (!extendRange) {
-      if (!set.delete(item.id)) set.add(item.id);
+      if (!newSelection.delete(toggledRow.id)) newSelection.add(toggledRow.id);
     } else {
-      const [from, to] = [Math.min(last, i), Math.min(Math.max(last, i) + 1, Math.min(last, i) + RANGE_SELECT_MAX)];
+      const [from, to] = [Math.min(lastToggled, i), Math.min(Math.max(lastToggled, i) + 1, Math.min(lastToggled, i) + RANGE_SELECT_MAX)];
       const rows = Array.from({ length: to - from }, (_, k) => pages.row(from + k));
       const ids = rows.every(Boolean)
         ? rows.map((row) => row!.id)
         : search
           ? await search.ids(from, to - from)
           : (await loadPreview(db, collection, ["@id"], from, to - from)).rows.map((row) => row.id);
-      for (const id of ids) set.add(id);
+      for (const id of ids) newSelection.add(id);
     }
-    last = i;
-    selected = set;
+    lastToggled = i;
+    selected = newSelection;
   }
 
   function setColumns(columns: Column[] | null) {
@@ -179,7 +179,7 @@
   let previewId = $state(""); // the ID of the document in the preview dialog
   const close = () => (dialog = "");
 
-  async function changed(message: string) {
+  async function afterDelete(message: string) {
     notifySuccess(message);
     selected = new Set();
     pages.refresh();
@@ -189,13 +189,13 @@
   async function remove() {
     const ids = [...selected];
     await post(databasePath(db, "bulk_docs"), { body: { Commands: ids.map((Id) => ({ Type: "DELETE", Id, ChangeVector: null })) } });
-    await changed(`${pluralize(ids.length, "document")} deleted.`);
+    await afterDelete(`${pluralize(ids.length, "document")} deleted.`);
   }
 
   async function removeAll() {
     const { OperationId } = await del(databasePath(db, "queries"), { body: { Query: documentsQuery(collection) } });
     await waitForOperation(db, OperationId);
-    await changed(`All documents in ${collection} deleted.`);
+    await afterDelete(`All documents in ${collection} deleted.`);
   }
 
   const isFiltered = $derived(conditions.length > 0);
@@ -238,7 +238,7 @@
       close={() => ((filtering = false), filterButton.focus())}
     />
   {/if}
-  {#if !parsed}<ErrorMessage error="The filter in this link is not valid, so the documents are not filtered." />{/if}
+  {#if !parsedFilter}<ErrorMessage error="The filter in this link is not valid, so the documents are not filtered." />{/if}
   {#if search}
     <ActiveFilters
       {search}
@@ -250,7 +250,7 @@
     />
   {/if}
   {#if pages.failure}<ErrorMessage error={pages.failure} retry={pages.refresh} />{/if}
-  {#if isEmpty && !search?.toIndex && !(search?.createsIndex && !search.index)}
+  {#if isEmpty && !search?.documentsToIndex && !(search?.createsIndex && !search.index)}
     {#if isFiltered || search?.isStale}
       <p class="none soft">No documents match{search?.isStale ? " so far" : ""}.</p>
     {:else if collection}
@@ -294,7 +294,7 @@
 {/snippet}
 
 {#if dialog === "columns"}
-  <ColumnsDialog {collection} columns={base} {available} onApply={setColumns} {close} />
+  <ColumnsDialog {collection} columns={baseColumns} {available} onApply={setColumns} {close} />
 {:else if dialog === "export"}
   <ExportDialog {collection} {total} ids={[...selected]} columns={columns.map((c) => c.key)} {close} />
 {:else if dialog === "delete"}
@@ -310,7 +310,7 @@
     {close}
   />
 {/if}
-{#if previewId}<Preview id={previewId} close={() => (previewId = "")} />{/if}
+{#if previewId}<DocumentPreview id={previewId} close={() => (previewId = "")} />{/if}
 
 <style>
   .view {

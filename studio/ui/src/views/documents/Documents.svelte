@@ -10,6 +10,6 @@
   const collection = $derived(currentRoute.query.collection ?? "");
 </script>
 
-<Collections view="documents" chosen={collection}>
+<Collections view="documents" selected={collection}>
   {#key collection}<DocumentTable {collection} />{/key}
 </Collections>

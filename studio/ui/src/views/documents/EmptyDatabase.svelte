@@ -8,7 +8,7 @@
 
   let { onSampleAdded }: { onSampleAdded?: () => void } = $props();
 
-  async function sample() {
+  async function addSampleData() {
     try {
       await post(databasePath(currentRoute.database, "studio/sample-data"));
       notifySuccess("Sample data added.");
@@ -24,7 +24,7 @@
   This database is empty.
   {#if may("write")}
     Create a <a href={link("document", { new: "@empty" })}>document</a>{#if may("admin")},
-      <a href={link("import")}>import a file</a>,{/if} or <button class="link" onclick={sample}>add the sample data</button>.
+      <a href={link("import")}>import a file</a>,{/if} or <button class="link" onclick={addSampleData}>add the sample data</button>.
   {/if}
 </p>
 

@@ -32,7 +32,7 @@
 
   // The CSV names of the built-in columns. Size and contents exist only in the table and are not
   // exported.
-  const names: Record<string, string | undefined> = {
+  const CSV_NAMES: Record<string, string | undefined> = {
     "@last-modified": "@metadata.@last-modified",
     "@size": undefined,
     "@contents": undefined,
@@ -45,7 +45,7 @@
       ...{ spreadsheet: spreadsheetParams, csv: { format: "csv" }, json: { format: "array" }, jsonl: { format: "lines" } }[format],
       field:
         extension === "csv" && onlyVisible
-          ? columns.map((path) => (path in names ? names[path] : path)).filter((path) => path !== undefined)
+          ? columns.map((path) => (path in CSV_NAMES ? CSV_NAMES[path] : path)).filter((path) => path !== undefined)
           : [],
     }).href;
     link.download = `${collection || currentRoute.database}.${extension}`;

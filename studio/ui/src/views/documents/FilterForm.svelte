@@ -3,8 +3,8 @@
   import { isQueryable, joinPath } from "../../editor/rql-names";
   import { displayValue } from "../../lib/json";
   import { currentRoute } from "../../lib/router.svelte";
-  import { isTruncated, hasOnlyType, readSchema, type Field } from "../schema/schema";
-  import { METADATA, operators, conditionFromInput, type Condition } from "./filter";
+  import { isTruncated, hasOnlyType, loadSchema, type Field } from "../schema/schema";
+  import { METADATA_COLUMNS, operators, conditionFromInput, type Condition } from "./filter";
 
   let {
     collection,
@@ -27,21 +27,24 @@
   // Without a schema, the user can still type a field.
   //
   // svelte-ignore state_referenced_locally (the table is recreated for another collection)
-  const schemaLoaded = (collection ? readSchema(currentRoute.database, collection) : Promise.reject()).then(
+  const schemaLoaded = (collection ? loadSchema(currentRoute.database, collection) : Promise.reject()).then(
     (schema) => (fields = schema.fields),
     () => {},
   );
   $effect(() => fieldInput.focus());
 
   const paths = $derived([...new Set([...fields.filter((f) => !hasOnlyType(f, "object")).map((f) => f.Path), ...available])]);
-  const titles = $derived([...METADATA].filter(([key, title]) => !paths.includes(title) && (key !== "@collection" || !collection)));
+  const metadataColumns = $derived(
+    [...METADATA_COLUMNS].filter(([key, title]) => !paths.includes(title) && (key !== "@collection" || !collection)),
+  );
 
   // The user can type a name as the column header shows it. The match ignores case if no field
   // matches exactly.
   const path = $derived.by(() => {
     const text = name.trim();
-    const known = [...titles, ...[...paths, ...fields.map((f) => f.Path)].map((p) => [p, p])];
-    const find = (same: (a: string, b: string) => boolean) => known.find(([, title]) => same(title!, text) || same(title!, joinPath(text)));
+    const candidates = [...metadataColumns, ...[...paths, ...fields.map((f) => f.Path)].map((p) => [p, p])];
+    const find = (equals: (a: string, b: string) => boolean) =>
+      candidates.find(([, title]) => equals(title!, text) || equals(title!, joinPath(text)));
     return (find((a, b) => a === b) ?? find((a, b) => a.toLowerCase() === b.toLowerCase()))?.[0] ?? text;
   });
   // A condition on an array applies to its items.
@@ -74,7 +77,7 @@
   <select class="input" aria-label="Operator" bind:value={operator}>
     {#each Object.entries(operators) as [key, { title }] (key)}<option value={key}>{title}</option>{/each}
   </select>
-  {#if operators[operator].takes !== "nothing"}
+  {#if operators[operator].operand !== "nothing"}
     <input
       class="input"
       aria-label="Value"
@@ -87,7 +90,7 @@
   {/if}
   <button class="button" disabled={!isQueryable(path)}>Apply filter</button>
   <datalist id="filter-fields">
-    {#each [...titles.map(([, title]) => title), ...paths] as option (option)}<option value={option}></option>{/each}
+    {#each [...metadataColumns.map(([, title]) => title), ...paths] as option (option)}<option value={option}></option>{/each}
   </datalist>
   <datalist id="filter-values">
     {#each field?.samples.filter((sample) => !isTruncated(sample)) ?? [] as sample (sample)}<option value={displayValue(sample)}

@@ -33,9 +33,9 @@
   function toggle(i: number) {
     const id = pages.row(i)?.["@id"];
     if (!id) return;
-    const set = new Set(selected);
-    if (!set.delete(id)) set.add(id);
-    selected = set;
+    const newSelection = new Set(selected);
+    if (!newSelection.delete(id)) newSelection.add(id);
+    selected = newSelection;
   }
 
   const open = (i: number) => {
@@ -43,7 +43,7 @@
     if (row) navigate(link("document", { id: row["@id"], tab: "revisions", revision: row["@change-vector"] }));
   };
 
-  function changed(message: string) {
+  function afterChange(message: string) {
     notifySuccess(message);
     selected = new Set();
     knownRows = 0;
@@ -58,12 +58,12 @@
       for (const id of selected) {
         const { Results } = await get(databasePath(db, "revisions"), { query: { id, metadataOnly: true } });
         const revisions: Metadata[] = Results.map((r: { "@metadata": Metadata }) => r["@metadata"]);
-        const existing = revisions.find((m) => !m["@flags"]?.includes("DeleteRevision"));
+        const existing = revisions.find((metadata) => !metadata["@flags"]?.includes("DeleteRevision"));
         if (!existing) throw new Error(`No revision of ${id} from before its deletion exists.`);
         IdToChangeVector[id] = existing["@change-vector"];
       }
       await post(databasePath(db, "revisions/revert/docs"), { body: { IdToChangeVector } });
-      changed(`${pluralize(selected.size, "document")} restored.`);
+      afterChange(`${pluralize(selected.size, "document")} restored.`);
     } catch (e) {
       notifyError(e, "Couldn't restore the documents");
     }
@@ -72,7 +72,7 @@
 
   async function purge() {
     await del(databasePath(db, "admin/revisions"), { body: { DocumentIds: [...selected] } });
-    changed(`Revisions of ${pluralize(selected.size, "document")} deleted.`);
+    afterChange(`Revisions of ${pluralize(selected.size, "document")} deleted.`);
   }
 </script>
 
@@ -101,11 +101,13 @@
   </div>
 </div>
 
-{#snippet cell(m: Metadata, column: Column)}
+{#snippet cell(metadata: Metadata, column: Column)}
   {#if column.key === "@id"}
-    <a href={link("document", { id: m["@id"], tab: "revisions", revision: m["@change-vector"] })} tabindex="-1">{m["@id"]}</a>
+    <a href={link("document", { id: metadata["@id"], tab: "revisions", revision: metadata["@change-vector"] })} tabindex="-1">
+      {metadata["@id"]}
+    </a>
   {:else}
-    {column.key === "@collection" ? (m["@collection"] ?? "@empty") : formatTime(m["@last-modified"])}
+    {column.key === "@collection" ? (metadata["@collection"] ?? "@empty") : formatTime(metadata["@last-modified"])}
   {/if}
 {/snippet}
 

@@ -8,11 +8,11 @@ import { hasOnlyType, type Field } from "../schema/schema";
 
 interface Operator {
   title: string;
-  takes: "value" | "text" | "nothing";
+  operand: "value" | "text" | "nothing";
   rql: (field: string, parameter: string) => string;
 }
 
-const comparison = (sign: string, title = sign): Operator => ({ title, takes: "value", rql: (f, p) => `${f} ${sign} ${p}` });
+const comparison = (sign: string, title = sign): Operator => ({ title, operand: "value", rql: (f, p) => `${f} ${sign} ${p}` });
 
 export const operators = {
   "=": comparison("="),
@@ -21,15 +21,15 @@ export const operators = {
   "<=": comparison("<=", "≤"),
   ">": comparison(">"),
   ">=": comparison(">=", "≥"),
-  contains: { title: "contains", takes: "text", rql: (f, p) => `regex(${f}, ${p})` },
-  starts: { title: "starts with", takes: "text", rql: (f, p) => `startsWith(${f}, ${p})` },
-  null: { title: "is null", takes: "nothing", rql: (f) => `${f} = null` },
-  exists: { title: "exists", takes: "nothing", rql: (f) => `exists(${f})` },
-  missing: { title: "is missing", takes: "nothing", rql: (f) => `not exists(${f})` },
+  contains: { title: "contains", operand: "text", rql: (f, p) => `regex(${f}, ${p})` },
+  starts: { title: "starts with", operand: "text", rql: (f, p) => `startsWith(${f}, ${p})` },
+  null: { title: "is null", operand: "nothing", rql: (f) => `${f} = null` },
+  exists: { title: "exists", operand: "nothing", rql: (f) => `exists(${f})` },
+  missing: { title: "is missing", operand: "nothing", rql: (f) => `not exists(${f})` },
 } satisfies Record<string, Operator>;
 
 export interface Condition {
-  path: string; // a field path, or a key of METADATA
+  path: string; // a field path, or a key of METADATA_COLUMNS
   operator: keyof typeof operators;
   value: string; // raw JSON; empty if the operator takes no value
 }
@@ -39,8 +39,9 @@ export interface Order {
   descending: boolean;
 }
 
-// METADATA has the titles of the columns that are not fields but support filtering and sorting.
-export const METADATA = new Map([
+// METADATA_COLUMNS has the titles of the columns that are not fields but support filtering and
+// sorting.
+export const METADATA_COLUMNS = new Map([
   ["@id", "ID"],
   ["@collection", "Collection"],
   ["@last-modified", "Modified"],
@@ -57,10 +58,10 @@ export function parseFilter(text: string): Condition[] | null {
   if (!text) return [];
   const isCondition = ([path, operator, value]: any[]) => {
     if (typeof path !== "string" || !isQueryable(path) || !Object.hasOwn(operators, operator)) return false;
-    const { takes } = operators[operator as Condition["operator"]];
-    return takes === "nothing"
+    const { operand } = operators[operator as Condition["operator"]];
+    return operand === "nothing"
       ? value === undefined
-      : takes === "text"
+      : operand === "text"
         ? typeof value === "string"
         : typeof value !== "object" && value !== undefined;
   };
@@ -81,29 +82,29 @@ export function parseFilter(text: string): Condition[] | null {
 // conditionFromInput builds a condition from the user's input. Digits become a number only if the
 // field holds numbers, so that a postal code stays a string.
 export function conditionFromInput(path: string, operator: Condition["operator"], text: string, field?: Field): Condition {
-  const { takes } = operators[operator];
+  const { operand } = operators[operator];
   const withValue = (value: string) => ({ path, operator, value });
-  if (takes === "nothing") return withValue("");
-  if (takes === "text" || path === "@id") return withValue(JSON.stringify(text));
-  const word = text.trim();
+  if (operand === "nothing") return withValue("");
+  if (operand === "text" || path === "@id") return withValue(JSON.stringify(text));
+  const trimmed = text.trim();
   // A string also equals the number with the same digits, which suits a field that holds both
   // types.
   const isRange = operator !== "=" && operator !== "!=";
   const wantsNumber = isRange ? !field || "number" in field.Types : field && hasOnlyType(field, "number");
-  if (wantsNumber && /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i.test(word)) return withValue(word);
-  if (field && hasOnlyType(field, "boolean") && /^(true|false)$/i.test(word)) return withValue(word.toLowerCase());
+  if (wantsNumber && /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i.test(trimmed)) return withValue(trimmed);
+  if (field && hasOnlyType(field, "boolean") && /^(true|false)$/i.test(trimmed)) return withValue(trimmed.toLowerCase());
   // Tables show timestamps without the "T", so accept that format too.
   const hasTimes = path === "@last-modified" || field?.samples.some((sample) => /^"\d{4}-\d\d-\d\dT/.test(sample));
-  const [, day, time, seconds = ":00", zone] = (hasTimes && /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d)(:\d\d)?(Z?)$/.exec(word)) || [];
+  const [, day, time, seconds = ":00", zone] = (hasTimes && /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d)(:\d\d)?(Z?)$/.exec(trimmed)) || [];
   return withValue(JSON.stringify(day ? `${day}T${time}${seconds}${zone}` : text));
 }
 
-export function describe({ path, operator, value }: Condition): string {
-  const shown = value[0] === '"' ? `"${abbreviate(value, 40)}"` : value;
-  return `${METADATA.get(path) ?? path} ${operators[operator].title} ${shown}`.trim();
+export function describeCondition({ path, operator, value }: Condition): string {
+  const valueText = value[0] === '"' ? `"${abbreviate(value, 40)}"` : value;
+  return `${METADATA_COLUMNS.get(path) ?? path} ${operators[operator].title} ${valueText}`.trim();
 }
 
-function isDay(json: string): boolean {
+function isDateOnly(json: string): boolean {
   const text = displayValue(json);
   return /^\d{4}-\d\d-\d\d$/.test(text) && new Date(text).toJSON()?.startsWith(text) === true;
 }
@@ -114,30 +115,30 @@ export type QueryWithParameters = { q: string; p: string };
 
 export function buildQuery(collection: string, conditions: Condition[], order?: Order): QueryWithParameters {
   const { from, field } = querySource(collection, [...conditions.map((c) => c.path), order?.key ?? ""]);
-  const name = (path: string) => (path === "@id" ? "id()" : field(METADATA.has(path) ? `@metadata.${path}` : path));
+  const toRql = (path: string) => (path === "@id" ? "id()" : field(METADATA_COLUMNS.has(path) ? `@metadata.${path}` : path));
   const parameters = new Map<string, string>();
 
   function parameter(path: string, value: string): string {
-    const stem = /[A-Za-z]\w*/.exec(parsePath(path).findLast(Boolean) ?? "")?.[0] ?? "value";
-    let key = stem;
-    for (let n = 2; parameters.has(key); n++) key = stem + n;
+    const baseName = /[A-Za-z]\w*/.exec(parsePath(path).findLast(Boolean) ?? "")?.[0] ?? "value";
+    let key = baseName;
+    for (let n = 2; parameters.has(key); n++) key = baseName + n;
     parameters.set(key, value);
     return "$" + key;
   }
 
   const where = conditions.map(({ path, operator, value }) => {
-    const { takes, rql } = operators[operator];
-    if (takes === "nothing") return rql(name(path), "");
+    const { operand, rql } = operators[operator];
+    if (operand === "nothing") return rql(toRql(path), "");
     if (operator === "contains") value = JSON.stringify(displayValue(value).replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"));
     // A date without a time matches the whole day.
-    if (takes === "value" && path !== "@id" && isDay(value))
-      return rql(`${name(path)}.Date`, parameter(path, `"${displayValue(value)}T00:00:00"`));
-    return rql(name(path), parameter(path, value));
+    if (operand === "value" && path !== "@id" && isDateOnly(value))
+      return rql(`${toRql(path)}.Date`, parameter(path, `"${displayValue(value)}T00:00:00"`));
+    return rql(toRql(path), parameter(path, value));
   });
   const clauses = [
     from,
     where.length > 0 && `where ${where.join(" and ")}`,
-    order && `order by ${name(order.key)}${order.descending ? " desc" : ""}`,
+    order && `order by ${toRql(order.key)}${order.descending ? " desc" : ""}`,
   ];
   return { q: clauses.filter(Boolean).join("\n"), p: parameters.size > 0 ? rawObject(parameters) : "" };
 }

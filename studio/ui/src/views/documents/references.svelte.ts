@@ -1,5 +1,5 @@
-// Finds out which strings in a table are document IDs. An ID can look like anything, so the server
-// is asked, in one request for all cells that appeared together.
+// Determines which strings in a table are document IDs. An ID can be any string, so the server is
+// queried, with one request for all cells that appeared together.
 
 import { SvelteSet } from "svelte/reactivity";
 
@@ -12,10 +12,10 @@ const CACHE_MAX = 50_000; // beyond this many strings, the cache is cleared
 const ID_LENGTH_MAX = 512;
 
 // Prose is not worth looking up. A string with spaces is looked up only if it has an ID prefix.
-const mayBeID = (text: string) => text.length <= ID_LENGTH_MAX && /^(\S+$|[^\s/]+\/)/.test(text) && !isDate(text);
+const couldBeId = (text: string) => text.length <= ID_LENGTH_MAX && /^(\S+$|[^\s/]+\/)/.test(text) && !isDate(text);
 
 export class References {
-  #found = new SvelteSet<string>(); // in lower case, because IDs are case-insensitive
+  #existingIds = new SvelteSet<string>(); // in lower case, because IDs are case-insensitive
   #requested = new Set<string>();
   #queue: string[] = [];
   #generation = $state(0);
@@ -24,12 +24,12 @@ export class References {
 
   constructor(readonly db: string) {}
 
-  has = (text: string) => this.#found.has(text.toLowerCase());
+  has = (text: string) => this.#existingIds.has(text.toLowerCase());
 
   // lookUp queues text for a lookup. An effect that calls it runs again after recheck.
   lookUp(text: string) {
     void this.#generation;
-    if (this.#requested.has(text) || !mayBeID(text)) return;
+    if (this.#requested.has(text) || !couldBeId(text)) return;
     this.#requested.add(text);
     this.#queue.push(text);
     this.#timer ??= setTimeout(() => this.#flush(), BATCH_DELAY_MS);
@@ -48,14 +48,14 @@ export class References {
   };
 
   async #flush() {
-    const waiting = this.#queue.splice(0);
+    const queued = this.#queue.splice(0);
     this.#timer = undefined;
-    if (Math.max(this.#requested.size, this.#found.size) > CACHE_MAX) {
-      this.#found.clear();
+    if (Math.max(this.#requested.size, this.#existingIds.size) > CACHE_MAX) {
+      this.#existingIds.clear();
       return this.recheck();
     }
-    while (waiting.length > 0) {
-      const ids = waiting.splice(-BATCH_SIZE);
+    while (queued.length > 0) {
+      const ids = queued.splice(-BATCH_SIZE);
       try {
         // Use a query, because a load by IDs fails entirely if one of the documents is in conflict.
         const { Results } = await post(databasePath(this.db, "queries"), {
@@ -65,8 +65,8 @@ export class References {
         });
         const existing = new Set(Results.map((doc: any) => doc["@metadata"]["@id"].toLowerCase()));
         for (const id of ids.map((id) => id.toLowerCase())) {
-          if (existing.has(id)) this.#found.add(id);
-          else this.#found.delete(id);
+          if (existing.has(id)) this.#existingIds.add(id);
+          else this.#existingIds.delete(id);
         }
       } catch {
         // the cells stay plain text, and are looked up again when they next appear

@@ -15,12 +15,12 @@ const CONFIRM_INDEX_THRESHOLD = 100_000; // in documents
 export class Search {
   index = $state(""); // the index that served the query; empty until the first response
   createsIndex = $state(false); // the query creates an auto-index, because no index has the fields
-  toIndex = $state(0); // the number of documents to index, while the user has not confirmed
+  documentsToIndex = $state(0); // the number of documents to index, while the user has not confirmed
   isStale = $state(false);
   hints = $state.raw<Hint[]>([]);
 
   #isPlanned = false;
-  #requests = 0;
+  #pendingRequests = 0;
 
   constructor(
     readonly db: string,
@@ -28,14 +28,14 @@ export class Search {
     readonly query: QueryWithParameters,
   ) {}
 
-  // isReading reports whether a request is pending. A request may outlast the refresh interval, and
+  // isLoading reports whether a request is pending. A request may outlast the refresh interval, and
   // a refresh must not cancel it.
-  get isReading() {
-    return this.#requests > 0;
+  get isLoading() {
+    return this.#pendingRequests > 0;
   }
 
   confirmIndexing() {
-    [this.toIndex, this.createsIndex, this.#isPlanned] = [0, true, true];
+    [this.documentsToIndex, this.createsIndex, this.#isPlanned] = [0, true, true];
   }
 
   async #plan(signal?: AbortSignal) {
@@ -45,21 +45,21 @@ export class Search {
       signal,
     });
     if (plan.IndexName) {
-      [this.toIndex, this.#isPlanned] = [0, true];
+      [this.documentsToIndex, this.#isPlanned] = [0, true];
       return;
     }
     const { CountOfDocuments, Collections } = await get(databasePath(this.db, "collections/stats"), { signal });
     const name = Object.keys(Collections).find((name) => name.toLowerCase() === this.collection.toLowerCase());
     const documents = this.collection ? (Collections[name ?? ""] ?? 0) : CountOfDocuments;
-    if (documents > CONFIRM_INDEX_THRESHOLD) this.toIndex = documents;
+    if (documents > CONFIRM_INDEX_THRESHOLD) this.documentsToIndex = documents;
     else this.confirmIndexing();
   }
 
-  // read returns rows with the values at paths, and also with all top-level fields if withAll is
-  // set.
-  async read(paths: string[], withAll: boolean, start: number, size: number, signal: AbortSignal) {
+  // loadRows returns rows with the values at paths, and also with all top-level fields if
+  // includeAllFields is set.
+  async loadRows(paths: string[], includeAllFields: boolean, start: number, size: number, signal: AbortSignal) {
     const { results, total } = await this.#fetchPage(start, size, false, signal);
-    return { rows: results.map((json) => rowOf(json, paths, withAll)), total };
+    return { rows: results.map((json) => parseRow(json, paths, includeAllFields)), total };
   }
 
   async ids(start: number, size: number): Promise<string[]> {
@@ -72,7 +72,7 @@ export class Search {
     metadataOnly: boolean,
     signal?: AbortSignal,
   ): Promise<{ results: string[]; total: number }> {
-    this.#requests++;
+    this.#pendingRequests++;
     try {
       if (!this.#isPlanned) await this.#plan(signal);
       if (!this.#isPlanned) return { results: [], total: 0 };
@@ -80,23 +80,26 @@ export class Search {
       const response = rawProperties(
         await (await send("POST", databasePath(this.db, "queries"), { query: { metadataOnly }, body, signal })).text(),
       );
-      const parsed = (name: string) => JSON.parse(response.get(name) ?? "null");
-      [this.index, this.isStale, this.hints] = [parsed("IndexName"), parsed("IsStale"), parsed("Hints") ?? []];
-      return { results: rawElements(response.get("Results")!), total: parsed("TotalResults") };
+      const parseProperty = (name: string) => JSON.parse(response.get(name) ?? "null");
+      [this.index, this.isStale, this.hints] = [parseProperty("IndexName"), parseProperty("IsStale"), parseProperty("Hints") ?? []];
+      return { results: rawElements(response.get("Results")!), total: parseProperty("TotalResults") };
     } finally {
-      this.#requests--;
+      this.#pendingRequests--;
     }
   }
 }
 
-function rowOf(json: string, paths: string[], withAll: boolean): Row {
+function parseRow(json: string, paths: string[], includeAllFields: boolean): Row {
   const fields = rawProperties(json);
   const metadata = JSON.parse(fields.get("@metadata")!);
   const values = new Map<string, string>();
-  for (const [name, value] of fields) if (withAll && name !== "@metadata") values.set(joinPath(name), value);
+  for (const [name, value] of fields) if (includeAllFields && name !== "@metadata") values.set(joinPath(name), value);
   for (const path of paths) {
-    const [name, ...below] = parsePath(path).filter((step) => step !== null);
-    const value = below.reduce((at, step) => (at?.[0] === "{" ? rawProperties(at).get(step) : undefined), fields.get(name!));
+    const [name, ...nestedNames] = parsePath(path).filter((segment) => segment !== null);
+    const value = nestedNames.reduce(
+      (parent, segment) => (parent?.[0] === "{" ? rawProperties(parent).get(segment) : undefined),
+      fields.get(name!),
+    );
     if (value !== undefined) values.set(path, value);
   }
   return {

@@ -8,7 +8,7 @@ import { quoteRql } from "../../lib/rql";
 import type { Column } from "../../components/Grid.svelte";
 
 const DEFAULT_FIELD_COUNT = 7; // the number of fields shown until the user chooses columns
-export const FIELDS_MAX = 128; // the most fields that the server's preview returns
+export const FIELDS_MAX = 128; // the maximum number of fields that the server's preview returns
 
 export interface Row {
   id: string;
@@ -63,10 +63,10 @@ export const BUILT_IN_COLUMNS: Record<string, Column> = {
 };
 
 // A name needs its quotes only as part of a longer path.
-const titleOf = (path: string) => (parsePath(path).length === 1 && parsePath(path)[0]) || path;
+const columnTitle = (path: string) => (parsePath(path).length === 1 && parsePath(path)[0]) || path;
 
 export const createColumn = (path: string, sample?: Row): Column =>
-  isField(path) ? { key: path, title: titleOf(path), width: 150, number: isNumber(sample?.values.get(path)) } : BUILT_IN_COLUMNS[path]!;
+  isField(path) ? { key: path, title: columnTitle(path), width: 150, number: isNumber(sample?.values.get(path)) } : BUILT_IN_COLUMNS[path]!;
 
 // defaultColumns returns the columns to show until the user chooses some.
 export const defaultColumns = (collection: string, available: string[], sample?: Row): Column[] =>

@@ -11,7 +11,7 @@
   import DryRunResults from "../tasks/DryRunResults.svelte";
   import { TestRun, type ScriptMarkers } from "../tasks/test-run.svelte";
   import DryRunStep from "./DryRunStep.svelte";
-  import { parseOutcome, type Outcome as Answer } from "./steps";
+  import { parseDryRunResult, type DryRunResult } from "./steps";
 
   let {
     configuration,
@@ -20,7 +20,7 @@
     markers,
   }: { configuration: () => Definition; transform: Definition | undefined; unit: string; markers: ScriptMarkers } = $props();
 
-  const testRun = new TestRun<Answer & { deleted: boolean }>();
+  const testRun = new TestRun<DryRunResult & { deleted: boolean }>();
 
   let ids = $state<string[]>([]);
   let deleted = $state(false);
@@ -41,7 +41,7 @@
       if (!testedDefinition.ConnectionStringName)
         throw new Error("Choose a connection string first: it decides what the result looks like. Nothing is sent to it.");
       const response = await send("POST", apiPath("admin/etl/test"), { body, signal });
-      return { ...parseOutcome(await response.text()), deleted: body.Deleted };
+      return { ...parseDryRunResult(await response.text()), deleted: body.Deleted };
     });
     markers.set(Transforms[0].Script, testRun.result?.Documents.map((d) => d.Error) ?? []);
     markers.markError(testRun.failure, Transforms);

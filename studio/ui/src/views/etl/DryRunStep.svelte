@@ -9,9 +9,9 @@
 
   const ROWS_MAX = 100; // the limit until the user asks for all rows
 
-  let all = $state(false);
+  let showAll = $state(false);
 
-  const rows = $derived(all ? step.Rows : step.Rows.slice(0, ROWS_MAX));
+  const rows = $derived(showAll ? step.Rows : step.Rows.slice(0, ROWS_MAX));
 </script>
 
 <div class="card flush">
@@ -44,7 +44,7 @@
         </tbody>
       </table>
     </HorizontalScroll>
-    {#if rows.length < step.Rows.length}<button class="button bare" onclick={() => (all = true)}>Show all rows</button>{/if}
+    {#if rows.length < step.Rows.length}<button class="button bare" onclick={() => (showAll = true)}>Show all rows</button>{/if}
   {/if}
 </div>
 

@@ -20,14 +20,14 @@
   import CardStack from "../tasks/CardStack.svelte";
   import { ScriptMarkers } from "../tasks/test-run.svelte";
   import DryRun from "./DryRun.svelte";
-  import { updateStarterScript, newTransform, TYPES } from "./etl";
+  import { updateStarterScript, newTransform, ETL_TYPES } from "./etl";
   import TransformStatus from "./TransformStatus.svelte";
   import TargetList from "./TargetList.svelte";
 
   let props: { draft: Draft } = $props();
 
   const draft = untrack(() => props.draft);
-  const type = TYPES[draft.kind]!;
+  const type = ETL_TYPES[draft.kind]!;
   const markers = new ScriptMarkers();
   const id = $props.id();
 
@@ -39,32 +39,34 @@
 
   // The server requires a name, which an unsaved task may not have yet.
   const configuration = () => ({ ...draft.current, Name: draft.current.Name.trim() || "new", TaskId: draft.id });
-  const check = async () => (await post(apiPath("admin/etl/check"), { body: configuration() })).Results;
+  const checkTarget = async () => (await post(apiPath("admin/etl/check"), { body: configuration() })).Results;
 
   function onConnectionSelected(c: Connection) {
     if (c.Type === "Queue") draft.current.BrokerType = c.BrokerType;
   }
 
   function createNew() {
-    const unused = Object.entries(currentDatabase.collections).filter(([name]) => !transforms.some((t) => t.Collections?.includes(name)));
+    const unused = Object.entries(currentDatabase.collections).filter(
+      ([name]) => !transforms.some((transform) => transform.Collections?.includes(name)),
+    );
     return newTransform(draft.kind, exampleCollection(Object.fromEntries(unused)));
   }
 
   function onSaveError(e: unknown) {
-    const at = markers.markError(e, transforms);
-    if (at >= 0) show(at);
+    const index = markers.markError(e, transforms);
+    if (index >= 0) showTransform(index);
   }
 
-  function show(transform: number) {
+  function showTransform(transform: number) {
     selected = transform;
     setQuery({ tab: null });
   }
 
-  async function test(deadLetter: DeadLetter) {
-    show(
+  async function testDeadLetter(deadLetter: DeadLetter) {
+    showTransform(
       Math.max(
         0,
-        transforms.findIndex((t) => t.Name === deadLetter.Transform),
+        transforms.findIndex((transform) => transform.Name === deadLetter.Transform),
       ),
     );
     await tick();
@@ -72,9 +74,9 @@
   }
 
   // The server rejects a list of collections together with ApplyToAllDocuments.
-  function applyToAll(t: Definition, all: boolean) {
-    t.ApplyToAllDocuments = all;
-    t.Collections = [];
+  function applyToAll(transform: Definition, all: boolean) {
+    transform.ApplyToAllDocuments = all;
+    transform.Collections = [];
   }
 </script>
 
@@ -82,7 +84,7 @@
   {draft}
   tabs={{ script: "Script", settings: "Settings" }}
   savedTabs={{ status: "Status", "dead-letters": "Dead letters" }}
-  {check}
+  check={checkTarget}
   {onConnectionSelected}
   {onSaveError}
 >
@@ -98,15 +100,15 @@
       {createNew}
       run={() => dryRun?.run()}
     >
-      {#snippet source(t)}
-        {#if !t.ApplyToAllDocuments}
+      {#snippet source(transform)}
+        {#if !transform.ApplyToAllDocuments}
           <label class="check collections">
             <span class="soft">Collections</span>
             <ListInput
               placeholder="Orders, Companies"
               list={id}
               onchange={() => draft.id || updateStarterScript(draft.kind, draft.current)}
-              bind:value={t.Collections}
+              bind:value={transform.Collections}
             />
           </label>
           <datalist {id}>
@@ -114,10 +116,11 @@
           </datalist>
         {/if}
         <label class="check">
-          <input type="checkbox" checked={t.ApplyToAllDocuments} onchange={(e) => applyToAll(t, e.currentTarget.checked)} /> All documents
+          <input type="checkbox" checked={transform.ApplyToAllDocuments} onchange={(e) => applyToAll(transform, e.currentTarget.checked)} /> All
+          documents
         </label>
         <label class="check" title="Run the script on each revision, not only on the newest state of a document">
-          <input type="checkbox" checked={t.Revisions} onchange={(e) => (t.Revisions = e.currentTarget.checked)} /> Revisions
+          <input type="checkbox" checked={transform.Revisions} onchange={(e) => (transform.Revisions = e.currentTarget.checked)} /> Revisions
         </label>
       {/snippet}
       {#snippet below()}
@@ -125,7 +128,7 @@
             spec={type.targets}
             hasRouting={draft.current.BrokerType === "RabbitMq"}
             {transforms}
-            bind:list={draft.current[type.targets.property]}
+            bind:targets={draft.current[type.targets.property]}
           />{/if}
       {/snippet}
       {#snippet dryRunPanel()}
@@ -147,7 +150,7 @@
         <section class="card"><FieldsForm fields={type.options} bind:settings={draft.current} /></section>
       </CardStack>
     {:else if tab === "status"}<TransformStatus name={draft.name} unit={type.unit} />
-    {:else if tab === "dead-letters"}<DeadLetters {draft} {test} />{/if}
+    {:else if tab === "dead-letters"}<DeadLetters {draft} test={testDeadLetter} />{/if}
   {/snippet}
 </TaskLayout>
 

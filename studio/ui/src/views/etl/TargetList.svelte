@@ -8,19 +8,19 @@
 
   import { may } from "../../lib/session.svelte";
   import type { Definition } from "../tasks/draft.svelte";
-  import { targetNamesIn, newTarget, type TargetListSpec } from "./etl";
+  import { findTargetNames, newTarget, type TargetListSpec } from "./etl";
 
   let {
     spec,
     transforms,
     hasRouting,
-    list = $bindable(),
-  }: { spec: TargetListSpec; transforms: Definition[]; hasRouting: boolean; list: Definition[] | null | undefined } = $props();
+    targets = $bindable(),
+  }: { spec: TargetListSpec; transforms: Definition[]; hasRouting: boolean; targets: Definition[] | null | undefined } = $props();
 
-  const isListed = (name: string) => list?.some((t) => t[spec.name]?.toLowerCase() === name.toLowerCase());
-  const missing = $derived([...new Set(transforms.flatMap((t) => targetNamesIn(t.Script)))].filter((name) => !isListed(name)));
+  const isListed = (name: string) => targets?.some((t) => t[spec.name]?.toLowerCase() === name.toLowerCase());
+  const missing = $derived([...new Set(transforms.flatMap((t) => findTargetNames(t.Script)))].filter((name) => !isListed(name)));
 
-  const add = (name: string) => (list = [...(list ?? []), newTarget(spec, name)]);
+  const add = (name: string) => (targets = [...(targets ?? []), newTarget(spec, name)]);
 </script>
 
 <fieldset disabled={!may("admin")} aria-label={spec.title}>
@@ -33,7 +33,7 @@
       <button class="button bare" onclick={() => add("")}><Plus size={14} /> Add {spec.noun}</button>
     {/if}
   </div>
-  {#each list ?? [] as target, i (target)}
+  {#each targets ?? [] as target, i (target)}
     {@const label = `${spec.noun} ${i + 1}`}
     <div class="row">
       <input class="input name" aria-label="Name of {label}" placeholder="Name" autocomplete="off" bind:value={target[spec.name]} />
@@ -52,7 +52,7 @@
           <span class="soft">Routing key of deletes</span><input class="input id" autocomplete="off" bind:value={target[spec.routingKey]} />
         </label>{/if}
       {#if may("admin")}
-        <button class="button bare icon" aria-label="Remove {label}" onclick={() => (list = list!.filter((t) => t !== target))}>
+        <button class="button bare icon" aria-label="Remove {label}" onclick={() => (targets = targets!.filter((t) => t !== target))}>
           <X size={15} />
         </button>
       {/if}

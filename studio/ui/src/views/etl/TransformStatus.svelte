@@ -12,7 +12,7 @@
   import { apiPath } from "../tasks/draft.svelte";
   import TaskDetails from "../tasks/TaskDetails.svelte";
   import CardStack from "../tasks/CardStack.svelte";
-  import { TONES, type Details, type Task } from "../tasks/tasks";
+  import { STATE_TONES, type Details, type Task } from "../tasks/tasks";
 
   let { name, unit }: { name: string; unit: string } = $props();
 
@@ -30,7 +30,8 @@
   let resetting = $state<string | null>(null);
 
   const task = $derived(stats.value?.Results[0]);
-  const recent = (t: Transform) => (t.Batches ?? []).toSorted((a, b) => Date.parse(b.Start) - Date.parse(a.Start)).slice(0, BATCHES_MAX);
+  const recentBatches = (transform: Transform) =>
+    (transform.Batches ?? []).toSorted((a, batch) => Date.parse(batch.Start) - Date.parse(a.Start)).slice(0, BATCHES_MAX);
 
   async function reset(transformationName: string) {
     await send("RESET", apiPath("admin/etl"), { query: { configurationName: name, transformationName }, body: {} });
@@ -41,17 +42,21 @@
 
 {#if stats.failure}<ErrorMessage error={stats.failure} />{/if}
 <CardStack>
-  {#each task?.Transforms ?? [] as t (t.Name)}
-    <Card title={t.Name}>
+  {#each task?.Transforms ?? [] as transform (transform.Name)}
+    <Card title={transform.Name}>
       {#snippet tools()}
-        <span class="tag {TONES[t.Status ?? '']}">{t.Status}</span>
-        {#if may("admin")}<button class="button" aria-label="Reset {t.Name}" onclick={() => (resetting = t.Name)}>Reset</button>{/if}
+        <span class="tag {STATE_TONES[transform.Status ?? '']}">{transform.Status}</span>
+        {#if may("admin")}<button class="button" aria-label="Reset {transform.Name}" onclick={() => (resetting = transform.Name)}>
+            Reset
+          </button>{/if}
       {/snippet}
-      <TaskDetails status={t} now={stats.seenAt} />
+      <TaskDetails status={transform} now={stats.receivedAt} />
       <h3>
-        Recent batches {#if t.BatchSize}<span class="soft small">up to {pluralize(t.BatchSize, "document")} in the next one</span>{/if}
+        Recent batches {#if transform.BatchSize}<span class="soft small">
+            up to {pluralize(transform.BatchSize, "document")} in the next one
+          </span>{/if}
       </h3>
-      {#if t.Batches?.length}
+      {#if transform.Batches?.length}
         <HorizontalScroll>
           <table class="plain">
             <thead>
@@ -61,21 +66,23 @@
               </tr>
             </thead>
             <tbody>
-              {#each recent(t) as b, i (i)}
+              {#each recentBatches(transform) as batch, i (i)}
                 <tr>
-                  <td class="start">{formatTime(b.Start)}</td>
-                  <td class="number">{formatCount(b.Documents)}</td>
-                  <td class="number">{formatCount(b.Rows)}</td>
-                  <td class="number" class:bad={b.Failed}>{formatCount(b.Failed)}</td>
-                  <td class="number">{formatBytes(b.Bytes)}</td>
-                  <td class="number">{formatDuration(b.TransformMs)}</td>
-                  <td class="number">{formatDuration(b.LoadMs)}</td>
+                  <td class="start">{formatTime(batch.Start)}</td>
+                  <td class="number">{formatCount(batch.Documents)}</td>
+                  <td class="number">{formatCount(batch.Rows)}</td>
+                  <td class="number" class:bad={batch.Failed}>{formatCount(batch.Failed)}</td>
+                  <td class="number">{formatBytes(batch.Bytes)}</td>
+                  <td class="number">{formatDuration(batch.TransformMs)}</td>
+                  <td class="number">{formatDuration(batch.LoadMs)}</td>
                 </tr>
               {/each}
             </tbody>
           </table>
         </HorizontalScroll>
-      {:else if !t.BatchSize && task?.Owner}<p class="soft">Only the owner, node {task.Owner}, knows them while the transform runs.</p>
+      {:else if !transform.BatchSize && task?.Owner}<p class="soft">
+          Only the owner, node {task.Owner}, knows them while the transform runs.
+        </p>
       {:else}<p class="soft">None since the transform started.</p>{/if}
     </Card>
   {/each}

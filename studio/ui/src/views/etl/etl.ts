@@ -25,8 +25,8 @@ export interface EtlType {
   options: Field[];
 }
 
-const check = (name: string, label: string): Field => ({ name, label, type: "check", wide: true });
-export const ALLOW_UNENCRYPTED = check(
+const checkboxField = (name: string, label: string): Field => ({ name, label, type: "check", wide: true });
+export const ALLOW_UNENCRYPTED = checkboxField(
   "AllowEtlOnNonEncryptedChannel",
   "Allow connections without TLS, even if this database is encrypted",
 );
@@ -38,7 +38,7 @@ const TABLES = {
 };
 const INSERT_ONLY = { InsertOnlyMode: "Insert only" };
 
-export const TYPES: Record<string, EtlType> = {
+export const ETL_TYPES: Record<string, EtlType> = {
   RavenEtl: {
     defaults: { EtlType: "Raven" },
     unit: "document",
@@ -53,8 +53,8 @@ export const TYPES: Record<string, EtlType> = {
     targets: { ...TABLES, property: "SqlTables", flags: INSERT_ONLY, required: true },
     options: [
       { name: "CommandTimeout", label: "Timeout of a statement, in seconds", type: "number", hint: "Default" },
-      check("QuoteTables", "Quote the names of tables"),
-      check("ForceQueryRecompile", "Recompile each statement (SQL Server)"),
+      checkboxField("QuoteTables", "Quote the names of tables"),
+      checkboxField("ForceQueryRecompile", "Recompile each statement (SQL Server)"),
       ALLOW_UNENCRYPTED,
     ],
   },
@@ -90,7 +90,7 @@ export const TYPES: Record<string, EtlType> = {
       flags: { SendDeletes: "Send deletes", DeleteProcessedDocuments: "Delete documents once sent" },
       required: false,
     },
-    options: [check("SkipAutomaticQueueDeclaration", "Don't declare exchanges and queues (RabbitMQ)"), ALLOW_UNENCRYPTED],
+    options: [checkboxField("SkipAutomaticQueueDeclaration", "Don't declare exchanges and queues (RabbitMQ)"), ALLOW_UNENCRYPTED],
   },
 };
 
@@ -99,15 +99,15 @@ export const newTarget = ({ name, id }: TargetListSpec, text: string): Definitio
   ...(id && { [id.property]: id.defaultValue }),
 });
 
-// targetNamesIn finds the targets that a script loads to. It is only a hint; the server has the
-// final say.
-export const targetNamesIn = (script: string | null | undefined) =>
+// findTargetNames finds the targets that a script loads to. The result is only a hint, because the
+// server validates the script.
+export const findTargetNames = (script: string | null | undefined) =>
   Array.from(
     (script ?? "").replace(/^\s*\/\/.*/gm, "").matchAll(/\bloadTo(?:(\w+)\s*\(|\s*\(\s*["']([^"'\\]+)["']\s*,)/g),
     (m) => (m[1] ?? m[2])!,
   );
 
-const STARTER_FIELDS_MAX = 6; // the most fields in a starter script
+const STARTER_FIELDS_MAX = 6; // the maximum number of fields in a starter script
 
 // scalarFields returns the fields of a collection's first document that fit in a column.
 async function scalarFields(collection: string): Promise<string[]> {
@@ -127,14 +127,14 @@ async function starterScript(kind: string, collection: string): Promise<string> 
     return `// Runs for each document, which is "this". Without a script, documents go as they are.\n${load}this);\n`;
   const row = `{\n${(await scalarFields(collection)).map((name) => `  ${name}: this.${name},\n`).join("")}}`;
   if (kind === "OlapEtl") return `// Each call makes a row. partitionBy() sorts files into folders.\n${load}noPartition(), ${row});\n`;
-  return `// Runs for each document, which is "this". Each call makes a ${TYPES[kind]!.unit}.\n${load}${row});\n`;
+  return `// Runs for each document, which is "this". Each call makes a ${ETL_TYPES[kind]!.unit}.\n${load}${row});\n`;
 }
 
-const starters = new Set<string>(); // the starter scripts generated since the page was loaded
+const generatedScripts = new Set<string>(); // the starter scripts generated since the page was loaded
 
 export async function newTransform(kind: string, collection: string): Promise<Definition> {
   const Script = await starterScript(kind, collection);
-  starters.add(Script);
+  generatedScripts.add(Script);
   return { Name: collection, Collections: [collection], Script };
 }
 
@@ -143,18 +143,18 @@ export async function newTransform(kind: string, collection: string): Promise<De
 export async function updateStarterScript(kind: string, task: Definition) {
   const [transform, ...others] = task.Transforms;
   const { Script, Collections } = transform;
-  if (others.length > 0 || Collections.length !== 1 || !starters.has(Script)) return;
+  if (others.length > 0 || Collections.length !== 1 || !generatedScripts.has(Script)) return;
   const template = await newEtlDefinition(kind, Collections[0]);
   if (transform.Script !== Script) return;
-  const { targets } = TYPES[kind]!;
-  if (targetNamesIn(Script)[0]?.toLowerCase() === transform.Name.toLowerCase()) transform.Name = Collections[0];
+  const { targets } = ETL_TYPES[kind]!;
+  if (findTargetNames(Script)[0]?.toLowerCase() === transform.Name.toLowerCase()) transform.Name = Collections[0];
   transform.Script = template.Transforms[0].Script;
   if (targets?.required) task[targets.property] = template[targets.property];
 }
 
 export async function newEtlDefinition(kind: string, collection: string): Promise<Definition> {
-  const { defaults, targets } = TYPES[kind]!;
+  const { defaults, targets } = ETL_TYPES[kind]!;
   const transform = await newTransform(kind, collection);
-  const listed = targets?.required && { [targets.property]: targetNamesIn(transform.Script).map((name) => newTarget(targets, name)) };
+  const listed = targets?.required && { [targets.property]: findTargetNames(transform.Script).map((name) => newTarget(targets, name)) };
   return { Name: "", ConnectionStringName: "", ...defaults, Transforms: [transform], ...listed };
 }

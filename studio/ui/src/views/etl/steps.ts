@@ -14,7 +14,7 @@ export interface Step {
   Rows: string[][];
 }
 
-export interface Outcome {
+export interface DryRunResult {
   Steps: Step[];
   Documents: { Id: string; Rows: number; Output: string[] | null; Error: ScriptError | null }[];
 }
@@ -30,8 +30,8 @@ const parseStep = (text: string): Step => ({
   Rows: rawArray(text, "Rows").map(rawElements),
 });
 
-// parseOutcome parses the response for a single transform.
-export function parseOutcome(response: string): Outcome {
+// parseDryRunResult parses the response for a single transform.
+export function parseDryRunResult(response: string): DryRunResult {
   const [first = "{}"] = rawArray(response, "Results");
   return { Steps: rawArray(first, "Steps").map(parseStep), Documents: JSON.parse(first).Documents ?? [] };
 }

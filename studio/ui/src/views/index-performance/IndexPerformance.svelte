@@ -15,7 +15,7 @@
   import { link, currentRoute } from "../../lib/router.svelte";
   import { Timeline } from "../../lib/timeline.svelte";
   import IndexTabs from "../indexes/IndexTabs.svelte";
-  import { busyTime, END_REASONS, visibleBatches, ORDER, STEPS, sumOf, BatchHistory, type Batch, type Index } from "./batches";
+  import { busyTime, END_REASONS, visibleBatches, STEP_ORDER, STEPS, sumBatches, BatchHistory, type Batch, type Index } from "./batches";
   import { draw, HEIGHT } from "./draw";
 
   const HOVER_RADIUS = 2; // in pixels
@@ -24,11 +24,11 @@
   const name = $derived(currentRoute.query.name ?? "");
 
   let history = $state.raw(new BatchHistory());
-  let renderTick = $state(0); // incremented when history changes, because history is not reactive inside
+  let renderTick = $state(0); // incremented when history changes, which is not deeply reactive
   let failure = $state<unknown>(null);
   const timeline = new Timeline(() => history.span());
 
-  function add(message: { Results: any[] }) {
+  function addBatches(message: { Results: any[] }) {
     history.add(message);
     failure = null;
     renderTick++;
@@ -42,13 +42,13 @@
   $effect(() => {
     const query = { name };
     if (!timeline.paused) {
-      const feed = openFeed(databasePath(currentRoute.database, "indexes/performance/live"), { message: add }, query);
+      const feed = openFeed(databasePath(currentRoute.database, "indexes/performance/live"), { onMessage: addBatches }, query);
       return () => feed.close();
     }
     if (untrack(() => history.indexes.length) > 0) return;
     const controller = new AbortController();
     get(databasePath(currentRoute.database, "indexes/performance"), { query, signal: controller.signal }).then(
-      add,
+      addBatches,
       (e) => isAborted(e) || (failure = e),
     );
     return () => controller.abort();
@@ -59,12 +59,12 @@
   // that are about to scroll into view.
   const second = $derived(Math.floor(timeline.span.from / 1000));
   const span = $derived(timeline.paused ? timeline.span : { from: second * 1000, to: Infinity });
-  const sums = $derived(indexes.map((index) => ({ index, sum: sumOf(index, span) })));
-  const steps = $derived(ORDER.filter((s) => sums.some(({ sum }) => sum.steps[s] > sum.time / 100)));
-  const longest = $derived(
+  const sums = $derived(indexes.map((index) => ({ index, sum: sumBatches(index, span) })));
+  const steps = $derived(STEP_ORDER.filter((step) => sums.some(({ sum }) => sum.steps[step] > sum.time / 100)));
+  const slowest = $derived(
     indexes
-      .flatMap((index) => Array.from(visibleBatches(index, span), (b) => ({ index, b })))
-      .sort((x, y) => busyTime(y.b) - busyTime(x.b))
+      .flatMap((index) => Array.from(visibleBatches(index, span), (batch) => ({ index, batch })))
+      .sort((x, y) => busyTime(y.batch) - busyTime(x.batch))
       .slice(0, SLOWEST_COUNT),
   );
 
@@ -73,9 +73,9 @@
   let hoveredBatch = $state.raw<Batch | undefined>();
 
   function onHover(index: Index, event: PointerEvent) {
-    hover = area.find(event);
-    const near = (HOVER_RADIUS * timeline.length) / timeline.width;
-    [hoveredBatch] = timeline.dragging ? [] : visibleBatches(index, { from: hover.at - near, to: hover.at + near });
+    hover = area.hoverPointAt(event);
+    const toleranceMs = (HOVER_RADIUS * timeline.length) / timeline.width;
+    [hoveredBatch] = timeline.dragging ? [] : visibleBatches(index, { from: hover.at - toleranceMs, to: hover.at + toleranceMs });
   }
 </script>
 
@@ -107,10 +107,10 @@
             {#if hoveredBatch.results}, {pluralize(hoveredBatch.results, "result")} changed{/if}
             {#if hoveredBatch.failed}<b class="bad">, {formatCount(hoveredBatch.failed)} failed</b>{/if}
           </p>
-          {#each ORDER.filter((s) => (hoveredBatch!.steps[s] ?? 0) > busyTime(hoveredBatch!) / 100) as s (s)}
+          {#each STEP_ORDER.filter((step) => (hoveredBatch!.steps[step] ?? 0) > busyTime(hoveredBatch!) / 100) as step (step)}
             <p class="step">
-              <i style:background="var({STEPS[s][1]})"></i>
-              {STEPS[s][0]} <span>{formatDuration(hoveredBatch.steps[s]!)}</span>
+              <i style:background="var({STEPS[step][1]})"></i>
+              {STEPS[step][0]} <span>{formatDuration(hoveredBatch.steps[step]!)}</span>
             </p>
           {/each}
           <p class="soft small">
@@ -128,7 +128,7 @@
           <tr>
             <th>Visible range</th><th class="number">Batches</th><th class="number">Documents</th><th class="number">Entries</th>
             <th class="number">Time</th>
-            {#each steps as s (s)}<th class="number"><i style:background="var({STEPS[s][1]})"></i> {STEPS[s][0]}</th>{/each}
+            {#each steps as step (step)}<th class="number"><i style:background="var({STEPS[step][1]})"></i> {STEPS[step][0]}</th>{/each}
           </tr>
         </thead>
         <tbody>
@@ -143,7 +143,9 @@
               </td>
               <td class="number">{formatCount(sum.entries)}</td>
               <td class="number">{sum.batches ? formatDuration(sum.time) : ""}</td>
-              {#each steps as s (s)}<td class="number">{sum.time ? `${Math.round((100 * sum.steps[s]) / sum.time)}%` : ""}</td>{/each}
+              {#each steps as step (step)}<td class="number">
+                  {sum.time ? `${Math.round((100 * sum.steps[step]) / sum.time)}%` : ""}
+                </td>{/each}
             </tr>
           {:else}
             <tr><td colspan="5" class="soft">No indexing activity yet. New batches appear here live.</td></tr>
@@ -151,7 +153,7 @@
         </tbody>
       </table>
     </HorizontalScroll>
-    {#if longest.length}
+    {#if slowest.length}
       <HorizontalScroll>
         <table class="plain">
           <thead>
@@ -162,18 +164,21 @@
             </tr>
           </thead>
           <tbody>
-            {#each longest as { index, b } (b)}
+            {#each slowest as { index, batch } (batch)}
               <tr>
                 <td>
-                  <button class="link" onclick={() => timeline.show(b.end + (b.end - b.start) / 2, (b.end - b.start) * 2)}>
-                    {formatClock(b.start)}
+                  <button
+                    class="link"
+                    onclick={() => timeline.show(batch.end + (batch.end - batch.start) / 2, (batch.end - batch.start) * 2)}
+                  >
+                    {formatClock(batch.start)}
                   </button>
                 </td>
                 <td>{index.name}</td>
-                <td class="number">{formatCount(b.documents)}</td>
-                <td class="number">{formatBytes(b.size)}</td>
-                <td class="number">{formatDuration(busyTime(b))}</td>
-                <td class:bad={b.error}>{b.error ?? END_REASONS[b.endedBy]}</td>
+                <td class="number">{formatCount(batch.documents)}</td>
+                <td class="number">{formatBytes(batch.size)}</td>
+                <td class="number">{formatDuration(busyTime(batch))}</td>
+                <td class:bad={batch.error}>{batch.error ?? END_REASONS[batch.endedBy]}</td>
               </tr>
             {/each}
           </tbody>

@@ -37,7 +37,7 @@ export const STEPS = {
   Store: ["Store results", "--warn"],
 } as const;
 export type Step = keyof typeof STEPS;
-export const ORDER = Object.keys(STEPS) as Step[];
+export const STEP_ORDER = Object.keys(STEPS) as Step[];
 
 export const END_REASONS = {
   Done: "caught up",
@@ -83,8 +83,9 @@ export class BatchHistory {
   // span returns the time from the first start to the last end, or undefined if there are no
   // batches.
   span(): [number, number] | undefined {
-    const all = this.indexes.filter((i) => i.batches.length > 0);
-    if (all.length) return [Math.min(...all.map((i) => i.batches[0]!.start)), Math.max(...all.map((i) => i.batches.at(-1)!.end))];
+    const nonEmpty = this.indexes.filter((i) => i.batches.length > 0);
+    if (nonEmpty.length)
+      return [Math.min(...nonEmpty.map((i) => i.batches[0]!.start)), Math.max(...nonEmpty.map((i) => i.batches.at(-1)!.end))];
   }
 }
 
@@ -99,7 +100,7 @@ export function* visibleBatches(index: Index, { from, to }: TimeRange): Generato
 
 export const busyTime = (b: Batch) => Object.values(b.steps).reduce((sum, ms) => sum + ms, 0);
 
-export interface Sum {
+export interface BatchTotals {
   batches: number;
   documents: number;
   entries: number;
@@ -108,16 +109,23 @@ export interface Sum {
   steps: Record<Step, number>;
 }
 
-// sumOf totals the batches of an index within a time range.
-export function sumOf(index: Index, span: TimeRange): Sum {
-  const sum: Sum = { batches: 0, documents: 0, entries: 0, failed: 0, time: 0, steps: Object.fromEntries(ORDER.map((s) => [s, 0])) as any };
+// sumBatches totals the batches of an index within a time range.
+export function sumBatches(index: Index, span: TimeRange): BatchTotals {
+  const sum: BatchTotals = {
+    batches: 0,
+    documents: 0,
+    entries: 0,
+    failed: 0,
+    time: 0,
+    steps: Object.fromEntries(STEP_ORDER.map((s) => [s, 0])) as any,
+  };
   for (const b of visibleBatches(index, span)) {
     sum.batches += b.batches;
     sum.documents += b.documents;
     sum.entries += b.entries;
     sum.failed += b.failed;
     sum.time += busyTime(b);
-    for (const s of ORDER) sum.steps[s] += b.steps[s] ?? 0;
+    for (const s of STEP_ORDER) sum.steps[s] += b.steps[s] ?? 0;
   }
   return sum;
 }

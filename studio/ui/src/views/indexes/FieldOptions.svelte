@@ -10,14 +10,14 @@
   let { fields = $bindable() }: { fields: Record<string, Options | null> } = $props();
 
   let name = $state("");
-  let custom = $state.raw<string[]>(); // the names of the custom analyzers
+  let customAnalyzers = $state.raw<string[]>(); // the names of the custom analyzers
 
   const id = $props.id();
-  const BUILT_IN = ["Standard", "Simple", "Stop", "Whitespace", "LowerCaseWhitespace", "Keyword", "LowerCaseKeyword", "NGram"];
+  const BUILT_IN_ANALYZERS = ["Standard", "Simple", "Stop", "Whitespace", "LowerCaseWhitespace", "Keyword", "LowerCaseKeyword", "NGram"];
 
   // These are only suggestions. If loading fails, the user can still type a name.
-  const suggest = async () =>
-    (custom ??= await get(databasePath(currentRoute.database, "analyzers")).then(
+  const loadAnalyzerNames = async () =>
+    (customAnalyzers ??= await get(databasePath(currentRoute.database, "analyzers")).then(
       ({ Analyzers }) => Analyzers.map((a: { Name: string }) => a.Name),
       () => undefined,
     ));
@@ -28,7 +28,7 @@
     { key: "TermVector", title: "Term vector", values: ["No", "Yes", "WithPositions", "WithOffsets", "WithPositionsAndOffsets"] },
   ];
 
-  const set = (field: string, key: string, value: unknown) => (fields = { ...fields, [field]: { ...fields[field], [key]: value } });
+  const setOption = (field: string, key: string, value: unknown) => (fields = { ...fields, [field]: { ...fields[field], [key]: value } });
 
   function add() {
     if (name && !(name in fields)) fields = { ...fields, [name]: {} };
@@ -54,7 +54,7 @@
                 class="input"
                 aria-label="{c.title} of {field}"
                 value={options?.[c.key] ?? c.values[0]}
-                onchange={(e) => set(field, c.key, e.currentTarget.value)}
+                onchange={(e) => setOption(field, c.key, e.currentTarget.value)}
               >
                 {#each c.values as v (v)}<option>{v}</option>{/each}
               </select>
@@ -65,9 +65,9 @@
               class="input"
               aria-label="Analyzer of {field}"
               list={id}
-              onfocus={suggest}
+              onfocus={loadAnalyzerNames}
               value={options?.Analyzer ?? ""}
-              onchange={(e) => set(field, "Analyzer", e.currentTarget.value || null)}
+              onchange={(e) => setOption(field, "Analyzer", e.currentTarget.value || null)}
             />
           </td>
           <td>
@@ -75,7 +75,7 @@
               type="checkbox"
               aria-label="Suggestions for {field}"
               checked={options?.Suggestions ?? false}
-              onchange={(e) => set(field, "Suggestions", e.currentTarget.checked)}
+              onchange={(e) => setOption(field, "Suggestions", e.currentTarget.checked)}
             />
           </td>
           <td>
@@ -101,5 +101,7 @@
   </table>
 </HorizontalScroll>
 <datalist {id}>
-  {#each [...(custom ?? []), ...BUILT_IN.map((name) => `${name}Analyzer`)] as analyzer (analyzer)}<option value={analyzer}></option>{/each}
+  {#each [...(customAnalyzers ?? []), ...BUILT_IN_ANALYZERS.map((name) => `${name}Analyzer`)] as analyzer (analyzer)}<option
+      value={analyzer}
+    ></option>{/each}
 </datalist>

@@ -17,7 +17,7 @@
   import IndexOptions from "./IndexOptions.svelte";
   import IndexTabs from "./IndexTabs.svelte";
   import IndexTest, { type IndexingError } from "./IndexTest.svelte";
-  import { isAutomatic, type Definition } from "./indexes";
+  import { isAutoIndex, type Definition } from "./indexes";
 
   const STARTER_MAPS = {
     javascript: "map('Orders', d => ({\n  Company: d.Company\n}))",
@@ -28,12 +28,12 @@
   let definition = $state<Definition | null>(null);
   let savedJson = $state(""); // the definition as loaded, to detect changes
   let failure = $state<ApiError | null>(null); // the error of the last save or test
-  let failed = $state.raw<IndexingError[]>([]); // the documents that failed in the last test
+  let indexingErrors = $state.raw<IndexingError[]>([]); // the documents that failed in the last test
   let loadError = $state<unknown>(null);
   let busy = $state(false);
 
   const name = $derived(currentRoute.query.name ?? "");
-  const automatic = $derived(isAutomatic(name));
+  const isAuto = $derived(isAutoIndex(name));
   const testing = $derived(currentRoute.query.test !== undefined);
 
   $effect(() => {
@@ -44,31 +44,31 @@
   async function load(requested: string) {
     failure = loadError = null;
     try {
-      const read: Definition = requested
+      const loaded: Definition = requested
         ? (await get(databasePath(currentRoute.database, "indexes"), { query: { name: requested } })).Results[0]
         : structuredClone(EMPTY);
-      definition = { ...read, Fields: read.Fields ?? {} };
+      definition = { ...loaded, Fields: loaded.Fields ?? {} };
       savedJson = JSON.stringify(definition);
     } catch (e) {
       loadError = e;
     }
   }
 
-  guardUnsaved(() => may("write") && definition !== null && !automatic && savedJson !== JSON.stringify(definition));
+  guardUnsaved(() => may("write") && definition !== null && !isAuto && savedJson !== JSON.stringify(definition));
 
-  const languageOf = (text: string) => (/^\s*(from|docs|timeSeries|counters)\b/.test(text) ? "csharp" : "javascript");
+  const detectLanguage = (text: string) => (/^\s*(from|docs|timeSeries|counters)\b/.test(text) ? "csharp" : "javascript");
 
   const POSITION_PATTERN = /line (\d+), column (\d+): ([^\n]*)/.source;
-  const toMarker = (found: string[]): ErrorMarker => ({ line: Number(found[1]), column: Number(found[2]), message: found[3]! });
+  const toMarker = (match: string[]): ErrorMarker => ({ line: Number(match[1]), column: Number(match[2]), message: match[3]! });
 
-  // markersFor returns the markers for one part of the definition. They come from the server's
+  // findMarkers returns the markers for one part of the definition. They come from the server's
   // error ("map 2 of 3: line 1, column 5: …"), or else from the documents that failed in that step.
-  function markersFor(part: RegExp, step: string): ErrorMarker[] {
-    const found = new RegExp(`${part.source}: ${POSITION_PATTERN}`).exec(failure?.message ?? "");
-    if (found) return [toMarker(found)];
+  function findMarkers(part: RegExp, step: string): ErrorMarker[] {
+    const match = new RegExp(`${part.source}: ${POSITION_PATTERN}`).exec(failure?.message ?? "");
+    if (match) return [toMarker(match)];
     // the error does not say which map failed
     if (step === "Map" && definition!.Maps.length > 1) return [];
-    const positions = failed.filter((f) => f.Action === step).map((f) => new RegExp(`^${POSITION_PATTERN}`).exec(f.Error));
+    const positions = indexingErrors.filter((f) => f.Action === step).map((f) => new RegExp(`^${POSITION_PATTERN}`).exec(f.Error));
     return [...new Map(positions.filter((p) => p !== null).map((p) => [p[0], toMarker(p)])).values()];
   }
 
@@ -93,7 +93,7 @@
 <div class="view">
   <div class="bar">
     {#if name}<IndexTabs />{:else}<b>New index</b>{/if}
-    {#if !automatic}
+    {#if !isAuto}
       <button class="button push" aria-pressed={testing} onclick={() => setQuery({ test: testing ? null : "new" })}>
         <FlaskConical size={14} /> Test
       </button>
@@ -108,7 +108,7 @@
   </div>
   {#if loadError}<ErrorMessage error={loadError} />{/if}
   {#if failure}<ErrorMessage error={failure} />{/if}
-  {#if definition && automatic}
+  {#if definition && isAuto}
     <p class="note soft">Queries created this auto-index. The server extends or removes it as queries change.</p>
     <div class="whole"><Editor label="Definition as JSON" language="json" readonly value={formatJson(JSON.stringify(definition))} /></div>
   {:else if definition}
@@ -124,7 +124,7 @@
               class="input"
               disabled={!Object.values(STARTER_MAPS).includes(definition.Maps.join())}
               title="You can write maps in either language"
-              value={languageOf(definition.Maps[0] ?? "")}
+              value={detectLanguage(definition.Maps[0] ?? "")}
               onchange={(e) => (definition!.Maps = [STARTER_MAPS[e.currentTarget.value as keyof typeof STARTER_MAPS]])}
             >
               <option value="javascript">JavaScript</option>
@@ -139,9 +139,9 @@
           <div class="code">
             <Editor
               label="Map {i + 1}"
-              language={languageOf(map)}
+              language={detectLanguage(map)}
               bind:value={definition.Maps[i]!}
-              markers={markersFor(new RegExp(`map ${i + 1} of \\d+`), "Map")}
+              markers={findMarkers(new RegExp(`map ${i + 1} of \\d+`), "Map")}
               submit={save}
             />
           </div>
@@ -156,9 +156,9 @@
         <div class="code small-code">
           <Editor
             label="Reduce"
-            language={languageOf(definition.Reduce ?? "from")}
+            language={detectLanguage(definition.Reduce ?? "from")}
             bind:value={() => definition!.Reduce ?? "", (v) => (definition!.Reduce = v)}
-            markers={markersFor(/reduce/, "Reduce")}
+            markers={findMarkers(/reduce/, "Reduce")}
             submit={save}
             hint="No reduce: one index entry per document"
           />
@@ -176,9 +176,9 @@
     {#if testing}
       <IndexTest
         {definition}
-        onResult={(e, list) => {
+        onResult={(e, errors) => {
           failure = e;
-          failed = list;
+          indexingErrors = errors;
         }}
       />
     {/if}

@@ -8,7 +8,7 @@
   import { may } from "../../lib/session.svelte";
   import IndexTabs from "./IndexTabs.svelte";
 
-  interface Failed {
+  interface IndexingError {
     index: string;
     Timestamp: string;
     Document: string | null;
@@ -16,14 +16,14 @@
     Error: string;
   }
 
-  let list = $state.raw<Failed[] | null>(null);
+  let errors = $state.raw<IndexingError[] | null>(null);
   let failure = $state<unknown>(null);
   const name = $derived(currentRoute.query.name ?? "");
 
   async function load() {
     try {
       const { Results } = await get(databasePath(currentRoute.database, "indexes/errors"), { query: { name } });
-      list = Results.flatMap((r: any) => r.Errors.map((e: any) => ({ index: r.Name, ...e })));
+      errors = Results.flatMap((r: any) => r.Errors.map((e: any) => ({ index: r.Name, ...e })));
     } catch (e) {
       failure = e;
     }
@@ -43,7 +43,7 @@
 <div class="view">
   {#if name || may("write")}<div class="bar">
       {#if name}<IndexTabs />{/if}
-      {#if may("write")}<button class="button push" disabled={!list?.length} onclick={clearErrors}>Clear errors</button>{/if}
+      {#if may("write")}<button class="button push" disabled={!errors?.length} onclick={clearErrors}>Clear errors</button>{/if}
     </div>{/if}
   {#if failure}<ErrorMessage error={failure} />{/if}
   <div class="body tight">
@@ -54,7 +54,7 @@
         </tr>
       </thead>
       <tbody>
-        {#each list ?? [] as e, i (i)}
+        {#each errors ?? [] as e, i (i)}
           <tr>
             <td class="time">{formatTime(e.Timestamp)}</td>
             {#if !name}<td><a href={link("index-errors", { name: e.index })}>{e.index}</a></td>{/if}
@@ -65,7 +65,7 @@
             <td><pre class="mono">{e.Error}</pre></td>
           </tr>
         {:else}
-          {#if list}<tr><td colspan="5" class="soft">No indexing errors.</td></tr>{/if}
+          {#if errors}<tr><td colspan="5" class="soft">No indexing errors.</td></tr>{/if}
         {/each}
       </tbody>
     </table>

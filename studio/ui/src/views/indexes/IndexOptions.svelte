@@ -10,8 +10,8 @@
 
   let { definition = $bindable() }: { definition: Definition } = $props();
 
-  let setting = $state("");
-  let script = $state("");
+  let newSetting = $state("");
+  let newSourceName = $state("");
 
   const SETTINGS = [
     "Indexing.MaxStepsForScript",
@@ -45,12 +45,12 @@
     <button class="button bare icon" aria-label="Remove {key}" onclick={() => remove("Configuration", key)}><Trash size={14} /></button>
   {/each}
 </div>
-<form onsubmit={(e) => (e.preventDefault(), add("Configuration", setting), (setting = ""))}>
-  <input class="input" list="index-settings" placeholder="Setting, e.g. {SETTINGS[0]}" aria-label="New setting" bind:value={setting} />
+<form onsubmit={(e) => (e.preventDefault(), add("Configuration", newSetting), (newSetting = ""))}>
+  <input class="input" list="index-settings" placeholder="Setting, e.g. {SETTINGS[0]}" aria-label="New setting" bind:value={newSetting} />
   <datalist id="index-settings">
     {#each SETTINGS as s (s)}<option value={s}></option>{/each}
   </datalist>
-  <button class="button" disabled={!setting}>Add setting</button>
+  <button class="button" disabled={!newSetting}>Add setting</button>
 </form>
 
 {#each Object.keys(definition.AdditionalSources ?? {}) as key (key)}
@@ -67,9 +67,9 @@
     />
   </div>
 {/each}
-<form onsubmit={(e) => (e.preventDefault(), add("AdditionalSources", script), (script = ""))}>
-  <input class="input" placeholder="Name of an additional source" aria-label="New additional source" bind:value={script} />
-  <button class="button" disabled={!script}>Add source</button>
+<form onsubmit={(e) => (e.preventDefault(), add("AdditionalSources", newSourceName), (newSourceName = ""))}>
+  <input class="input" placeholder="Name of an additional source" aria-label="New additional source" bind:value={newSourceName} />
+  <button class="button" disabled={!newSourceName}>Add source</button>
 </form>
 
 <style>

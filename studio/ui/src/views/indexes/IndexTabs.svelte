@@ -5,11 +5,11 @@
   import { indexQuery } from "./indexes";
 
   const name = $derived(currentRoute.query.name ?? "");
-  const reduces = $derived(currentDatabase.stats?.Indexes.find((i) => i.Name === name)?.Type.includes("Reduce"));
+  const isMapReduce = $derived(currentDatabase.stats?.Indexes.find((i) => i.Name === name)?.Type.includes("Reduce"));
   const tabs = $derived([
     { view: "index", title: "Definition" },
     { view: "terms", title: "Terms" },
-    ...(reduces ? [{ view: "map-reduce", title: "Map-reduce" }] : []),
+    ...(isMapReduce ? [{ view: "map-reduce", title: "Map-reduce" }] : []),
     { view: "index-performance", title: "Performance" },
     { view: "index-errors", title: "Errors" },
   ]);

@@ -10,7 +10,7 @@
 <script lang="ts">
   import Play from "@lucide/svelte/icons/play";
 
-  import { databasePath as mapResult, send, type ApiError } from "../../lib/api";
+  import { databasePath, send, type ApiError } from "../../lib/api";
   import { formatCount, pluralize } from "../../lib/format";
   import { rawElements, rawProperties } from "../../lib/json";
   import { link, currentRoute, setQuery } from "../../lib/router.svelte";
@@ -23,11 +23,11 @@
 
   interface TestResult {
     documents: number;
-    more: boolean; // some documents or results were omitted
-    maps: Row[];
-    results: Row[] | null;
-    found: Row[] | null; // the results of the query
-    failed: IndexingError[];
+    truncated: boolean; // some documents or results were omitted
+    mapResults: Row[];
+    reduceResults: Row[] | null;
+    queryResults: Row[] | null; // the results of the query
+    errors: IndexingError[];
   }
 
   let result = $state.raw<TestResult | null>(null);
@@ -36,7 +36,7 @@
   const condition = $derived(currentRoute.query.q ?? ""); // the part of the query after "from index"
   const name = $derived(definition.Name || "Test");
 
-  const listOf = (text: string | undefined) => (text && text !== "null" ? rawElements(text).map(parseRow) : null);
+  const parseRows = (text: string | undefined) => (text && text !== "null" ? rawElements(text).map(parseRow) : null);
 
   async function run() {
     if (busy) return;
@@ -49,8 +49,8 @@
         PageSize: 1000,
       };
       if (body.Ids.length === 0) body.Ids = null as any;
-      const raw = rawProperties(await (await send("POST", mapResult(currentRoute.database, "indexes/test"), { body })).text());
-      const maps = rawElements(raw.get("MapResults")!).flatMap((text) => {
+      const raw = rawProperties(await (await send("POST", databasePath(currentRoute.database, "indexes/test"), { body })).text());
+      const mapResults = rawElements(raw.get("MapResults")!).flatMap((text) => {
         const mapResult = rawProperties(text);
         const id = JSON.parse(mapResult.get("Document")!);
         return rawElements(mapResult.get("Rows")!).map((row) => ({ ...parseRow(row), id }));
@@ -58,13 +58,13 @@
       const queryResults = raw.get("QueryResults")!;
       result = {
         documents: JSON.parse(raw.get("Documents")!),
-        more: raw.get("EndedBy") !== '"Done"' || raw.get("AllReduceResults") === "false",
-        maps,
-        results: listOf(raw.get("ReduceResults")),
-        found: queryResults === "null" ? null : listOf(rawProperties(queryResults).get("Results")),
-        failed: JSON.parse(raw.get("Errors")!),
+        truncated: raw.get("EndedBy") !== '"Done"' || raw.get("AllReduceResults") === "false",
+        mapResults,
+        reduceResults: parseRows(raw.get("ReduceResults")),
+        queryResults: queryResults === "null" ? null : parseRows(rawProperties(queryResults).get("Results")),
+        errors: JSON.parse(raw.get("Errors")!),
       };
-      onResult(null, result.failed);
+      onResult(null, result.errors);
     } catch (e) {
       result = null;
       onResult(e as ApiError, []);
@@ -76,10 +76,14 @@
   const tabs = $derived(
     result
       ? [
-          { key: "maps", title: `Entries (${formatCount(result.maps.length)})`, rows: result.maps },
-          ...(result.results ? [{ key: "results", title: `Results (${formatCount(result.results.length)})`, rows: result.results }] : []),
-          ...(result.found ? [{ key: "found", title: `Query (${formatCount(result.found.length)})`, rows: result.found }] : []),
-          ...(result.failed.length ? [{ key: "failed", title: `Errors (${formatCount(result.failed.length)})`, rows: [] }] : []),
+          { key: "maps", title: `Entries (${formatCount(result.mapResults.length)})`, rows: result.mapResults },
+          ...(result.reduceResults
+            ? [{ key: "results", title: `Results (${formatCount(result.reduceResults.length)})`, rows: result.reduceResults }]
+            : []),
+          ...(result.queryResults
+            ? [{ key: "found", title: `Query (${formatCount(result.queryResults.length)})`, rows: result.queryResults }]
+            : []),
+          ...(result.errors.length ? [{ key: "failed", title: `Errors (${formatCount(result.errors.length)})`, rows: [] }] : []),
         ]
       : [],
   );
@@ -115,7 +119,7 @@
         {/each}
       </div>
       <span class="small soft">
-        From {pluralize(result.documents, "document")}{#if result.more}, truncated{/if}. Nothing was saved.
+        From {pluralize(result.documents, "document")}{#if result.truncated}, truncated{/if}. Nothing was saved.
       </span>
     </div>
     <div class="answer" role="tabpanel" tabindex="0" aria-label={tab.title}>
@@ -123,7 +127,7 @@
         <table class="plain">
           <thead><tr><th>Document</th><th>Step</th><th>Error</th></tr></thead>
           <tbody>
-            {#each result.failed as f, i (i)}
+            {#each result.errors as f, i (i)}
               <tr>
                 <td>
                   {#if f.Document}<a href={link("document", { id: f.Document })}>{f.Document}</a>{/if}

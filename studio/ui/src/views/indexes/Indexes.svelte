@@ -9,22 +9,22 @@
   import { notifyError } from "../../lib/notifications.svelte";
   import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import { indexProgress, indexQuery, TYPES, type IndexStats } from "./indexes";
+  import { indexProgress, indexQuery, INDEX_TYPE_LABELS, type IndexStats } from "./indexes";
 
   const POLL_MS = 1000;
 
-  let list = $state.raw<IndexStats[] | null>(null);
+  let indexes = $state.raw<IndexStats[] | null>(null);
   let failure = $state<unknown>(null);
   let selected = $state<string[]>([]);
   let dialog = $state<"delete" | "reset" | "">("");
   const filter = $derived(currentRoute.query.filter ?? "");
-  const shown = $derived((list ?? []).filter((i) => i.Name.toLowerCase().includes(filter.toLowerCase())));
-  const visibleSelected = $derived(shown.filter((i) => selected.includes(i.Name)).map((i) => i.Name));
+  const visibleIndexes = $derived((indexes ?? []).filter((index) => index.Name.toLowerCase().includes(filter.toLowerCase())));
+  const visibleSelected = $derived(visibleIndexes.filter((index) => selected.includes(index.Name)).map((index) => index.Name));
 
   async function load() {
     try {
       const { Results } = await get<{ Results: IndexStats[] }>(databasePath(currentRoute.database, "indexes/stats"));
-      list = Results;
+      indexes = Results;
       failure = null;
     } catch (e) {
       failure = e;
@@ -120,44 +120,51 @@
               <input
                 type="checkbox"
                 aria-label="Select all"
-                checked={shown.length > 0 && visibleSelected.length === shown.length}
-                onchange={(e) => (selected = e.currentTarget.checked ? shown.map((i) => i.Name) : [])}
+                checked={visibleIndexes.length > 0 && visibleSelected.length === visibleIndexes.length}
+                onchange={(e) => (selected = e.currentTarget.checked ? visibleIndexes.map((index) => index.Name) : [])}
               />
             </th>{/if}
           <th>Name</th><th>Type</th><th>State</th><th class="number">Entries</th><th class="number">Errors</th><th>Last query</th>
         </tr>
       </thead>
       <tbody>
-        {#each shown as i (i.Name)}
-          {@const progress = indexProgress(i)}
+        {#each visibleIndexes as index (index.Name)}
+          {@const progress = indexProgress(index)}
           <tr>
             {#if may("admin")}<td>
-                <input type="checkbox" aria-label="Select {i.Name}" checked={selected.includes(i.Name)} onchange={() => toggle(i.Name)} />
+                <input
+                  type="checkbox"
+                  aria-label="Select {index.Name}"
+                  checked={selected.includes(index.Name)}
+                  onchange={() => toggle(index.Name)}
+                />
               </td>{/if}
             <td>
-              <a href={link("index", { name: i.Name })}><b>{i.Name}</b></a>
-              <a class="small" href={link("query", { q: indexQuery(i.Name) })}>Query</a>
-              {#if i.LockMode !== "Unlock"}<span class="tag">Locked</span>{/if}
-              {#if i.Priority !== "Normal"}<span class="tag">{i.Priority} priority</span>{/if}
+              <a href={link("index", { name: index.Name })}><b>{index.Name}</b></a>
+              <a class="small" href={link("query", { q: indexQuery(index.Name) })}>Query</a>
+              {#if index.LockMode !== "Unlock"}<span class="tag">Locked</span>{/if}
+              {#if index.Priority !== "Normal"}<span class="tag">{index.Priority} priority</span>{/if}
             </td>
-            <td class="soft type">{TYPES[i.Type] ?? i.Type}</td>
+            <td class="soft type">{INDEX_TYPE_LABELS[index.Type] ?? index.Type}</td>
             <td class="state">
-              {#if i.State === "Error"}<a class="tag bad" href={link("index-errors", { name: i.Name })}>Error</a>
-              {:else if i.Status !== "Running"}<span class="tag warn">{i.Status}</span>
-              {:else if i.IsStale}
+              {#if index.State === "Error"}<a class="tag bad" href={link("index-errors", { name: index.Name })}>Error</a>
+              {:else if index.Status !== "Running"}<span class="tag warn">{index.Status}</span>
+              {:else if index.IsStale}
                 <span class="tag warn">Stale</span>
                 <progress value={progress} aria-label="Indexed"></progress>
-                <span class="small">{Math.floor(progress * 100)}%, {formatCount(Math.round(i.MappedPerSecondRate))}/s</span>
+                <span class="small">{Math.floor(progress * 100)}%, {formatCount(Math.round(index.MappedPerSecondRate))}/s</span>
               {:else}<span class="tag good">Up to date</span>{/if}
             </td>
-            <td class="number">{formatCount(i.EntriesCount)}</td>
+            <td class="number">{formatCount(index.EntriesCount)}</td>
             <td class="number">
-              {#if i.ErrorsCount}<a class="bad" href={link("index-errors", { name: i.Name })}>{formatCount(i.ErrorsCount)}</a>{:else}0{/if}
+              {#if index.ErrorsCount}<a class="bad" href={link("index-errors", { name: index.Name })}>
+                  {formatCount(index.ErrorsCount)}
+                </a>{:else}0{/if}
             </td>
-            <td class="soft when">{i.LastQueryingTime ? formatAgo(i.LastQueryingTime) : "never"}</td>
+            <td class="soft when">{index.LastQueryingTime ? formatAgo(index.LastQueryingTime) : "never"}</td>
           </tr>
         {:else}
-          {#if list}
+          {#if indexes}
             <tr>
               <td colspan="7" class="soft">
                 {filter ? "No indexes match the filter." : "No indexes yet. Queries create the auto-indexes they need."}

@@ -1,7 +1,7 @@
 <!-- Lists the terms of an index field in order, and loads more on request. -->
 <script lang="ts">
   import ErrorMessage from "../../components/ErrorMessage.svelte";
-  import { get, isAborted, databasePath as inner, post } from "../../lib/api";
+  import { get, isAborted, databasePath, post } from "../../lib/api";
   import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { quoteRql } from "../../lib/rql";
   import IndexTabs from "./IndexTabs.svelte";
@@ -20,17 +20,17 @@
   $effect(() => {
     if (!name) return; // the user is navigating to another view
     const body = { Query: indexQuery(name), PageSize: 50 };
-    post(inner(currentRoute.database, "queries"), { query: { debug: "entries" }, body }).then(
+    post(databasePath(currentRoute.database, "queries"), { query: { debug: "entries" }, body }).then(
       ({ Results }) => (fields = [...new Set<string>(Results.flatMap(Object.keys))].filter((f) => f !== "@metadata").sort()),
       (e) => (failure = e),
     );
   });
 
-  async function loadMore(after: string, before: string[], signal?: AbortSignal) {
+  async function loadMore(after: string, loadedTerms: string[], signal?: AbortSignal) {
     try {
       const query = { name, field, fromValue: after, pageSize: PAGE_SIZE };
-      const { Terms } = await get<{ Terms: string[] }>(inner(currentRoute.database, "indexes/terms"), { query, signal });
-      terms = [...before, ...Terms];
+      const { Terms } = await get<{ Terms: string[] }>(databasePath(currentRoute.database, "indexes/terms"), { query, signal });
+      terms = [...loadedTerms, ...Terms];
       reachedEnd = Terms.length < PAGE_SIZE;
       failure = null;
     } catch (e) {

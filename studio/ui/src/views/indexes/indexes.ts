@@ -5,7 +5,7 @@ import { currentDatabase } from "../../lib/state.svelte";
 
 export interface IndexStats {
   Name: string;
-  Type: string; // a key of TYPES
+  Type: string; // a key of INDEX_TYPE_LABELS
   State: "Normal" | "Disabled" | "Idle" | "Error";
   Status: "Running" | "Paused" | "Disabled";
   LockMode: "Unlock" | "LockedIgnore" | "LockedError";
@@ -17,10 +17,10 @@ export interface IndexStats {
   LastIndexingTime: string | null;
   LastQueryingTime: string | null;
   Collections: Record<string, { DocumentLag: number; TombstoneLag: number }>;
-  [more: string]: any;
+  [property: string]: any;
 }
 
-export const TYPES: Record<string, string> = {
+export const INDEX_TYPE_LABELS: Record<string, string> = {
   Map: "Map",
   MapReduce: "Map-reduce",
   JavaScriptMap: "JavaScript map",
@@ -35,10 +35,10 @@ export interface Definition {
   Reduce?: string | null;
   Fields?: Record<string, Record<string, any> | null> | null;
   Configuration?: Record<string, string | null> | null;
-  [more: string]: any;
+  [property: string]: any;
 }
 
-export const isAutomatic = (name: string) => name.startsWith("Auto/");
+export const isAutoIndex = (name: string) => name.startsWith("Auto/");
 
 // indexProgress returns the fraction of documents that an index has processed, from 0 to 1.
 export function indexProgress(index: IndexStats): number {

@@ -17,20 +17,20 @@
   import { currentRoute, setQuery } from "../../lib/router.svelte";
   import { server } from "../../lib/state.svelte";
   import { Timeline } from "../../lib/timeline.svelte";
-  import { draw, LANE_HEIGHT, lanes } from "./draw";
-  import { COUNTED, computeStats, eventsAt } from "./stats";
+  import { draw, LANE_HEIGHT, visibleTracks } from "./draw";
+  import { COUNTED_TYPES, computeStats, eventsAt } from "./stats";
   import Stalls from "./Stalls.svelte";
-  import { parseRecording, Recording, titleOf, TYPES, type Environment, type Event } from "./recording";
+  import { parseRecording, Recording, environmentTitle, EVENT_TYPES, type Environment, type Event } from "./recording";
 
   const HOVER_RADIUS = 2; // in pixels
 
-  const names = $derived((server.databases ?? []).filter((d) => !d.Disabled).map((d) => d.Name));
-  const db = $derived(currentRoute.database || currentRoute.query.database || names[0] || "");
+  const databaseNames = $derived((server.databases ?? []).filter((d) => !d.Disabled).map((d) => d.Name));
+  const db = $derived(currentRoute.database || currentRoute.query.database || databaseNames[0] || "");
 
   let recording = $state.raw(new Recording());
-  let renderTick = $state(0); // incremented when the recording changes, because it is not reactive inside
+  let renderTick = $state(0); // incremented when the recording changes, which is not deeply reactive
   // an imported file, shown instead of live data
-  let file = $state.raw<{ database: string; taken: string } | null>(null);
+  let file = $state.raw<{ database: string; takenAt: string } | null>(null);
   let failure = $state<unknown>(null);
 
   const timeline = new Timeline(() => recording.span());
@@ -51,11 +51,11 @@
     if (timeline.paused) {
       if (untrack(() => recording.environments.length) > 0) return;
       const controller = new AbortController();
-      load(controller.signal).catch((e) => isAborted(e) || (failure = e));
+      load(controller.signal).catch((event) => isAborted(event) || (failure = event));
       return () => controller.abort();
     }
     const feed = openFeed(databasePath(db, "debug/io-metrics/live"), {
-      message(payload) {
+      onMessage(payload) {
         recording.add(payload);
         renderTick++;
       },
@@ -75,16 +75,16 @@
   let hoveredEvents = $state.raw<Event[]>([]); // the events under the pointer
 
   function onHover(env: Environment, event: PointerEvent) {
-    hover = area.find(event);
-    const near = (HOVER_RADIUS * timeline.length) / timeline.width;
-    hoveredEvents = timeline.dragging ? [] : eventsAt(env, event.offsetY, { from: hover.at - near, to: hover.at + near });
+    hover = area.hoverPointAt(event);
+    const toleranceMs = (HOVER_RADIUS * timeline.length) / timeline.width;
+    hoveredEvents = timeline.dragging ? [] : eventsAt(env, event.offsetY, { from: hover.at - toleranceMs, to: hover.at + toleranceMs });
   }
 
   const environments = $derived((void renderTick, [...recording.environments]));
   // While the timeline is moving, the statistics update when events arrive, not on every clock
   // tick.
   const visibleStats = $derived(computeStats(environments, timeline.paused ? timeline.span : untrack(() => timeline.span)));
-  const heightOf = (env: Environment) => (void renderTick, lanes(env).length * LANE_HEIGHT);
+  const rowHeight = (env: Environment) => (void renderTick, visibleTracks(env).length * LANE_HEIGHT);
   const lost = $derived(environments.reduce((sum, env) => sum + env.lost, 0));
 
   function exportFile() {
@@ -97,14 +97,14 @@
     input.value = "";
     if (!selected) return;
     try {
-      const read = parseRecording(await selected.text());
-      recording = read.recording;
-      file = read;
+      const parsed = parseRecording(await selected.text());
+      recording = parsed.recording;
+      file = parsed;
       timeline.recorded = true;
       renderTick++;
       timeline.showAll();
-    } catch (e) {
-      notifyError(e, selected.name);
+    } catch (event) {
+      notifyError(event, selected.name);
     }
   }
   type FileInputEvent = { currentTarget: HTMLInputElement };
@@ -120,12 +120,17 @@
 <div class="view">
   <div class="bar">
     {#if !currentRoute.database && !file}
-      <select class="input" aria-label="Database" value={db} onchange={(e) => setQuery({ database: e.currentTarget.value, at: null })}>
-        {#each names as name (name)}<option>{name}</option>{/each}
+      <select
+        class="input"
+        aria-label="Database"
+        value={db}
+        onchange={(event) => setQuery({ database: event.currentTarget.value, at: null })}
+      >
+        {#each databaseNames as name (name)}<option>{name}</option>{/each}
       </select>
     {/if}
     {#if file}
-      <span>Recording of {file.database}, {formatTime(file.taken)}</span>
+      <span>Recording of {file.database}, {formatTime(file.takenAt)}</span>
       <button class="button" onclick={closeFile}>Close file</button>
     {/if}
     <TimelineTools {timeline} />
@@ -144,17 +149,17 @@
         ["--journal", "Journal"],
         ["--flush", "Flush"],
         ["--sync", "Sync"],
-        ...(environments.some((env) => env.other) ? [["--soft", "Other"] as [string, string]] : []),
+        ...(environments.some((env) => env.hasOtherEvents) ? [["--soft", "Other"] as [string, string]] : []),
       ]}
     >
       {#each environments as env (env)}
         <TimelineRow
           name={env.name}
-          title={titleOf(env)}
+          title={environmentTitle(env)}
           note={env.type === "Index" ? "Index" : ""}
           hint={env.path}
-          label="Disk operations of {titleOf(env)}; see the table below for details"
-          height={heightOf(env)}
+          label="Disk operations of {environmentTitle(env)}; see the table below for details"
+          height={rowHeight(env)}
           draw={(canvas, color) => {
             void renderTick;
             draw(canvas, env, timeline.span, color);
@@ -163,11 +168,13 @@
         />
       {/each}
       {#snippet tooltip()}
-        {#each hoveredEvents.slice(0, 4) as e (e.sequence)}
-          <p class:bad={e.failed}>
-            <b>{TYPES[e.type]?.name}</b>
-            {e.size ? formatBytes(e.size) : ""} in {formatDuration(e.duration)}{e.failed ? ", failed" : ""}<br /><span class="soft small">
-              {e.file}
+        {#each hoveredEvents.slice(0, 4) as event (event.sequence)}
+          <p class:bad={event.failed}>
+            <b>{EVENT_TYPES[event.type]?.name}</b>
+            {event.size ? formatBytes(event.size) : ""} in {formatDuration(event.duration)}{event.failed ? ", failed" : ""}<br /><span
+              class="soft small"
+            >
+              {event.file}
             </span>
           </p>
         {/each}
@@ -180,11 +187,13 @@
         <thead>
           <tr>
             <th>Visible range</th>
-            {#each Object.values(COUNTED) as title (title)}<th class="group" colspan={title === COUNTED.Sync ? 3 : 4}>{title}</th>{/each}
+            {#each Object.values(COUNTED_TYPES) as title (title)}<th class="group" colspan={title === COUNTED_TYPES.Sync ? 3 : 4}>
+                {title}
+              </th>{/each}
           </tr>
           <tr>
             <th></th>
-            {#each Object.keys(COUNTED) as type (type)}
+            {#each Object.keys(COUNTED_TYPES) as type (type)}
               <th class="number first">Count</th>
               {#if type !== "Sync"}<th class="number">Size</th>{/if}
               <th class="number">Average</th><th class="number">Max</th>
@@ -194,7 +203,7 @@
         <tbody>
           {#each visibleStats.sums as { env, byType } (env)}
             <tr>
-              <td>{titleOf(env)}</td>
+              <td>{environmentTitle(env)}</td>
               {#each Object.entries(byType) as [type, sum] (type)}
                 <td class="number first">
                   {formatCount(sum.count)}{#if sum.failed}<b class="bad">, {formatCount(sum.failed)} failed</b>{/if}
@@ -219,18 +228,18 @@
           </tr>
         </thead>
         <tbody>
-          {#each visibleStats.longest as { env, e } (e)}
+          {#each visibleStats.slowest as { env, event } (event)}
             <tr>
               <td>
-                <button class="link" onclick={() => timeline.show(e.start + e.duration * 3, e.duration * 5)}>
-                  {formatClock(e.start)}
+                <button class="link" onclick={() => timeline.show(event.start + event.duration * 3, event.duration * 5)}>
+                  {formatClock(event.start)}
                 </button>
               </td>
-              <td class:bad={e.failed}>{TYPES[e.type]?.name}{e.failed ? ", failed" : ""}</td>
-              <td class="name">{titleOf(env)}</td>
-              <td class="file" title={e.file}>{e.file}</td>
-              <td class="number">{e.size ? formatBytes(e.size) : ""}</td>
-              <td class="number">{formatDuration(e.duration)}</td>
+              <td class:bad={event.failed}>{EVENT_TYPES[event.type]?.name}{event.failed ? ", failed" : ""}</td>
+              <td class="name">{environmentTitle(env)}</td>
+              <td class="file" title={event.file}>{event.file}</td>
+              <td class="number">{event.size ? formatBytes(event.size) : ""}</td>
+              <td class="number">{formatDuration(event.duration)}</td>
             </tr>
           {:else}
             <tr><td colspan="6" class="soft">No disk writes in this range. New writes appear here live.</td></tr>

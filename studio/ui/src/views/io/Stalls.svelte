@@ -21,7 +21,7 @@
 
   let { db, show }: { db: string; show: (start: number, duration: number) => void } = $props();
 
-  const CAUSES: Record<string, [name: string, why: string]> = {
+  const CAUSES: Record<string, [name: string, explanation: string]> = {
     Flush: ["Flush", "The disk was writing the data file."],
     Sync: ["Sync", "The disk was syncing a file."],
     NewJournal: ["New journal", "The next journal file was being prepared."],

@@ -2,21 +2,21 @@
 // right, and the height of a bar shows the size of the write.
 
 import type { TimeRange } from "../../lib/timeline.svelte";
-import { end, TRACKS, trackOf, type Environment, type Event, type Track } from "./recording";
+import { endTime, TRACKS, eventTrack, type Environment, type Event, type Track } from "./recording";
 
 export const LANE_HEIGHT = 20; // in pixels
 const GAP = 3; // the space above each lane
 
 const COLORS: Record<Track, string> = { journal: "--journal", flush: "--flush", sync: "--sync", other: "--soft" };
 
-// lanes returns the tracks to draw for env.
-export const lanes = (env: Environment): Track[] => TRACKS.filter((track) => track !== "other" || env.other);
+// visibleTracks returns the tracks to draw for env.
+export const visibleTracks = (env: Environment): Track[] => TRACKS.filter((track) => track !== "other" || env.hasOtherEvents);
 
-export const laneAt = (env: Environment, y: number): Track | undefined => lanes(env)[Math.floor(y / LANE_HEIGHT)];
+export const laneAt = (env: Environment, y: number): Track | undefined => visibleTracks(env)[Math.floor(y / LANE_HEIGHT)];
 
-// heightOf returns the height of an event's bar, on a logarithmic scale from 4 KiB to 64 MiB. A
+// barHeight returns the height of an event's bar, on a logarithmic scale from 4 KiB to 64 MiB. A
 // sync writes no bytes itself, and gets the full height.
-function heightOf(e: Event): number {
+function barHeight(e: Event): number {
   const max = LANE_HEIGHT - GAP;
   if (e.size === 0) return max;
   return Math.round(Math.min(max, Math.max(5, 5 + ((max - 5) * Math.log2(e.size / 4096)) / 14)));
@@ -26,31 +26,34 @@ function heightOf(e: Event): number {
 export function* visibleEvents(env: Environment, { from, to }: TimeRange): Generator<Event> {
   for (let i = env.events.length - 1; i >= 0; i--) {
     const e = env.events[i]!;
-    if (end(e) < from) return; // events are sorted by end time
+    if (endTime(e) < from) return; // events are sorted by end time
     if (e.start <= to) yield e;
   }
 }
 
-export function draw(canvas: HTMLCanvasElement, env: Environment, span: TimeRange, color: (name: string) => string) {
+export function draw(canvas: HTMLCanvasElement, env: Environment, span: TimeRange, color: (colorName: string) => string) {
   const context = canvas.getContext("2d")!;
   const { width } = canvas;
-  const ratio = canvas.height / (lanes(env).length * LANE_HEIGHT);
+  const ratio = canvas.height / (visibleTracks(env).length * LANE_HEIGHT);
   const scale = width / (span.to - span.from);
-  const columns = (start: number, controller: number) => {
+  const pixelRange = (start: number, endMs: number) => {
     const first = Math.max(0, Math.floor((start - span.from) * scale));
-    return [first, Math.min(width, Math.max(first + 1, Math.ceil((controller - span.from) * scale)))] as const;
+    return [first, Math.min(width, Math.max(first + 1, Math.ceil((endMs - span.from) * scale)))] as const;
   };
   context.clearRect(0, 0, width, canvas.height);
 
   // If several events share a pixel column, the tallest one wins.
-  const found = Object.fromEntries(
-    lanes(env).map((track) => [track, { bars: new Uint8Array(width), backdrop: new Uint8Array(width), failed: new Uint8Array(width) }]),
+  const pixels = Object.fromEntries(
+    visibleTracks(env).map((track) => [
+      track,
+      { bars: new Uint8Array(width), backdrop: new Uint8Array(width), failed: new Uint8Array(width) },
+    ]),
   );
   for (const e of visibleEvents(env, span)) {
-    const lane = found[trackOf(e.type)]!;
-    const [first, last] = columns(e.start, end(e));
+    const lane = pixels[eventTrack(e.type)]!;
+    const [first, last] = pixelRange(e.start, endTime(e));
     const bars = e.type === "Flush" ? lane.backdrop : lane.bars;
-    const height = e.type === "Flush" ? LANE_HEIGHT - GAP : heightOf(e);
+    const height = e.type === "Flush" ? LANE_HEIGHT - GAP : barHeight(e);
     for (let x = first; x < last; x++) {
       if (bars[x]! < height) bars[x] = height;
       if (e.failed) lane.failed[x] = 1;
@@ -58,16 +61,16 @@ export function draw(canvas: HTMLCanvasElement, env: Environment, span: TimeRang
   }
   // Operations that are still running are drawn up to the present.
   for (const r of env.running) {
-    const lane = found[trackOf(r.type)];
-    if (lane) lane.backdrop.fill(LANE_HEIGHT - GAP, ...columns(r.start, span.to));
+    const lane = pixels[eventTrack(r.type)];
+    if (lane) lane.backdrop.fill(LANE_HEIGHT - GAP, ...pixelRange(r.start, span.to));
   }
 
-  lanes(env).forEach((track, i) => {
-    const { bars, backdrop, failed } = found[track]!;
+  visibleTracks(env).forEach((track, i) => {
+    const { bars, backdrop, failed } = pixels[track]!;
     const bottom = (i + 1) * LANE_HEIGHT;
-    const paint = (heights: Uint8Array, name: string, alpha: number) => {
+    const paint = (heights: Uint8Array, colorName: string, alpha: number) => {
       context.globalAlpha = alpha;
-      context.fillStyle = color(name);
+      context.fillStyle = color(colorName);
       for (let x = 0, next = 1; x < width; x = next, next++) {
         while (next < width && heights[next] === heights[x]) next++;
         if (heights[x]) context.fillRect(x, (bottom - heights[x]!) * ratio, next - x, heights[x]! * ratio);

@@ -7,7 +7,7 @@ const HISTORY_MAX = 100_000; // events kept across all environments, roughly ten
 
 export interface Event {
   sequence: number;
-  type: string; // a key of TYPES
+  type: string; // a key of EVENT_TYPES
   file: string;
   start: number; // in Unix milliseconds, with a fraction
   duration: number; // in milliseconds
@@ -22,14 +22,14 @@ export interface Environment {
   // the number of events that were dropped because they came faster than the feed could send them
   lost: number;
   events: Event[]; // sorted by end time
-  other: boolean; // some events belong to the track "other"
+  hasOtherEvents: boolean; // some events belong to the track "other"
   running: Pick<Event, "type" | "file" | "start" | "size">[];
 }
 
 export const TRACKS = ["journal", "flush", "sync", "other"] as const;
 export type Track = (typeof TRACKS)[number];
 
-export const TYPES: Record<string, { track: Track; name: string }> = {
+export const EVENT_TYPES: Record<string, { track: Track; name: string }> = {
   JournalWrite: { track: "journal", name: "Journal write" },
   JournalFill: { track: "journal", name: "New journal" },
   Flush: { track: "flush", name: "Flush" },
@@ -41,9 +41,9 @@ export const TYPES: Record<string, { track: Track; name: string }> = {
   Recovery: { track: "other", name: "Recovery" },
 };
 
-export const trackOf = (type: string): Track => TYPES[type]?.track ?? "other";
-export const titleOf = (env: Environment) => (env.type === "Documents" ? "Documents" : env.name);
-export const end = (e: Event) => e.start + e.duration;
+export const eventTrack = (type: string): Track => EVENT_TYPES[type]?.track ?? "other";
+export const environmentTitle = (env: Environment) => (env.type === "Documents" ? "Documents" : env.name);
+export const endTime = (e: Event) => e.start + e.duration;
 
 // isComposite reports whether an event contains other events, as a Flush contains its writes. The
 // statistics skip such events.
@@ -55,19 +55,19 @@ function formatTimestamp(ms: number): string {
   return new Date(ms).toISOString().replace("Z", `${String(Math.min(micros, 999)).padStart(3, "0")}Z`);
 }
 
-const parseEvent = (e: any, before?: Event): Event => ({
+const parseEvent = (e: any, previous?: Event): Event => ({
   sequence: e.Sequence,
   type: e.Type,
-  file: before?.file === e.File ? before!.file : e.File, // share one string among many events
+  file: previous?.file === e.File ? previous!.file : e.File, // share one string among many events
   start: parseTimestamp(e.Start),
   duration: e.Duration,
   size: e.Size,
   failed: e.Failed === true,
 });
 
-function push(env: Environment, e: Event) {
+function pushEvent(env: Environment, e: Event) {
   env.events.push(e);
-  env.other ||= trackOf(e.type) === "other";
+  env.hasOtherEvents ||= eventTrack(e.type) === "other";
 }
 
 // appendEvents appends events to env. lost is the number of events that were dropped just before
@@ -75,13 +75,13 @@ function push(env: Environment, e: Event) {
 function appendEvents(env: Environment, events: Event[], lost: number) {
   const first = events[0]!;
   if (first.sequence <= (env.events.at(-1)?.sequence ?? 0)) {
-    env.events = env.events.filter((e) => end(e) < end(first));
+    env.events = env.events.filter((e) => endTime(e) < endTime(first));
     // the environment was reopened or recreated
     if ((env.events.at(-1)?.sequence ?? 0) >= first.sequence) env.events = [];
   }
   const last = env.events.at(-1);
   if (last) env.lost += Math.min(lost, first.sequence - last.sequence - 1);
-  for (const e of events) push(env, e);
+  for (const e of events) pushEvent(env, e);
 }
 
 export class Recording {
@@ -105,7 +105,7 @@ export class Recording {
   #environment({ Name, Type, Path = "" }: any): Environment {
     let env = this.environments.find((e) => e.name === Name && e.type === Type);
     if (!env) {
-      env = { name: Name, type: Type, path: Path, lost: 0, events: [], other: false, running: [] };
+      env = { name: Name, type: Type, path: Path, lost: 0, events: [], hasOtherEvents: false, running: [] };
       this.environments.push(env);
     }
     return env;
@@ -114,14 +114,14 @@ export class Recording {
   // span returns the time from the first start to the last end, or undefined if there are no
   // events.
   span(): [number, number] | undefined {
-    const all = this.environments.flatMap((env) => (env.events.length ? [env.events[0]!.start, end(env.events.at(-1)!)] : []));
+    const all = this.environments.flatMap((env) => (env.events.length ? [env.events[0]!.start, endTime(env.events.at(-1)!)] : []));
     return all.length ? [Math.min(...all), Math.max(...all)] : undefined;
   }
 
   // lines returns the lines of an export file, each ending with a newline.
   lines(database: string, node: string): string[] {
-    const taken = new Date().toISOString();
-    const list: object[] = [{ Format: "rookery-io-metrics", Version: 1, Database: database, Node: node, Taken: taken }];
+    const takenAt = new Date().toISOString();
+    const list: object[] = [{ Format: "rookery-io-metrics", Version: 1, Database: database, Node: node, Taken: takenAt }];
     for (const env of this.environments) {
       list.push({ Environment: env.name, Type: env.type, Path: env.path, Lost: (env.events[0]?.sequence ?? 1) - 1 });
       for (const e of env.events) {
@@ -136,16 +136,16 @@ export class Recording {
 
 // parseRecording parses an exported file. It throws an Error that explains what is wrong with an
 // invalid file.
-export function parseRecording(text: string): { recording: Recording; database: string; taken: string } {
+export function parseRecording(text: string): { recording: Recording; database: string; takenAt: string } {
   const lines = text.split("\n").filter(Boolean);
-  let head: any;
+  let header: any;
   try {
-    head = JSON.parse(lines[0] ?? "");
+    header = JSON.parse(lines[0] ?? "");
   } catch {
     /* The format check below reports this. */
   }
-  if (head?.Format !== "rookery-io-metrics") throw new Error("This is not an I/O recording. Use Export in this view to create one.");
-  if (head.Version !== 1) throw new Error("This file was created by a newer version of Rookery.");
+  if (header?.Format !== "rookery-io-metrics") throw new Error("This is not an I/O recording. Use Export in this view to create one.");
+  if (header.Version !== 1) throw new Error("This file was created by a newer version of Rookery.");
   const recording = new Recording();
   let ended = false;
   let env: Environment | undefined;
@@ -153,14 +153,22 @@ export function parseRecording(text: string): { recording: Recording; database: 
     try {
       const payload = JSON.parse(line);
       if (payload.Environment !== undefined) {
-        env = { name: payload.Environment, type: payload.Type, path: payload.Path, lost: 0, events: [], other: false, running: [] };
+        env = {
+          name: payload.Environment,
+          type: payload.Type,
+          path: payload.Path,
+          lost: 0,
+          events: [],
+          hasOtherEvents: false,
+          running: [],
+        };
         recording.environments.push(env);
-      } else if (payload.Sequence !== undefined) push(env!, parseEvent(payload, env!.events.at(-1)));
+      } else if (payload.Sequence !== undefined) pushEvent(env!, parseEvent(payload, env!.events.at(-1)));
       else ended = payload.Events !== undefined;
     } catch {
       if (i < lines.length - 2) throw new Error(`Line ${i + 2} of the file is damaged.`);
     }
   });
   if (!ended) throw new Error("The file is incomplete.");
-  return { recording, database: head.Database, taken: head.Taken };
+  return { recording, database: header.Database, takenAt: header.Taken };
 }

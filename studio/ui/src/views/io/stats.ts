@@ -2,12 +2,12 @@
 
 import type { TimeRange } from "../../lib/timeline.svelte";
 import { visibleEvents, laneAt } from "./draw";
-import { isComposite, trackOf, type Environment, type Event } from "./recording";
+import { isComposite, eventTrack, type Environment, type Event } from "./recording";
 
 const SLOWEST_COUNT = 10;
 
-export const COUNTED = { JournalWrite: "Journal writes", DataWrite: "Data writes", Sync: "Syncs" } as const;
-type Counted = keyof typeof COUNTED;
+export const COUNTED_TYPES = { JournalWrite: "Journal writes", DataWrite: "Data writes", Sync: "Syncs" } as const;
+type CountedType = keyof typeof COUNTED_TYPES;
 
 export interface Sum {
   count: number;
@@ -18,38 +18,38 @@ export interface Sum {
 }
 
 export interface IoStats {
-  sums: { env: Environment; byType: Record<Counted, Sum> }[];
-  longest: { env: Environment; e: Event }[];
+  sums: { env: Environment; byType: Record<CountedType, Sum> }[];
+  slowest: { env: Environment; event: Event }[];
 }
 
 const emptySum = (): Sum => ({ count: 0, failed: 0, size: 0, time: 0, longest: 0 });
 
-function add(sum: Sum, e: Event) {
+function addEvent(sum: Sum, event: Event) {
   sum.count++;
-  sum.failed += Number(e.failed);
-  sum.size += e.size;
-  sum.time += e.duration;
-  sum.longest = Math.max(sum.longest, e.duration);
+  sum.failed += Number(event.failed);
+  sum.size += event.size;
+  sum.time += event.duration;
+  sum.longest = Math.max(sum.longest, event.duration);
 }
 
 // computeStats returns the totals of each environment, and the slowest individual operations.
-export function computeStats(list: Environment[], span: TimeRange): IoStats {
-  const longest: IoStats["longest"] = [];
-  const sums = list.map((env) => {
+export function computeStats(environments: Environment[], span: TimeRange): IoStats {
+  const slowest: IoStats["slowest"] = [];
+  const sums = environments.map((env) => {
     const byType = { JournalWrite: emptySum(), DataWrite: emptySum(), Sync: emptySum() };
-    for (const e of visibleEvents(env, span)) {
-      if (e.type in byType) add(byType[e.type as Counted], e);
-      if (isComposite(e.type) || (longest.length === SLOWEST_COUNT && e.duration <= longest.at(-1)!.e.duration)) continue;
-      longest.push({ env, e });
-      longest.sort((a, b) => b.e.duration - a.e.duration).splice(SLOWEST_COUNT);
+    for (const event of visibleEvents(env, span)) {
+      if (event.type in byType) addEvent(byType[event.type as CountedType], event);
+      if (isComposite(event.type) || (slowest.length === SLOWEST_COUNT && event.duration <= slowest.at(-1)!.event.duration)) continue;
+      slowest.push({ env, event });
+      slowest.sort((a, b) => b.event.duration - a.event.duration).splice(SLOWEST_COUNT);
     }
     return { env, byType };
   });
-  return { sums, longest };
+  return { sums, slowest };
 }
 
 // eventsAt returns the events of env within span, in the lane at offset y of its row, newest first.
 export function eventsAt(env: Environment, y: number, span: TimeRange): Event[] {
   const track = laneAt(env, y);
-  return [...visibleEvents(env, span)].filter((e) => trackOf(e.type) === track);
+  return [...visibleEvents(env, span)].filter((event) => eventTrack(event.type) === track);
 }

@@ -15,7 +15,7 @@
   import LogLevel from "./LogLevel.svelte";
 
   const HISTORY_MAX = 10_000; // in lines
-  const order = Object.keys(LEVELS);
+  const LEVEL_ORDER = Object.keys(LEVELS);
   const columns: Column[] = [
     { key: "time", title: "Time", width: 204 },
     { key: "level", title: "Level", width: 98 },
@@ -23,11 +23,11 @@
   ];
 
   const filter = $derived((currentRoute.query.filter ?? "").toLowerCase());
-  const minLevel = $derived(Math.max(0, order.indexOf(currentRoute.query.level ?? "")));
+  const minLevel = $derived(Math.max(0, LEVEL_ORDER.indexOf(currentRoute.query.level ?? "")));
   const onlyThisDatabase = $derived(currentRoute.database !== "" && currentRoute.query.own !== undefined);
 
   const matches = (l: Line) =>
-    order.indexOf(l.Level) >= minLevel &&
+    LEVEL_ORDER.indexOf(l.Level) >= minLevel &&
     l.Text.toLowerCase().includes(filter) &&
     (!onlyThisDatabase || isForDatabase(l, currentRoute.database));
 
@@ -35,7 +35,7 @@
   let paused = $state(false);
   let connected = $state(true);
   let lost = $state(0);
-  let shown = $state.raw<Line | null>(null);
+  let openLine = $state.raw<Line | null>(null);
 
   $effect(() => {
     void [filter, minLevel, onlyThisDatabase];
@@ -45,12 +45,12 @@
   $effect(() => {
     if (paused) return;
     const feed = openFeed<{ Lost: number; Lines: Line[] }>("admin/logs/watch", {
-      opened() {
+      onOpen() {
         connected = true;
         tail.clear(); // the server sends its whole buffer again
       },
-      closed: () => (connected = false),
-      message({ Lost, Lines }) {
+      onClose: () => (connected = false),
+      onMessage({ Lost, Lines }) {
         lost += Lost;
         tail.add(Lines);
       },
@@ -75,7 +75,7 @@
     <select
       class="input"
       aria-label="Level"
-      value={minLevel ? order[minLevel] : ""}
+      value={minLevel ? LEVEL_ORDER[minLevel] : ""}
       onchange={(e) => setQuery({ level: e.currentTarget.value })}
     >
       <option value="">All levels</option>
@@ -88,7 +88,7 @@
       </label>
     {/if}
     <span class="soft small">
-      {formatCount(tail.rows.length)} of {pluralize(tail.total, "line")}{#if tail.waiting}, {formatCount(tail.waiting)} new above{/if}
+      {formatCount(tail.rows.length)} of {pluralize(tail.total, "line")}{#if tail.pendingCount}, {formatCount(tail.pendingCount)} new above{/if}
     </span>
     {#if lost}<span class="warn small">{pluralize(lost, "line")} skipped to keep up</span>{/if}
     {#if !connected}<span class="warn small" role="alert">Connection lost. Reconnecting…</span>{/if}
@@ -108,7 +108,7 @@
       onVisibleRange={tail.setVisibleRange}
       {cell}
       openOnClick
-      open={(i) => (shown = tail.row(i) ?? null)}
+      open={(i) => (openLine = tail.row(i) ?? null)}
     />
   </div>
 </div>
@@ -123,7 +123,7 @@
   {/if}
 {/snippet}
 
-{#if shown}<LogLineDialog line={shown} close={() => (shown = null)} />{/if}
+{#if openLine}<LogLineDialog line={openLine} close={() => (openLine = null)} />{/if}
 
 <style>
   .rows {

@@ -12,7 +12,7 @@ export const LEVELS: Record<string, { name: string; kind: "" | "warn" | "bad" }>
   ERROR: { name: "Error", kind: "bad" },
 };
 
-const ESCAPED: Record<string, string> = { n: "\n", r: "\r", t: "\t" };
+const ESCAPES: Record<string, string> = { n: "\n", r: "\r", t: "\t" };
 
 // unquote decodes a Go quoted string. A long, truncated line may lack the closing quote.
 const unquote = (value: string): string =>
@@ -20,8 +20,8 @@ const unquote = (value: string): string =>
     ? value
     : value
         .replace(/^"((?:[^"\\]|\\.)*)"?$/s, "$1")
-        .replace(/\\(?:u([0-9a-f]{4})|U([0-9a-f]{8})|([nrt"\\]))/g, (_, short, long, item) =>
-          item ? (ESCAPED[item] ?? item) : String.fromCodePoint(parseInt(short ?? long, 16)),
+        .replace(/\\(?:u([0-9a-f]{4})|U([0-9a-f]{8})|([nrt"\\]))/g, (_, hex4, hex8, char) =>
+          char ? (ESCAPES[char] ?? char) : String.fromCodePoint(parseInt(hex4 ?? hex8, 16)),
         );
 
 // parseLine returns the message of a line and its other fields. It omits the time and level, which

@@ -9,7 +9,7 @@
   import { loadContents, groupPages, loadTokens, type Page } from "./pages";
 
   let pages = $state.raw<Page[]>([]);
-  let shown = $state.raw<{ path: string; tokens: Awaited<ReturnType<typeof loadTokens>> }>();
+  let loadedPage = $state.raw<{ path: string; tokens: Awaited<ReturnType<typeof loadTokens>> }>();
   let failure = $state<unknown>(null);
   let search = $state("");
   let showList = $state(false); // on a phone, the list is shown instead of the page
@@ -21,7 +21,7 @@
 
   const load = () =>
     loadContents().then(
-      (found) => ([pages, failure] = [found, null]),
+      (contents) => ([pages, failure] = [contents, null]),
       (e) => (failure = e),
     );
   void load();
@@ -30,7 +30,7 @@
     const requested = page;
     if (!requested) return;
     loadTokens(requested).then(
-      (tokens) => requested === page && ([shown, failure] = [{ path: requested.path, tokens }, null]),
+      (tokens) => requested === page && ([loadedPage, failure] = [{ path: requested.path, tokens }, null]),
       (e) => requested === page && (failure = e),
     );
   });
@@ -44,7 +44,7 @@
     if (at && heading) heading.scrollIntoView();
     else body?.scrollTo(0, 0);
   }
-  $effect(() => void (shown?.path === path && scrollToAnchor()));
+  $effect(() => void (loadedPage?.path === path && scrollToAnchor()));
 
   // A link to the current URL triggers no navigation, so scroll to its anchor explicitly.
   const onLinkClick = (event: MouseEvent) => (event.target as Element).closest("a")?.hash === location.hash && scrollToAnchor();
@@ -89,8 +89,8 @@
         <ErrorMessage error={failure} retry={load} />
       {:else if pages.length && !page}
         <p>The manual has no page “{path}”. <a href={link("manual")}>Go to its first page</a></p>
-      {:else if shown}
-        {#key shown}<Markdown {...shown} />{/key}
+      {:else if loadedPage}
+        {#key loadedPage}<Markdown {...loadedPage} />{/key}
       {/if}
     </div>
   </div>

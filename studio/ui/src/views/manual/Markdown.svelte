@@ -12,21 +12,22 @@
   let { tokens, path }: { tokens: Token[]; path: string } = $props();
 
   const ENTITIES: Record<string, string> = { amp: "&", lt: "<", gt: ">", quot: '"', nbsp: "\u00a0" };
-  const decoded = (text: string) => text.replace(/&(amp|lt|gt|quot|nbsp);/g, (_, name) => ENTITIES[name]!);
+  const decodeEntities = (text: string) => text.replace(/&(amp|lt|gt|quot|nbsp);/g, (_, name) => ENTITIES[name]!);
 
   // The binary contains no images, and HTML comments are meant for authors, so both are omitted.
-  const isOmitted = (t: MarkedToken) =>
-    (t.type === "paragraph" && t.tokens.every((part) => part.type === "image")) || (t.type === "html" && !withoutComments(t.text).trim());
+  const isOmitted = (token: MarkedToken) =>
+    (token.type === "paragraph" && token.tokens.every((part) => part.type === "image")) ||
+    (token.type === "html" && !withoutComments(token.text).trim());
   const withoutComments = (html: string) => html.replace(/<!--.*?-->/gs, "");
 </script>
 
 {#snippet renderTokens(list: Token[])}
-  {#each list as MarkedToken[] as t}{#if !isOmitted(t)}{@render renderToken(t)}{/if}{/each}
+  {#each list as MarkedToken[] as token}{#if !isOmitted(token)}{@render renderToken(token)}{/if}{/each}
 {/snippet}
 
 {#snippet anchor({ href, tokens }: Tokens.Link)}
-  {@const inside = manualLink(href, path)}
-  {#if inside}<a href={inside}>{@render renderTokens(tokens)}</a>
+  {@const manualUrl = manualLink(href, path)}
+  {#if manualUrl}<a href={manualUrl}>{@render renderTokens(tokens)}</a>
   {:else if /^https?:\/\//.test(href)}<a {href} target="_blank" rel="noreferrer">{@render renderTokens(tokens)}</a>
   {:else}<span title="In the source code: {href.replace(/^(\.\.\/)+/, '')}">{@render renderTokens(tokens)}</span>{/if}
 {/snippet}
@@ -44,39 +45,39 @@
   </tr>
 {/snippet}
 
-{#snippet renderToken(t: MarkedToken)}
-  {#if t.type === "text"}{#if t.tokens}{@render renderTokens(t.tokens)}{:else}{decoded(t.text)}{/if}
-  {:else if t.type === "codespan"}<code>{t.text}</code>
-  {:else if t.type === "paragraph"}<p>{@render renderTokens(t.tokens)}</p>
-  {:else if t.type === "link"}{@render anchor(t)}
-  {:else if t.type === "heading"}
+{#snippet renderToken(token: MarkedToken)}
+  {#if token.type === "text"}{#if token.tokens}{@render renderTokens(token.tokens)}{:else}{decodeEntities(token.text)}{/if}
+  {:else if token.type === "codespan"}<code>{token.text}</code>
+  {:else if token.type === "paragraph"}<p>{@render renderTokens(token.tokens)}</p>
+  {:else if token.type === "link"}{@render anchor(token)}
+  {:else if token.type === "heading"}
     <!-- Headings move down one level, because the view's title is the h1. -->
-    <svelte:element this={`h${Math.min(t.depth + 1, 6)}`} data-anchor={(t as Heading).anchor} tabindex="-1">
-      {@render renderTokens(t.tokens)}
+    <svelte:element this={`h${Math.min(token.depth + 1, 6)}`} data-anchor={(token as Heading).anchor} tabindex="-1">
+      {@render renderTokens(token.tokens)}
     </svelte:element>
-  {:else if t.type === "code"}<div class="code"><HorizontalScroll><pre>{t.text}</pre></HorizontalScroll></div>
-  {:else if t.type === "table"}
+  {:else if token.type === "code"}<div class="code"><HorizontalScroll><pre>{token.text}</pre></HorizontalScroll></div>
+  {:else if token.type === "table"}
     <div class="table">
       <HorizontalScroll>
         <table class="plain">
-          {#if t.header.some((cell) => cell.text)}<thead>{@render cells(t.header)}</thead>{/if}
+          {#if token.header.some((cell) => cell.text)}<thead>{@render cells(token.header)}</thead>{/if}
           <tbody>
-            {#each t.rows as row}{@render cells(row)}{/each}
+            {#each token.rows as row}{@render cells(row)}{/each}
           </tbody>
         </table>
       </HorizontalScroll>
     </div>
-  {:else if t.type === "list" && t.ordered}<ol start={t.start || 1}>{@render items(t)}</ol>
-  {:else if t.type === "list"}<ul>{@render items(t)}</ul>
-  {:else if t.type === "strong"}<strong>{@render renderTokens(t.tokens)}</strong>
-  {:else if t.type === "em"}<em>{@render renderTokens(t.tokens)}</em>
-  {:else if t.type === "del"}<del>{@render renderTokens(t.tokens)}</del>
-  {:else if t.type === "blockquote"}<blockquote>{@render renderTokens(t.tokens)}</blockquote>
-  {:else if t.type === "br"}<br />
-  {:else if t.type === "hr"}<hr />
-  {:else if t.type === "html"}{withoutComments(t.text)}
-  {:else if t.type === "escape" || t.type === "image"}{t.text}
-  {:else if t.type !== "space" && t.type !== "def"}{t.raw}{/if}
+  {:else if token.type === "list" && token.ordered}<ol start={token.start || 1}>{@render items(token)}</ol>
+  {:else if token.type === "list"}<ul>{@render items(token)}</ul>
+  {:else if token.type === "strong"}<strong>{@render renderTokens(token.tokens)}</strong>
+  {:else if token.type === "em"}<em>{@render renderTokens(token.tokens)}</em>
+  {:else if token.type === "del"}<del>{@render renderTokens(token.tokens)}</del>
+  {:else if token.type === "blockquote"}<blockquote>{@render renderTokens(token.tokens)}</blockquote>
+  {:else if token.type === "br"}<br />
+  {:else if token.type === "hr"}<hr />
+  {:else if token.type === "html"}{withoutComments(token.text)}
+  {:else if token.type === "escape" || token.type === "image"}{token.text}
+  {:else if token.type !== "space" && token.type !== "def"}{token.raw}{/if}
 {/snippet}
 
 <article data-page={path}>{@render renderTokens(tokens)}</article>

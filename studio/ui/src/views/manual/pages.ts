@@ -13,14 +13,14 @@ export interface Page {
 export type Heading = Tokens.Heading & { anchor?: string };
 
 // The pages are static files of the Studio, not part of the API.
-async function read(name: string): Promise<string> {
+async function fetchFile(name: string): Promise<string> {
   const response = await fetch(new URL(`manual/${name.split("/").map(encodeURIComponent).join("/")}`, document.baseURI));
   if (!response.ok) throw new Error(`The server returned status ${response.status} for ${name}.`);
   return response.text();
 }
 
 export async function loadContents(): Promise<Page[]> {
-  const list: { Path: string; Headings: string[] }[] = JSON.parse(await read("contents.json"));
+  const list: { Path: string; Headings: string[] }[] = JSON.parse(await fetchFile("contents.json"));
   return list.map(({ Path, Headings }) => {
     const anchors = headingAnchors(Headings);
     const [first, ...sections] = Headings.map((text, i) => ({ title: text.replaceAll("`", ""), anchor: anchors[i]! }));
@@ -29,7 +29,7 @@ export async function loadContents(): Promise<Page[]> {
 }
 
 export async function loadTokens({ path }: Page): Promise<Token[]> {
-  const tokens = Lexer.lex(await read(path));
+  const tokens = Lexer.lex(await fetchFile(path));
   const headings = tokens.filter((t): t is Heading => t.type === "heading");
   for (const [i, anchor] of headingAnchors(headings.map((h) => h.text)).entries()) headings[i]!.anchor = anchor;
   return tokens;
@@ -48,11 +48,14 @@ const GROUPS = [
 // with its matching headings.
 export function groupPages(pages: Page[], search: string) {
   const words = search.toLowerCase().split(/\s+/).filter(Boolean);
-  const has = (text: string) => words.every((word) => text.toLowerCase().includes(word));
-  const found = pages
-    .map((p) => ({ ...p, sections: words.length && !has(p.title) ? p.sections.filter((s) => has(`${p.title} ${s.title}`)) : [] }))
-    .filter((p) => has(p.title) || p.sections.length)
+  const matchesSearch = (text: string) => words.every((word) => text.toLowerCase().includes(word));
+  const matching = pages
+    .map((p) => ({
+      ...p,
+      sections: words.length && !matchesSearch(p.title) ? p.sections.filter((s) => matchesSearch(`${p.title} ${s.title}`)) : [],
+    }))
+    .filter((p) => matchesSearch(p.title) || p.sections.length)
     .sort((a, b) => a.title.localeCompare(b.title));
-  const groupOf = (p: Page) => GROUPS.find((g) => g.prefix && p.path.startsWith(g.prefix))?.title ?? "Reference";
-  return GROUPS.map((g) => ({ ...g, pages: found.filter((p) => groupOf(p) === g.title) })).filter((g) => g.pages.length);
+  const groupTitle = (p: Page) => GROUPS.find((g) => g.prefix && p.path.startsWith(g.prefix))?.title ?? "Reference";
+  return GROUPS.map((g) => ({ ...g, pages: matching.filter((p) => groupTitle(p) === g.title) })).filter((g) => g.pages.length);
 }

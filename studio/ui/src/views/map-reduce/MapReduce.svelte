@@ -10,22 +10,22 @@
   import ReduceTree from "./ReduceTree.svelte";
   import { loadTreePaths, type TreePath, type TreePaths } from "./tree-paths";
 
-  let found = $state.raw<TreePaths | null>(null); // the results that the user can choose from
-  let opened = $state.raw<TreePath | null>(null); // the path that the user has expanded
+  let results = $state.raw<TreePaths | null>(null); // the results that the user can choose from
+  let expandedPath = $state.raw<TreePath | null>(null); // the path that the user has expanded
   let failure = $state<unknown>(null);
 
-  const names = $derived((currentDatabase.stats?.Indexes ?? []).filter((i) => i.Type.includes("Reduce")).map((i) => i.Name));
-  const name = $derived(currentRoute.query.name || names[0] || "");
-  const document = $derived(currentRoute.query.docId ?? "");
+  const indexNames = $derived((currentDatabase.stats?.Indexes ?? []).filter((i) => i.Type.includes("Reduce")).map((i) => i.Name));
+  const name = $derived(currentRoute.query.name || indexNames[0] || "");
+  const documentId = $derived(currentRoute.query.docId ?? "");
   const through = $derived(currentRoute.query.through ?? "");
-  const key = $derived(currentRoute.query.key || found?.list[0]?.key || "");
-  const selected = $derived(found?.list.find((w) => w.key === key));
+  const key = $derived(currentRoute.query.key || results?.list[0]?.key || "");
+  const selected = $derived(results?.list.find((path) => path.key === key));
   // When a document is given, its paths are already included in the results.
-  const tree = $derived(document && !through && selected ? selected : opened);
+  const tree = $derived(documentId && !through && selected ? selected : expandedPath);
 
-  // read fetches tree paths and returns a function that aborts the request. The effects below call
-  // it again whenever the query changes.
-  function read(query: Record<string, string>, onResult: (response: TreePaths | null) => void) {
+  // fetchPaths fetches tree paths and returns a function that aborts the request. The effects below
+  // call it again whenever the query changes.
+  function fetchPaths(query: Record<string, string>, onResult: (response: TreePaths | null) => void) {
     const controller = new AbortController();
     loadTreePaths(currentRoute.database, query, controller.signal).then(
       (response) => {
@@ -38,13 +38,14 @@
   }
 
   $effect(() => {
-    if (name) return read({ name, docId: document }, (response) => (found = response));
+    if (name) return fetchPaths({ name, docId: documentId }, (response) => (results = response));
   });
   $effect(() => {
-    if (name && key && (!document || through)) return read({ name, key, through }, (response) => (opened = response?.list[0] ?? null));
+    if (name && key && (!documentId || through))
+      return fetchPaths({ name, key, through }, (response) => (expandedPath = response?.list[0] ?? null));
   });
 
-  const titleOf = (result: TreePath) =>
+  const formatKey = (result: TreePath) =>
     rawElements(result.key)
       .map((part) => abbreviate(part, 60))
       .join(", ") || "(empty key)";
@@ -61,14 +62,14 @@
   <div class="bar">
     {#if currentRoute.query.name}
       <IndexTabs />
-    {:else if names.length}
+    {:else if indexNames.length}
       <select
         class="input"
         aria-label="Index"
         value={name}
         onchange={(e) => setQuery({ name: e.currentTarget.value, key: "", through: "" })}
       >
-        {#each names as n (n)}<option>{n}</option>{/each}
+        {#each indexNames as n (n)}<option>{n}</option>{/each}
       </select>
     {/if}
     <input
@@ -76,7 +77,7 @@
       type="search"
       placeholder="Document ID"
       aria-label="Document"
-      value={document}
+      value={documentId}
       onchange={(e) => setQuery({ docId: e.currentTarget.value.trim(), key: "", through: "" })}
     />
   </div>
@@ -85,24 +86,24 @@
     <p class="none">
       No map-reduce indexes yet. Define one, or run a query with <code>group by</code>.
     </p>
-  {:else if found}
+  {:else if results}
     <div class="halves">
       <div class="results">
         <p class="soft small">
-          {#if document}
-            {found.list.length ? `${document} contributes to:` : `${document} doesn't contribute to any result.`}
+          {#if documentId}
+            {results.list.length ? `${documentId} contributes to:` : `${documentId} doesn't contribute to any result.`}
           {:else}
-            {pluralize(found.results, "result")} from {pluralize(found.documents, "document")}{found.list.length < found.results
-              ? `, first ${formatCount(found.list.length)} shown. Search for a document to see others`
+            {pluralize(results.results, "result")} from {pluralize(results.documents, "document")}{results.list.length < results.results
+              ? `, first ${formatCount(results.list.length)} shown. Search for a document to see others`
               : ""}
           {/if}
         </p>
         <ul>
-          {#each found.list as w (w.key)}
+          {#each results.list as path (path.key)}
             <li>
-              <button aria-current={w.key === key} onclick={() => setQuery({ key: w.key, through: "" })}>
-                <b>{titleOf(w)}</b>
-                <span class="soft small">{w.result ? describeValues(w) : "no result: reduce failed"}</span>
+              <button aria-current={path.key === key} onclick={() => setQuery({ key: path.key, through: "" })}>
+                <b>{formatKey(path)}</b>
+                <span class="soft small">{path.result ? describeValues(path) : "no result: reduce failed"}</span>
               </button>
             </li>
           {/each}
@@ -111,12 +112,12 @@
       <div class="way">
         {#if tree}
           {#if tree.nodes.length}
-            <ReduceTree {tree} {document} open={(number) => setQuery({ key, through: number })} />
+            <ReduceTree {tree} {documentId} open={(number) => setQuery({ key, through: number })} />
           {:else}
             <p class="none soft">This index only counts and sums, so it stores no map results.</p>
           {/if}
           {#if tree.row && !tree.nodes.length}
-            <p class="none">{document} produces {[...tree.row].map(([name, value]) => `${name} ${abbreviate(value, 60)}`).join(", ")}.</p>
+            <p class="none">{documentId} produces {[...tree.row].map(([name, value]) => `${name} ${abbreviate(value, 60)}`).join(", ")}.</p>
           {/if}
         {/if}
       </div>

@@ -8,7 +8,7 @@
   import { link } from "../../lib/router.svelte";
   import type { Node, TreePath } from "./tree-paths";
 
-  let { tree, document, open }: { tree: TreePath; document: string; open: (number: number) => void } = $props();
+  let { tree, documentId, open }: { tree: TreePath; documentId: string; open: (number: number) => void } = $props();
 
   const ROW_HEIGHT = 28; // in pixels
   const CAPTION_HEIGHT = 24;
@@ -16,23 +16,24 @@
   const COLUMN_GAP = 56;
 
   // The fields of the reduce key have the result's value in every row, so they are hidden.
-  const shared = $derived(
+  const keyFields = $derived(
     new Set(
       [...(tree.result ?? new Map())]
         .filter(([name, value]) => tree.nodes.every((n) => n.items.every((i) => i.values.get(name) === value)))
         .map(([name]) => name),
     ),
   );
-  const fieldsOf = (node: Node) => [...new Set(node.items.flatMap((i) => [...i.values.keys()]))].filter((name) => !shared.has(name));
+  const visibleFields = (node: Node) =>
+    [...new Set(node.items.flatMap((i) => [...i.values.keys()]))].filter((name) => !keyFields.has(name));
 
-  const heightOf = (node: Node) => HEADER_HEIGHT + node.items.length * ROW_HEIGHT;
+  const nodeHeight = (node: Node) => HEADER_HEIGHT + node.items.length * ROW_HEIGHT;
 
   // tops places each node next to the item that it produces, as far as the space above allows.
   const tops = $derived.by(() => {
     const list = [0];
     for (const node of tree.nodes.slice(0, -1)) {
       const next = tree.nodes[list.length]!;
-      list.push(Math.max(0, list.at(-1)! + HEADER_HEIGHT + (node.expanded + 0.5) * ROW_HEIGHT - heightOf(next) / 2));
+      list.push(Math.max(0, list.at(-1)! + HEADER_HEIGHT + (node.expanded + 0.5) * ROW_HEIGHT - nodeHeight(next) / 2));
     }
     return list;
   });
@@ -40,27 +41,27 @@
   function connectorPoints(i: number): string {
     const from = tops[i]! + HEADER_HEIGHT + tree.nodes[i]!.expanded * ROW_HEIGHT;
     const next = tops[i + 1]!;
-    return `0,${from} ${COLUMN_GAP},${next + CAPTION_HEIGHT} ${COLUMN_GAP},${next + heightOf(tree.nodes[i + 1]!)} 0,${from + ROW_HEIGHT}`;
+    return `0,${from} ${COLUMN_GAP},${next + CAPTION_HEIGHT} ${COLUMN_GAP},${next + nodeHeight(tree.nodes[i + 1]!)} 0,${from + ROW_HEIGHT}`;
   }
 
-  const titleOf = (node: Node) =>
+  const nodeTitle = (node: Node) =>
     node.level === 0 ? pluralize(node.items.length, "map result") : pluralize(node.items.length, "partial result");
-  const isOwn = (name: string) => name !== "" && name.toLowerCase() === document.toLowerCase();
+  const isSelectedDocument = (name: string) => name !== "" && name.toLowerCase() === documentId.toLowerCase();
 </script>
 
 <div class="tree">
   {#each tree.nodes as node, i (i)}
     <table style:margin-top="{tops[i]}px">
-      <caption>{titleOf(node)}</caption>
+      <caption>{nodeTitle(node)}</caption>
       <thead>
         <tr>
           <th>{node.level === 0 ? "Document" : "Combines"}</th>
-          {#each fieldsOf(node) as field (field)}<th class="number">{field}</th>{/each}
+          {#each visibleFields(node) as field (field)}<th class="number">{field}</th>{/each}
         </tr>
       </thead>
       <tbody>
         {#each node.items as item, k (item.number)}
-          <tr class:chosen={k === node.expanded || isOwn(item.document)}>
+          <tr class:chosen={k === node.expanded || isSelectedDocument(item.document)}>
             <td>
               {#if node.level > 0}
                 <button class="link" aria-expanded={k === node.expanded} onclick={() => open(item.number)}>
@@ -72,7 +73,7 @@
                 <span class="soft">#{formatCount(item.number)}</span>
               {/if}
             </td>
-            {#each fieldsOf(node) as field (field)}
+            {#each visibleFields(node) as field (field)}
               {@const value = item.values.get(field)}
               <td class:number={isNumber(value)}>{abbreviate(value, 40)}</td>
             {/each}
@@ -81,7 +82,7 @@
       </tbody>
     </table>
     {#if i + 1 < tree.nodes.length}
-      <svg width={COLUMN_GAP} height={Math.max(...tree.nodes.map((n, j) => tops[j]! + heightOf(n)))} aria-hidden="true">
+      <svg width={COLUMN_GAP} height={Math.max(...tree.nodes.map((n, j) => tops[j]! + nodeHeight(n)))} aria-hidden="true">
         <polygon points={connectorPoints(i)} />
       </svg>
     {/if}

@@ -1,7 +1,7 @@
 // Loads paths through the reduce tree, which leads from a reduce result down to the map results of
 // documents.
 
-import { databasePath as raw, send } from "../../lib/api";
+import { databasePath, send } from "../../lib/api";
 import { rawElements, isNested, rawProperties } from "../../lib/json";
 
 export interface Item {
@@ -31,11 +31,11 @@ export interface TreePaths {
   list: TreePath[];
 }
 
-const valuesOf = (text: string | undefined) => (isNested(text) ? rawProperties(text!) : null);
+const parseValues = (text: string | undefined) => (isNested(text) ? rawProperties(text!) : null);
 
 function parseNode(text: string): Node {
   const { Level, Chosen, Items } = JSON.parse(text);
-  const values = rawElements(rawProperties(text).get("Items")!).map((item) => valuesOf(rawProperties(item).get("Value")) ?? new Map());
+  const values = rawElements(rawProperties(text).get("Items")!).map((item) => parseValues(rawProperties(item).get("Value")) ?? new Map());
   return {
     level: Level,
     expanded: Chosen,
@@ -52,8 +52,8 @@ function parseTreePath(text: string): TreePath {
   const raw = rawProperties(text);
   return {
     key: raw.get("Key")!,
-    result: valuesOf(raw.get("Result")),
-    row: valuesOf(raw.get("Row")),
+    result: parseValues(raw.get("Result")),
+    row: parseValues(raw.get("Row")),
     nodes: rawElements(raw.get("Nodes")!).map(parseNode),
   };
 }
@@ -61,7 +61,7 @@ function parseTreePath(text: string): TreePath {
 // loadTreePaths fetches the paths of a document (docId), the path to one result (key, and
 // optionally through), or else the first results.
 export async function loadTreePaths(database: string, query: Record<string, string>, signal: AbortSignal): Promise<TreePaths> {
-  const response = rawProperties(await (await send("GET", raw(database, "indexes/map-reduce"), { query, signal })).text());
+  const response = rawProperties(await (await send("GET", databasePath(database, "indexes/map-reduce"), { query, signal })).text());
   return {
     results: Number(response.get("CountOfResults")),
     documents: Number(response.get("CountOfDocuments")),

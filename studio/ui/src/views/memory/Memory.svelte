@@ -10,7 +10,7 @@
     { name: "Process", color: "--accent" },
     { name: "Heap", color: "--journal" },
   ];
-  const PROCESSOR: Line[] = [
+  const CPU: Line[] = [
     { name: "This server", color: "--accent" },
     { name: "Machine", color: "--soft" },
   ];
@@ -60,9 +60,9 @@
   const SAMPLE_SECONDS = 1; // the minimum time between two samples
   const POLL_MS = 5000; // polling interval for the details
   const FILES_MAX = 10;
-  const MINUTES = [1, 5, 15, 30];
+  const RANGE_MINUTES = [1, 5, 15, 30];
 
-  const NAMES: Record<string, string> = {
+  const PART_LABELS: Record<string, string> = {
     HeapInUse: "Heap in use",
     HeapIdle: "Idle heap",
     Stacks: "Stacks",
@@ -79,8 +79,8 @@
   let failure = $state<unknown>(null);
 
   const minutes = $derived(Number(currentRoute.query.minutes) || 5);
-  const last = $derived(samples.at(-1));
-  const shown = $derived(samples.filter((m) => m.at >= (last?.at ?? 0) - minutes * 60));
+  const latest = $derived(samples.at(-1));
+  const visibleSamples = $derived(samples.filter((m) => m.at >= (latest?.at ?? 0) - minutes * 60));
 
   const toSample = (m: any, memory: any): Sample => ({
     at: parseTimestamp(m.Time) / 1000,
@@ -103,7 +103,7 @@
       (e) => (failure = e),
     );
     const feed = openFeed("admin/stats/live", {
-      message(payload) {
+      onMessage(payload) {
         parts = payload.Memory.Parts;
         const sample = toSample({ Time: payload.Time, ...payload.Runtime, ...payload.Processor }, payload.Memory);
         if (sample.at - (samples.at(-1)?.at ?? 0) >= SAMPLE_SECONDS)
@@ -131,58 +131,66 @@
     };
   });
 
-  const percent = (share: number | null | undefined) =>
-    share == null ? "–" : `${(share * 100).toFixed(share > 0 && share < 0.1 ? 1 : 0)}%`;
+  const formatPercent = (fraction: number | null | undefined) =>
+    fraction == null ? "–" : `${(fraction * 100).toFixed(fraction > 0 && fraction < 0.1 ? 1 : 0)}%`;
 
   // rates returns the growth per second of a cumulative value, from each sample to the next.
   const rates = (total: (m: Sample) => number) =>
-    shown.map((m, i) => (i === 0 ? null : Math.max(0, total(m) - total(shown[i - 1]!)) / (m.at - shown[i - 1]!.at)));
+    visibleSamples.map((m, i) =>
+      i === 0 ? null : Math.max(0, total(m) - total(visibleSamples[i - 1]!)) / (m.at - visibleSamples[i - 1]!.at),
+    );
 
   const charts = $derived<ChartCard[]>([
-    { title: "Memory", lines: MEMORY, values: [shown.map((m) => m.resident), shown.map((m) => m.heap)], axis: formatBytes, binary: true },
-    { title: "CPU", lines: PROCESSOR, values: [shown.map((m) => m.process), shown.map((m) => m.machine)], axis: percent },
-    { title: "Goroutines", lines: GOROUTINES, values: [shown.map((m) => m.goroutines)], axis: formatCount },
+    {
+      title: "Memory",
+      lines: MEMORY,
+      values: [visibleSamples.map((m) => m.resident), visibleSamples.map((m) => m.heap)],
+      axis: formatBytes,
+      binary: true,
+    },
+    { title: "CPU", lines: CPU, values: [visibleSamples.map((m) => m.process), visibleSamples.map((m) => m.machine)], axis: formatPercent },
+    { title: "Goroutines", lines: GOROUTINES, values: [visibleSamples.map((m) => m.goroutines)], axis: formatCount },
     { title: "Garbage collection", lines: PAUSES, values: [rates((m) => m.paused)], axis: (v) => (v === 0 ? "0" : formatDuration(v)) },
   ]);
 
   // the oldest sample of the last minute
-  const minuteAgo = $derived(samples.find((m) => m.at >= (last?.at ?? 0) - 60));
-  const stats = $derived(
-    last && minuteAgo
+  const sampleMinuteAgo = $derived(samples.find((m) => m.at >= (latest?.at ?? 0) - 60));
+  const metrics = $derived(
+    latest && sampleMinuteAgo
       ? [
           {
             name: "Server memory",
-            value: formatBytes(last.resident),
+            value: formatBytes(latest.resident),
             note: details?.Limit.Bytes ? `of ${formatBytes(details.Limit.Bytes)}` : "",
           },
-          { name: "Available memory", value: formatBytes(last.available) },
-          { name: "CPU", value: percent(last.process) },
-          { name: "Goroutines", value: formatCount(last.goroutines) },
+          { name: "Available memory", value: formatBytes(latest.available) },
+          { name: "CPU", value: formatPercent(latest.process) },
+          { name: "Goroutines", value: formatCount(latest.goroutines) },
           {
             name: "Garbage collections",
-            value: formatCount(Math.max(0, last.collections - minuteAgo.collections)),
-            note: `last minute, ${formatDuration(Math.max(0, last.paused - minuteAgo.paused))} paused`,
+            value: formatCount(Math.max(0, latest.collections - sampleMinuteAgo.collections)),
+            note: `last minute, ${formatDuration(Math.max(0, latest.paused - sampleMinuteAgo.paused))} paused`,
           },
         ]
       : [],
   );
   const files = $derived([...(details?.DataFiles ?? [])].sort((a, b) => b.Resident - a.Resident).slice(0, FILES_MAX));
-  const retaining = $derived((details?.Databases ?? []).filter((d) => d.PagesHeld > 0));
+  const databasesRetainingPages = $derived((details?.Databases ?? []).filter((d) => d.PagesHeld > 0));
 </script>
 
 <div class="view">
   <div class="bar">
     <select class="input" aria-label="Time" value={minutes} onchange={(e) => setQuery({ minutes: e.currentTarget.value })}>
-      {#each MINUTES as m (m)}<option value={m}>Last {m === 1 ? "minute" : `${m} minutes`}</option>{/each}
+      {#each RANGE_MINUTES as m (m)}<option value={m}>Last {m === 1 ? "minute" : `${m} minutes`}</option>{/each}
     </select>
     {#if details && details.Severity !== "normal"}<span class="tag bad">Memory is {details.Severity}</span>{/if}
   </div>
   {#if failure}<ErrorMessage error={failure} />{/if}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
   <div class="body" role="region" aria-label="Memory" tabindex="0">
-    {#if last}
-      <KeyMetrics metrics={stats} />
-      <Charts times={shown.map((m) => m.at)} {charts} />
+    {#if latest}
+      <KeyMetrics {metrics} />
+      <Charts times={visibleSamples.map((m) => m.at)} {charts} />
     {/if}
     <div class="cards">
       <section class="card">
@@ -194,9 +202,9 @@
               {#each [...parts].sort((a, b) => b.Bytes - a.Bytes) as part (part.Name)}
                 {#if part.Bytes > 0}
                   <tr>
-                    <td>{NAMES[part.Name] ?? part.Name}</td>
+                    <td>{PART_LABELS[part.Name] ?? part.Name}</td>
                     <td class="number">{formatBytes(part.Bytes)}</td>
-                    <td class="share"><i style:width="{Math.min(100, (100 * part.Bytes) / (last?.resident || 1))}%"></i></td>
+                    <td class="share"><i style:width="{Math.min(100, (100 * part.Bytes) / (latest?.resident || 1))}%"></i></td>
                   </tr>
                 {/if}
               {/each}
@@ -223,14 +231,14 @@
           </HorizontalScroll>
         </section>
       {/if}
-      {#if retaining.length}
+      {#if databasesRetainingPages.length}
         <section class="card">
           <h2>Database pages</h2>
           <HorizontalScroll>
             <table class="plain">
               <thead><tr><th>Database</th><th class="number">Retained</th><th class="number">Unflushed</th></tr></thead>
               <tbody>
-                {#each retaining as d (d.Name)}
+                {#each databasesRetainingPages as d (d.Name)}
                   <tr>
                     <td>{d.Name}</td><td class="number">{formatBytes(d.PagesHeld)}</td><td class="number">
                       {formatBytes(d.PagesUnflushed)}

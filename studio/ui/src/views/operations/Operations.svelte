@@ -5,7 +5,7 @@
 <script lang="ts">
   import OperationStatus from "../../components/OperationStatus.svelte";
   import { formatCount, pluralize } from "../../lib/format";
-  import { watchOperations, operations, type Operation as OperationInfo } from "../../lib/notifications.svelte";
+  import { watchOperations, operations, type Operation } from "../../lib/notifications.svelte";
   import { operationTitle } from "../../lib/operations";
   import { currentRoute, setQuery } from "../../lib/router.svelte";
   import { session } from "../../lib/session.svelte";
@@ -23,9 +23,11 @@
   ];
 
   const state = $derived(currentRoute.query.state ?? "");
-  const words = $derived((currentRoute.query.filter ?? "").toLowerCase());
-  const found = $derived(operations.list.filter((o) => `${operationTitle(o)} ${o.Description}`.toLowerCase().includes(words)));
-  const shown = $derived(found.filter((o) => state === "" || o.State.Status === state));
+  const filter = $derived((currentRoute.query.filter ?? "").toLowerCase());
+  const matching = $derived(
+    operations.list.filter((operation) => `${operationTitle(operation)} ${operation.Description}`.toLowerCase().includes(filter)),
+  );
+  const visible = $derived(matching.filter((operation) => state === "" || operation.State.Status === state));
 
   $effect(() => {
     const { database } = currentRoute;
@@ -33,15 +35,15 @@
     return () => clearInterval(timer);
   });
 
-  const reportOf = (o: OperationInfo) => o.State.Result ?? o.State.Progress;
-  const keyOf = (o: OperationInfo) => `${o.database}/${o.Id}`;
+  const operationReport = (operation: Operation) => operation.State.Result ?? operation.State.Progress;
+  const operationKey = (operation: Operation) => `${operation.database}/${operation.Id}`;
 </script>
 
 <div class="view">
   <div class="bar">
     <div class="states" role="group" aria-label="State">
       {#each states as s (s.name)}
-        {@const n = s.name ? found.filter((o) => o.State.Status === s.name).length : found.length}
+        {@const n = s.name ? matching.filter((operation) => operation.State.Status === s.name).length : matching.length}
         <button class="button bare" aria-pressed={s.name === state} onclick={() => setQuery({ state: s.name })}>
           {s.title} <span class="soft">{formatCount(n)}</span>
         </button>
@@ -57,20 +59,17 @@
     />
   </div>
   <div class="body">
-    {#each shown.slice(0, VISIBLE_MAX) as o (keyOf(o))}
+    {#each visible.slice(0, VISIBLE_MAX) as operation (operationKey(operation))}
       <div class="card">
-        <OperationStatus operation={o} />
-        {#if reportOf(o)}
+        <OperationStatus {operation} />
+        {#if operationReport(operation)}
           <details
-            open={currentRoute.query.open === keyOf(o)}
-            ontoggle={(event) => event.currentTarget.open && setQuery({ open: keyOf(o) })}
+            open={currentRoute.query.open === operationKey(operation)}
+            ontoggle={(event) => event.currentTarget.open && setQuery({ open: operationKey(operation) })}
           >
             <summary>Details</summary>
-            {#if reportOf(o).Items}<TransferReportView report={reportOf(o)} />{:else}<pre class="mono">{JSON.stringify(
-                  reportOf(o),
-                  null,
-                  2,
-                )}</pre>{/if}
+            {#if operationReport(operation).Items}<TransferReportView report={operationReport(operation)} />{:else}<pre
+                class="mono">{JSON.stringify(operationReport(operation), null, 2)}</pre>{/if}
           </details>
         {/if}
       </div>
@@ -81,7 +80,7 @@
           : "No operations in the last hour. Patches, imports, exports and compactions appear here."}
       </p>
     {/each}
-    {#if shown.length > VISIBLE_MAX}<p class="soft">And {pluralize(shown.length - VISIBLE_MAX, "older operation")}.</p>{/if}
+    {#if visible.length > VISIBLE_MAX}<p class="soft">And {pluralize(visible.length - VISIBLE_MAX, "older operation")}.</p>{/if}
   </div>
 </div>
 

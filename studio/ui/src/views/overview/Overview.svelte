@@ -39,7 +39,7 @@
   let progress = $state.raw<{ CountOfDocuments: number; LastEtag: number; Indexed: number; WritesQueued: number; Indexes: Index[] } | null>(
     null,
   );
-  let node = $state.raw<any>(null);
+  let serverStats = $state.raw<any>(null);
   let hints = $state.raw<{ Title: string; Message: string }[]>([]);
   let failure = $state<unknown>(null);
 
@@ -48,7 +48,7 @@
   $effect(() => {
     const db = currentRoute.database;
     const controller = new AbortController();
-    const databaseFeed = openFeed(databasePath(db, "stats/live"), { message: (payload) => (progress = payload) });
+    const databaseFeed = openFeed(databasePath(db, "stats/live"), { onMessage: (payload) => (progress = payload) });
     function addSample(time: number, size: number | undefined, requests = { PerSecond: 0, FailedPerSecond: 0 }) {
       if (!progress || size === undefined) return;
       const sample = {
@@ -64,8 +64,8 @@
     // This feed sends a message twice per second even when idle, so it serves as the clock.
     const clockFeed = isOperator
       ? openFeed("admin/stats/live", {
-          message(payload) {
-            node = payload;
+          onMessage(payload) {
+            serverStats = payload;
             addSample(
               parseTimestamp(payload.Time),
               payload.Databases.find((d: any) => d.Name.toLowerCase() === db.toLowerCase())?.Size,
@@ -101,46 +101,46 @@
     return { close: () => clearInterval(timer) };
   }
 
-  const rate = (v: number) => (v > 0 && v < 10 ? v.toFixed(1) : formatCount(Math.round(v)));
+  const formatRate = (v: number) => (v > 0 && v < 10 ? v.toFixed(1) : formatCount(Math.round(v)));
   const charts = $derived<ChartCard[]>([
     {
       title: "Requests per second (server-wide)",
       lines: REQUESTS,
       values: [samples.map((m) => m.requests), samples.map((m) => m.failed)],
-      axis: rate,
+      axis: formatRate,
     },
-    { title: "Writes per second", link: link("io"), lines: WRITES, values: [ratesPerSecond(samples, (m) => m.etag)], axis: rate },
+    { title: "Writes per second", link: link("io"), lines: WRITES, values: [ratesPerSecond(samples, (m) => m.etag)], axis: formatRate },
     {
       title: "Documents indexed per second",
       link: link("indexes"),
       lines: INDEXING,
       values: [ratesPerSecond(samples, (m) => m.indexed)],
-      axis: rate,
+      axis: formatRate,
     },
     { title: "Size on disk", link: link("storage"), lines: SIZES, values: [samples.map((m) => m.size)], axis: formatBytes, binary: true },
   ]);
-  const waiting = $derived((progress?.Indexes ?? []).reduce((total, i) => total + i.Waiting, 0));
-  const stale = $derived((progress?.Indexes ?? []).filter((i) => i.Stale).length);
-  const stats = $derived(
-    progress && (node || !isOperator)
+  const documentsToIndex = $derived((progress?.Indexes ?? []).reduce((total, i) => total + i.Waiting, 0));
+  const staleCount = $derived((progress?.Indexes ?? []).filter((i) => i.Stale).length);
+  const metrics = $derived(
+    progress && (serverStats || !isOperator)
       ? [
           { name: "Documents", value: formatCount(progress.CountOfDocuments) },
           {
             name: "Indexes",
             value: formatCount(progress.Indexes.length),
-            note: stale ? `${stale} stale, ${pluralize(waiting, "document")} to index` : "",
+            note: staleCount ? `${staleCount} stale, ${pluralize(documentsToIndex, "document")} to index` : "",
             warn: true,
           },
           { name: "Pending writes", value: formatCount(progress.WritesQueued) },
           ...(isOperator ? ["P50", "P99"] : []).map((p) => ({
             name: `${p.toLowerCase()} latency`,
-            value: node.Requests[p] ? formatDuration(node.Requests[p]) : "–",
+            value: serverStats.Requests[p] ? formatDuration(serverStats.Requests[p]) : "–",
           })),
         ]
       : [],
   );
   const backup = $derived(findDatabase(currentRoute.database)?.Backup);
-  const failed = $derived((progress?.Indexes ?? []).filter((i) => i.Failure || i.Errors));
+  const failedIndexes = $derived((progress?.Indexes ?? []).filter((i) => i.Failure || i.Errors));
 </script>
 
 <div class="view">
@@ -156,14 +156,14 @@
     {#each hints as hint (hint.Message)}
       <p class="hint warn"><b>{hint.Title}.</b> {hint.Message} <a href={link("io")}>View disk I/O</a></p>
     {/each}
-    {#each failed as index (index.Name)}
+    {#each failedIndexes as index (index.Name)}
       <p class="hint bad">
         {#if index.Failure}{index.Failure}{:else}<b>{index.Name}</b> failed to index {pluralize(index.Errors, "document")}.{/if}
         <a href={link("index-errors", { name: index.Name })}>View errors</a>
       </p>
     {/each}
-    {#if stats.length > 0}
-      <KeyMetrics metrics={stats} />
+    {#if metrics.length > 0}
+      <KeyMetrics {metrics} />
     {/if}
     <Charts times={samples.map((m) => m.at)} charts={charts.filter((c) => isOperator || c.lines !== REQUESTS)} height={190} />
   </div>

@@ -2,7 +2,7 @@
 
 import { get, databasePath } from "../../lib/api";
 import { parseTimestamp } from "../../lib/format";
-import { trafficHistory, type TrafficHistory } from "../../lib/traffic";
+import { loadTrafficHistory, type TrafficHistory } from "../../lib/traffic";
 
 // Sample holds the metrics of a database at one point in time.
 export interface Sample {
@@ -20,23 +20,25 @@ const HISTORY_STEP_SECONDS = 5; // the time between two samples in the server's 
 const RATE_WINDOW_SECONDS = 2;
 
 // appendSamples appends newer samples, and drops the samples that are too old.
-export function appendSamples(before: Sample[], newer: Sample[]): Sample[] {
-  const all = [...before.filter((m) => m.at < (newer[0]?.at ?? Infinity)), ...newer];
-  return all.filter((m) => m.at >= all.at(-1)!.at - HISTORY_SECONDS);
+export function appendSamples(older: Sample[], newer: Sample[]): Sample[] {
+  const all = [...older.filter((sample) => sample.at < (newer[0]?.at ?? Infinity)), ...newer];
+  return all.filter((sample) => sample.at >= all.at(-1)!.at - HISTORY_SECONDS);
 }
 
 // requestRates returns a function that gives the requests per second just before a time. It counts
-// only requests with a status of at least statusFrom.
-function requestRates(traffic: TrafficHistory | null, statusFrom: number): (at: number) => number | null {
+// only requests with a status of at least minStatus.
+function requestRates(traffic: TrafficHistory | null, minStatus: number): (at: number) => number | null {
   if (!traffic) return () => null;
   const counts = new Map<number, number>();
   for (const { Time, ResponseStatusCode, Count } of traffic.Results) {
     const second = Date.parse(Time) / 1000;
-    if (ResponseStatusCode >= statusFrom) counts.set(second, (counts.get(second) ?? 0) + Count);
+    if (ResponseStatusCode >= minStatus) counts.set(second, (counts.get(second) ?? 0) + Count);
   }
-  const known = Date.parse(traffic.From) / 1000;
+  const historyStart = Date.parse(traffic.From) / 1000;
   return (at) => {
-    const seconds = Array.from({ length: HISTORY_STEP_SECONDS }, (_, i) => Math.floor(at) - 1 - i).filter((second) => second >= known);
+    const seconds = Array.from({ length: HISTORY_STEP_SECONDS }, (_, i) => Math.floor(at) - 1 - i).filter(
+      (second) => second >= historyStart,
+    );
     return seconds.length ? seconds.reduce((sum, second) => sum + (counts.get(second) ?? 0), 0) / seconds.length : null;
   };
 }
@@ -47,7 +49,7 @@ export async function loadHistory(database: string, withRequests: boolean, signa
     get<{ Results: { Time: string; LastEtag: number; Indexed: number; Size: number }[] }>(databasePath(database, "stats/history"), {
       signal,
     }),
-    withRequests ? trafficHistory({}, signal) : null,
+    withRequests ? loadTrafficHistory({}, signal) : null,
   ]);
   const [requests, failed] = [requestRates(traffic, 0), requestRates(traffic, 500)];
   return Results.map(({ Time, LastEtag, Indexed, Size }) => {
@@ -57,10 +59,10 @@ export async function loadHistory(database: string, withRequests: boolean, signa
 }
 
 // ratesPerSecond returns the growth per second of a cumulative value at each sample.
-export function ratesPerSecond(samples: Sample[], total: (m: Sample) => number): (number | null)[] {
+export function ratesPerSecond(samples: Sample[], total: (sample: Sample) => number): (number | null)[] {
   let from = 0;
-  return samples.map((m, i) => {
-    while (from + 1 < i && m.at - samples[from + 1]!.at >= RATE_WINDOW_SECONDS) from++;
-    return i === 0 ? null : Math.max(0, total(m) - total(samples[from]!)) / (m.at - samples[from]!.at);
+  return samples.map((sample, i) => {
+    while (from + 1 < i && sample.at - samples[from + 1]!.at >= RATE_WINDOW_SECONDS) from++;
+    return i === 0 ? null : Math.max(0, total(sample) - total(samples[from]!)) / (sample.at - samples[from]!.at);
   });
 }

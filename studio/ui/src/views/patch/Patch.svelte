@@ -38,13 +38,13 @@
   let confirming = $state.raw<PatchTest | null>(null);
   let controller: AbortController | undefined;
 
-  const running = $derived(
+  const runningOperation = $derived(
     operations.list.find((o) => o.database === currentRoute.database && String(o.Id) === currentRoute.query.operation),
   );
 
   // runTest tests the patch on one document. It also runs before patching all documents, because a
   // script that fails here would fail partway through.
-  async function runTest(on: string): Promise<PatchTest | null> {
+  async function runTest(documentId: string): Promise<PatchTest | null> {
     controller?.abort();
     const { signal } = (controller = new AbortController());
     busy = true;
@@ -52,7 +52,7 @@
     setQuery({ q: text, p: parameters, id });
     const testedText = text;
     try {
-      return await testPatch(currentRoute.database, testedText, parameters, on, signal);
+      return await testPatch(currentRoute.database, testedText, parameters, documentId, signal);
     } catch (e) {
       if (isAborted(e)) return null;
       if (!(e instanceof ApiError)) showParameters = true;
@@ -107,10 +107,10 @@
   />
   {#if failure}<ErrorMessage error={failure.error} />{/if}
   <Hints hints={testResult?.hints ?? []} {fix} />
-  {#if running}<div class="running"><OperationStatus operation={running} /></div>{/if}
+  {#if runningOperation}<div class="running"><OperationStatus operation={runningOperation} /></div>{/if}
   {#if testResult}
     <PatchTestResult result={testResult} />
-  {:else if !failure && !running}
+  {:else if !failure && !runningOperation}
     <p class="hint soft">Test previews the patch on one document without saving anything.</p>
   {/if}
 </div>

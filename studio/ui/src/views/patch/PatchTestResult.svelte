@@ -30,11 +30,11 @@
     <div class="documents">
       {#key result}<DiffView before={result.before} value={result.after || result.before} labels={["Before", "After"]} />{/key}
     </div>
-    {#if result.printed.length + result.actions.length}
+    {#if result.output.length + result.actions.length}
       <div class="more">
-        {#if result.printed.length}
+        {#if result.output.length}
           <h2>Output</h2>
-          <pre class="mono">{result.printed.join("\n")}</pre>
+          <pre class="mono">{result.output.join("\n")}</pre>
         {/if}
         {#if result.actions.length}
           <h2>Other changes</h2>

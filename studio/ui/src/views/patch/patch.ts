@@ -18,13 +18,13 @@ export interface PatchTest {
   status: "" | "Patched" | "NotModified" | "DocumentDoesNotExist";
   before: string; // the document's JSON, or "" if it does not exist
   after: string;
-  printed: string[];
+  output: string[];
   actions: Action[]; // the script's writes other than to the tested document
 }
 
 const WAIT_MS = 15_000; // how long to wait for stale indexes
 
-const orEmpty = (value: string | undefined) => (value === undefined || value === "null" ? "{}" : value);
+const orEmptyObject = (value: string | undefined) => (value === undefined || value === "null" ? "{}" : value);
 
 // testPatch runs the patch on document id, or on the first match if id is empty. Nothing is saved.
 export async function testPatch(database: string, text: string, parameters: string, id: string, signal?: AbortSignal): Promise<PatchTest> {
@@ -36,18 +36,18 @@ export async function testPatch(database: string, text: string, parameters: stri
     signal,
   });
   const payload = rawProperties(await response.text());
-  const patched = rawProperties(orEmpty(payload.get("Patched")));
-  const debug = rawProperties(orEmpty(patched.get("Debug")));
-  const document = (name: string) => (orEmpty(patched.get(name)) === "{}" ? "" : formatJson(patched.get(name)!));
+  const patched = rawProperties(orEmptyObject(payload.get("Patched")));
+  const debug = rawProperties(orEmptyObject(patched.get("Debug")));
+  const formatDocument = (name: string) => (orEmptyObject(patched.get(name)) === "{}" ? "" : formatJson(patched.get(name)!));
   return {
     total: Number(payload.get("TotalResults")),
     isStale: payload.get("IsStale") === "true",
     hints: JSON.parse(payload.get("Hints") ?? "[]"),
     id: JSON.parse(payload.get("Id")!) ?? "",
     status: displayValue(patched.get("Status")) as PatchTest["status"],
-    before: document("OriginalDocument"),
-    after: document("ModifiedDocument"),
-    printed: rawElements(debug.get("Info") ?? "[]").map(displayValue),
+    before: formatDocument("OriginalDocument"),
+    after: formatDocument("ModifiedDocument"),
+    output: rawElements(debug.get("Info") ?? "[]").map(displayValue),
     actions: rawElements(debug.get("Actions") ?? "[]").map((text) => {
       const action = rawProperties(text);
       return { name: displayValue(action.get("Name")), arguments: rawElements(action.get("Arguments")!) };

@@ -13,37 +13,39 @@
 
   let language = $state(loadPreference("code.language", "node"));
 
-  const { all, failure } = $derived.by(() => {
+  const { allSnippets, failure } = $derived.by(() => {
     try {
-      return { all: snippets(defaultTarget(), text.trim(), parameters), failure: "" };
+      return { allSnippets: snippets(defaultTarget(), text.trim(), parameters), failure: "" };
     } catch (e) {
-      return { all: [], failure: errorMessage(e) };
+      return { allSnippets: [], failure: errorMessage(e) };
     }
   });
-  const shown = $derived(all.find((s) => s.key === language) ?? all[0]);
+  const selected = $derived(allSnippets.find((s) => s.key === language) ?? allSnippets[0]);
 </script>
 
 <Dialog title="Query as code" width={780} {close}>
-  {#if shown}
+  {#if selected}
     <div role="tablist" aria-label="Languages">
-      {#each all as { key, title } (key)}
+      {#each allSnippets as { key, title } (key)}
         <button
           type="button"
           role="tab"
-          aria-selected={key === shown.key}
+          aria-selected={key === selected.key}
           onclick={() => savePreference("code.language", (language = key))}
         >
           {title}
         </button>
       {/each}
     </div>
-    <div role="tabpanel" tabindex="0" aria-label={shown.title}><pre>{shown.text}</pre></div>
-    <p class="soft small">Requires: {shown.needs}</p>
+    <div role="tabpanel" tabindex="0" aria-label={selected.title}><pre>{selected.text}</pre></div>
+    <p class="soft small">Requires: {selected.needs}</p>
   {:else}
     <p class="bad" role="alert">{failure}</p>
   {/if}
   {#snippet actions()}
-    <button type="button" class="button main" disabled={!shown} onclick={() => copy(shown!.text)}><Copy size={14} /> Copy code</button>
+    <button type="button" class="button main" disabled={!selected} onclick={() => copy(selected!.text)}>
+      <Copy size={14} /> Copy code
+    </button>
   {/snippet}
 </Dialog>
 

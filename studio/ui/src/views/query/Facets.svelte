@@ -20,14 +20,18 @@
 <div class="facets">
   {#each facets as facet (facet.Name)}
     {@const max = Math.max(1, ...facet.Values.map((v) => v.Count))}
-    {@const used = aggregations.filter((f) => facet.Values.some((v) => v[f] !== null && v[f] !== undefined))}
+    {@const usedAggregations = aggregations.filter((aggregation) =>
+      facet.Values.some((v) => v[aggregation] !== null && v[aggregation] !== undefined),
+    )}
     <section class="card">
       <h3>{facet.Name}</h3>
       <table class="plain">
         <thead>
           <tr>
             <th>Value</th><th class="number">Documents</th><th class="share"><span class="hidden-text">Share</span></th>
-            {#each used as f (f)}<th class="number">{f}{facet.Values[0]?.Name ? ` of ${facet.Values[0].Name}` : ""}</th>{/each}
+            {#each usedAggregations as aggregation (aggregation)}<th class="number">
+                {aggregation}{facet.Values[0]?.Name ? ` of ${facet.Values[0].Name}` : ""}
+              </th>{/each}
           </tr>
         </thead>
         <tbody>
@@ -36,7 +40,7 @@
               <td>{v.Range}</td>
               <td class="number">{formatCount(v.Count)}</td>
               <td class="share"><i style:width="{(100 * v.Count) / max}%"></i></td>
-              {#each used as f (f)}<td class="number">{v[f]}</td>{/each}
+              {#each usedAggregations as aggregation (aggregation)}<td class="number">{v[aggregation]}</td>{/each}
             </tr>
           {/each}
         </tbody>

@@ -7,13 +7,13 @@
 
   let { graphs }: { graphs: Graph[] } = $props();
 
-  const ITEMS_MAX = 20; // the most charts to draw
+  const CHARTS_MAX = 20; // the maximum number of charts to draw
 </script>
 
 <div class="graphs">
-  {#if graphs.length > ITEMS_MAX}<p class="soft small">First {ITEMS_MAX} of {formatCount(graphs.length)} time series</p>{/if}
+  {#if graphs.length > CHARTS_MAX}<p class="soft small">First {CHARTS_MAX} of {formatCount(graphs.length)} time series</p>{/if}
   <div class="cards">
-    {#each graphs.slice(0, ITEMS_MAX) as { row, id, column, lines, data }, i (i)}
+    {#each graphs.slice(0, CHARTS_MAX) as { row, id, column, lines, data }, i (i)}
       <section class="card">
         <h2>
           {#if id}<a href={link("document", { id })}>{id}</a>{:else}Row {row}{/if}

@@ -7,12 +7,14 @@
 
   let { highlightings }: { highlightings: Record<string, Record<string, string[]>> } = $props();
 
-  const MARK = /<b[^>]*>([\s\S]*?)<\/b>/g;
+  const HIGHLIGHT = /<b[^>]*>([\s\S]*?)<\/b>/g;
 
-  // pieces splits a fragment at its highlights. The pieces at odd indexes are the matches.
-  const pieces = (fragment: string) => fragment.split(MARK);
+  // splitFragment splits a fragment at its highlights. The pieces at odd indexes are the matches.
+  const splitFragment = (fragment: string) => fragment.split(HIGHLIGHT);
   const rows = $derived(
-    Object.entries(highlightings).flatMap(([field, found]) => Object.entries(found).map(([id, texts]) => ({ field, id, texts }))),
+    Object.entries(highlightings).flatMap(([field, fragmentsById]) =>
+      Object.entries(fragmentsById).map(([id, texts]) => ({ field, id, texts })),
+    ),
   );
 </script>
 
@@ -26,7 +28,7 @@
         <td>
           {#each row.texts as text, t (t)}
             <p>
-              {#each pieces(text) as piece, i (i)}{#if i % 2}<mark>{piece}</mark>{:else}{piece}{/if}{/each}
+              {#each splitFragment(text) as piece, i (i)}{#if i % 2}<mark>{piece}</mark>{:else}{piece}{/if}{/each}
             </p>
           {/each}
         </td>

@@ -24,36 +24,36 @@
   import Hints from "./Hints.svelte";
   import { findLocations } from "./locations";
   import ResultTable from "./ResultTable.svelte";
-  import { isIndex, QueryRun, shortName } from "./run.svelte";
+  import { isIndex, QueryRun, shortIndexName } from "./run.svelte";
   import Samples from "./Samples.svelte";
   import { findGraphs } from "./series";
   import Timings from "./Timings.svelte";
 
-  const last = currentRoute.query.q === undefined ? recentQueries("queries", currentRoute.database)[0] : undefined;
-  let text = $state(currentRoute.query.q ?? last?.text ?? "");
-  let parameters = $state(currentRoute.query.p ?? last?.parameters ?? ""); // JSON text
+  const lastQuery = currentRoute.query.q === undefined ? recentQueries("queries", currentRoute.database)[0] : undefined;
+  let text = $state(currentRoute.query.q ?? lastQuery?.text ?? "");
+  let parameters = $state(currentRoute.query.p ?? lastQuery?.parameters ?? ""); // JSON text
   // the editor for parameters is visible
-  let showParameters = $state(currentRoute.query.p !== undefined || !!last?.parameters);
+  let showParameters = $state(currentRoute.query.p !== undefined || !!lastQuery?.parameters);
   let showCode = $state(false); // the dialog with the query as code is open
   let columnFilter = $state(""); // limits the table to matching columns
   let showHistory = $state(false); // the dialog with saved and recent queries is open
   let run = $state.raw<QueryRun | null>(null);
   let lastRunKey = ""; // identifies the query in the URL, once it has been run
-  const key = (q: string, p: string, explain: boolean) => `${explain}\n${q}\n${p}`;
+  const runKey = (q: string, p: string, explain: boolean) => `${explain}\n${q}\n${p}`;
 
-  function start(explain = false) {
+  function runQuery(explain = false) {
     if (!text.trim()) return;
     run?.cancel();
     if (run?.text !== text) columnFilter = "";
     run = new QueryRun(currentRoute.database, text, parameters, explain);
     recordRecent("queries", currentRoute.database, text, parameters);
-    lastRunKey = key(text, parameters, explain);
+    lastRunKey = runKey(text, parameters, explain);
     setQuery({ q: text, p: parameters, explain });
   }
 
   function runText(query: string, values = "") {
     [text, parameters] = [query, values];
-    start();
+    runQuery();
   }
 
   function fix(hint: Hint) {
@@ -62,7 +62,7 @@
   }
 
   // the editor handles this shortcut itself while it has the focus
-  $effect(() => registerShortcuts({ keys: "mod+Enter", description: "Run the query", run: () => start() }));
+  $effect(() => registerShortcuts({ keys: "mod+Enter", description: "Run the query", run: () => runQuery() }));
 
   const SLOW_NOTICE_MS = 700; // most queries have finished by then
   const slowNoticeDelay = () => new Promise((resolve) => setTimeout(resolve, SLOW_NOTICE_MS));
@@ -72,10 +72,10 @@
     const { q, p = "" } = currentRoute.query;
     const explain = currentRoute.query.explain !== undefined;
     untrack(() => {
-      if (!q || key(q, p, explain) === lastRunKey) return;
+      if (!q || runKey(q, p, explain) === lastRunKey) return;
       [text, parameters] = [q, p];
       showParameters ||= p !== "";
-      start(explain);
+      runQuery(explain);
     });
   });
 
@@ -113,8 +113,8 @@
   );
   const tab = $derived(tabs.find((t) => t.key === currentRoute.query.tab) ?? tabs[0]);
 
-  const download = (as: Record<string, string>) => {
-    const query = { query: run!.text, parameters: run!.parameters, ...as };
+  const downloadUrl = (formatParams: Record<string, string>) => {
+    const query = { query: run!.text, parameters: run!.parameters, ...formatParams };
     return apiUrl(databasePath(currentRoute.database, "streams/queries"), query).href;
   };
 </script>
@@ -124,9 +124,9 @@
     {#if run?.busy}
       <button class="button" onclick={() => run!.cancel()}><Square size={13} /> Cancel</button>
     {:else}
-      <button class="button main" disabled={!text.trim()} onclick={() => start()}><Play size={13} /> Run</button>
+      <button class="button main" disabled={!text.trim()} onclick={() => runQuery()}><Play size={13} /> Run</button>
     {/if}
-    <button class="button" disabled={!text.trim()} onclick={() => start(true)}>Explain</button>
+    <button class="button" disabled={!text.trim()} onclick={() => runQuery(true)}>Explain</button>
     <button class="button" aria-expanded={showParameters} onclick={() => (showParameters = !showParameters)}>Parameters</button>
     <button class="button" onclick={() => (showHistory = true)}>Saved and recent</button>
     <button class="button" disabled={!text.trim()} onclick={() => (showCode = true)}>View as code</button>
@@ -138,7 +138,7 @@
     bind:parameters
     {showParameters}
     lastError={run ? { text: run.text, error: run.failure } : undefined}
-    submit={() => start()}
+    submit={() => runQuery()}
     hint="from Orders where Freight > 100  // Ctrl+Enter to run"
   />
   <Hints hints={response?.Hints ?? []} {fix} />
@@ -178,15 +178,15 @@
           <span class="small">
             {pluralize(response.TotalResults, "result")} in {response.DurationInMs} ms from
             {#if isIndex(response.IndexName)}
-              <a href={link("index", { name: response.IndexName })} title={response.IndexName}>{shortName(response.IndexName)}</a>
+              <a href={link("index", { name: response.IndexName })} title={response.IndexName}>{shortIndexName(response.IndexName)}</a>
             {:else}
               {response.IndexName}
             {/if}
             {#if response.IsStale}<b class="tag warn">Stale: some changes are not indexed yet</b>{/if}
             {#each response.Warnings ?? [] as warning (warning)}<b class="tag warn" title={warning}>Answered by a scan</b>{/each}
           </span>
-          <a class="button bare" href={download(spreadsheetParams)} download="{currentRoute.database}.csv"><Download size={13} /> CSV</a>
-          <a class="button bare" href={download({ format: "array" })} download="{currentRoute.database}.json">
+          <a class="button bare" href={downloadUrl(spreadsheetParams)} download="{currentRoute.database}.csv"><Download size={13} /> CSV</a>
+          <a class="button bare" href={downloadUrl({ format: "array" })} download="{currentRoute.database}.json">
             <Download size={13} /> JSON
           </a>
         </div>
@@ -227,7 +227,7 @@
         {#await import("./Graphs.svelte") then { default: Graphs }}<Graphs {graphs} />{:catch e}<ErrorMessage error={e} />{/await}
       {:else if tab!.key === "plan"}
         {@const name = run!.plan!.IndexName}
-        {@const others = run!.plan!.Results.filter((p) => isIndex(p.Index))}
+        {@const candidates = run!.plan!.Results.filter((p) => isIndex(p.Index))}
         <p class="none">
           {#if !name}
             No index covers this query yet. Running it creates an auto-index.
@@ -237,11 +237,11 @@
             This query needs no index. It reads the documents directly.
           {/if}
         </p>
-        {#if others.length}
+        {#if candidates.length}
           <table class="plain">
             <thead><tr><th>Auto-index</th><th>Reason</th></tr></thead>
             <tbody>
-              {#each others as p (p.Index)}
+              {#each candidates as p (p.Index)}
                 <tr><td><a href={link("index", { name: p.Index })}>{p.Index}</a></td><td>{p.Reason}</td></tr>
               {/each}
             </tbody>

@@ -25,8 +25,8 @@
     if (wrapOffset) line.push([line.at(-1)![0], 90], [line[0]![0], 90]);
     const [west, east] = [Math.min(...line.map(([x]) => x)), Math.max(...line.map(([x]) => x))];
     return [-360, 0, 360]
-      .filter((by) => west + by < 180 && east + by > -180)
-      .map((by) => "M" + line.map(([x, y]) => `${(x + by).toFixed(2)} ${y.toFixed(2)}`).join("L") + "Z")
+      .filter((shift) => west + shift < 180 && east + shift > -180)
+      .map((shift) => "M" + line.map(([x, y]) => `${(x + shift).toFixed(2)} ${y.toFixed(2)}`).join("L") + "Z")
       .join("");
   }
 
@@ -38,13 +38,13 @@
     .map(outline)
     .join("");
 
-  let zoomed = $state(0); // zoom steps; positive values zoom out
+  let zoomSteps = $state(0); // zoom steps; positive values zoom out
 
-  const box = $derived.by(() => {
+  const viewBox = $derived.by(() => {
     const xs = locations.map((p) => p.longitude);
     const ys = locations.map((p) => -p.latitude);
     const [left, right, top, bottom] = [Math.min(...xs), Math.max(...xs), Math.min(...ys), Math.max(...ys)];
-    const width = Math.min(360, Math.max(4, (right - left) * 1.2, (bottom - top) * 2.4) * 1.25 ** zoomed);
+    const width = Math.min(360, Math.max(4, (right - left) * 1.2, (bottom - top) * 2.4) * 1.25 ** zoomSteps);
     return { x: (left + right) / 2 - width / 2, y: (top + bottom) / 2 - width / 4, width, height: width / 2 };
   });
 </script>
@@ -52,15 +52,15 @@
 <div class="places">
   <p class="soft small">
     {pluralize(locations.length, "location")} in the first {pluralize(rows, "result")}
-    <button class="button bare" onclick={() => zoomed--}>Zoom in</button>
-    <button class="button bare" onclick={() => zoomed++}>Zoom out</button>
+    <button class="button bare" onclick={() => zoomSteps--}>Zoom in</button>
+    <button class="button bare" onclick={() => zoomSteps++}>Zoom out</button>
   </p>
-  <svg viewBox="{box.x} {box.y} {box.width} {box.height}" role="group" aria-label="Map">
-    <path d={land} stroke-width={box.width / 1200} />
+  <svg viewBox="{viewBox.x} {viewBox.y} {viewBox.width} {viewBox.height}" role="group" aria-label="Map">
+    <path d={land} stroke-width={viewBox.width / 1200} />
     {#each locations as p, i (i)}
       <a href={link("document", { id: p.id })} tabindex="-1">
         <title>{p.id}</title>
-        <circle cx={p.longitude} cy={-p.latitude} r={box.width / 160} stroke-width={box.width / 900} />
+        <circle cx={p.longitude} cy={-p.latitude} r={viewBox.width / 160} stroke-width={viewBox.width / 900} />
       </a>
     {/each}
   </svg>

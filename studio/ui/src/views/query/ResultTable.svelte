@@ -30,17 +30,17 @@
   const CHAR_WIDTH = 8.2; // in pixels
 
   let widths = $state<Record<string, number>>({});
-  let shown = $state.raw<Row | null>(null);
+  let openRow = $state.raw<Row | null>(null);
 
   const references = new References(currentRoute.database);
   $effect(() => references.close);
 
   const columns = $derived.by((): Column[] => {
     const rows = sampleRows.slice(0, SAMPLE_ROWS);
-    const longest = new Map<string, number>();
+    const maxLengths = new Map<string, number>();
     for (const row of rows) {
       for (const [key, value] of row.values) {
-        if (key !== "@metadata") longest.set(key, Math.max(longest.get(key) ?? key.length, abbreviate(value, 40).length));
+        if (key !== "@metadata") maxLengths.set(key, Math.max(maxLengths.get(key) ?? key.length, abbreviate(value, 40).length));
       }
     }
     const parts = columnFilter
@@ -48,8 +48,8 @@
       .split(",")
       .map((part) => part.trim())
       .filter(Boolean);
-    const requested = [...longest].filter(([key]) => parts.length === 0 || parts.some((part) => key.toLowerCase().includes(part)));
-    const list = requested.map(([key, length]) => ({
+    const matching = [...maxLengths].filter(([key]) => parts.length === 0 || parts.some((part) => key.toLowerCase().includes(part)));
+    const list = matching.map(([key, length]) => ({
       key,
       title: key,
       width: widths[key] ?? Math.round(Math.min(300, Math.max(70, length * CHAR_WIDTH + 24))),
@@ -60,9 +60,9 @@
   });
 
   function open(i: number) {
-    const opened = row(i);
-    if (opened?.isDocument) navigate(link("document", { id: opened.id }));
-    else if (opened) shown = opened;
+    const selected = row(i);
+    if (selected?.isDocument) navigate(link("document", { id: selected.id }));
+    else if (selected) openRow = selected;
   }
 </script>
 
@@ -76,9 +76,9 @@
   {/snippet}
 </Grid>
 
-{#if shown}
-  <Dialog title="Row" width={760} close={() => (shown = null)}>
-    <div class="row"><Editor label="Row as JSON" language="json" readonly value={formatJson(shown.text)} /></div>
+{#if openRow}
+  <Dialog title="Row" width={760} close={() => (openRow = null)}>
+    <div class="row"><Editor label="Row as JSON" language="json" readonly value={formatJson(openRow.text)} /></div>
   </Dialog>
 {/if}
 

@@ -5,7 +5,7 @@
   import { currentDatabase } from "../../lib/state.svelte";
   import { collectionNames } from "../documents/Collections.svelte";
   import EmptyDatabase from "../documents/EmptyDatabase.svelte";
-  import { readSchema } from "../schema/schema";
+  import { loadSchema } from "../schema/schema";
   import { buildSamples } from "./samples";
 
   let { onSelect }: { onSelect: (text: string) => void } = $props();
@@ -33,7 +33,7 @@
         </select>
         <span class="soft">A query that filters, sorts or groups creates an auto-index if it needs one.</span>
       </header>
-      {#await readSchema(db, selected, SAMPLE_SIZE) then schema}
+      {#await loadSchema(db, selected, SAMPLE_SIZE) then schema}
         <div class="samples">
           {#each buildSamples(schema) as { title, text } (title)}
             <button class="card" onclick={() => onSelect(text)}><b>{title}</b> <code>{text}</code></button>

@@ -4,27 +4,27 @@
 
   let { timing }: { timing: Timing } = $props();
 
-  interface Part {
+  interface Step {
     name: string;
     depth: number;
     ms: number;
   }
 
-  function flat(name: string, t: Timing, depth: number): Part[] {
-    return [{ name, depth, ms: t.DurationInMs }, ...Object.entries(t.Timings ?? {}).flatMap(([n, part]) => flat(n, part, depth + 1))];
+  function flatten(name: string, t: Timing, depth: number): Step[] {
+    return [{ name, depth, ms: t.DurationInMs }, ...Object.entries(t.Timings ?? {}).flatMap(([n, part]) => flatten(n, part, depth + 1))];
   }
-  const parts = $derived(flat("Query", timing, 0));
-  const whole = $derived(Math.max(timing.DurationInMs, 1));
+  const steps = $derived(flatten("Query", timing, 0));
+  const totalMs = $derived(Math.max(timing.DurationInMs, 1));
 </script>
 
 <table class="plain">
   <thead><tr><th>Step</th><th class="number">Milliseconds</th><th class="share"><span class="hidden-text">Share</span></th></tr></thead>
   <tbody>
-    {#each parts as part, i (i)}
+    {#each steps as part, i (i)}
       <tr>
         <td style:padding-left="{12 + part.depth * 20}px">{part.name}</td>
         <td class="number">{part.ms}</td>
-        <td class="share"><i style:width="{Math.min(100, (100 * part.ms) / whole)}%"></i></td>
+        <td class="share"><i style:width="{Math.min(100, (100 * part.ms) / totalMs)}%"></i></td>
       </tr>
     {/each}
   </tbody>

@@ -12,17 +12,17 @@ const LONGITUDE = /^(lon|lng|long|longitude)$/i;
 
 const isWithin = (value: unknown, limit: number): value is number => typeof value === "number" && Math.abs(value) <= limit;
 
-function find(value: unknown, id: string, into: GeoPoint[]) {
+function collectLocations(value: unknown, id: string, locations: GeoPoint[]) {
   if (typeof value !== "object" || value === null) return;
-  const members = Object.entries(value);
-  const latitude = members.find(([key]) => LATITUDE.test(key))?.[1];
-  const longitude = members.find(([key]) => LONGITUDE.test(key))?.[1];
-  if (isWithin(latitude, 90) && isWithin(longitude, 180)) into.push({ id, latitude, longitude });
-  for (const [key, member] of members) if (key !== "@metadata") find(member, id, into);
+  const entries = Object.entries(value);
+  const latitude = entries.find(([key]) => LATITUDE.test(key))?.[1];
+  const longitude = entries.find(([key]) => LONGITUDE.test(key))?.[1];
+  if (isWithin(latitude, 90) && isWithin(longitude, 180)) locations.push({ id, latitude, longitude });
+  for (const [key, child] of entries) if (key !== "@metadata") collectLocations(child, id, locations);
 }
 
 export function findLocations(rows: any[]): GeoPoint[] {
-  const found: GeoPoint[] = [];
-  rows.forEach((row, i) => find(row, row?.["@metadata"]?.["@id"] ?? String(i + 1), found));
-  return found;
+  const locations: GeoPoint[] = [];
+  rows.forEach((row, i) => collectLocations(row, row?.["@metadata"]?.["@id"] ?? String(i + 1), locations));
+  return locations;
 }

@@ -27,7 +27,7 @@ export interface QueryResponse {
   Explanations?: Record<string, string[]>;
   Timings?: Timing;
   Hints?: Hint[];
-  [more: string]: any;
+  [property: string]: any;
 }
 
 export interface Timing {
@@ -45,9 +45,9 @@ export function parseRow(text: string): Row {
 // isIndex reports whether the IndexName of a response names a real index.
 export const isIndex = (name: string) => name !== "AllDocs" && !name.startsWith("collection/");
 
-// shortName truncates an index name. The name of an auto-index lists all its fields, and would
+// shortIndexName truncates an index name. The name of an auto-index lists all its fields, and would
 // crowd out the results.
-export const shortName = (index: string) => (index.length > 48 ? `${index.slice(0, 47)}…` : index);
+export const shortIndexName = (index: string) => (index.length > 48 ? `${index.slice(0, 47)}…` : index);
 
 // Plan names the index that would serve a query. An IndexName of null means that running the query
 // creates an auto-index.
@@ -108,7 +108,7 @@ export class QueryRun {
 
   row = (i: number) => this.pages[Math.floor(i / PAGE_SIZE)]?.[i % PAGE_SIZE];
 
-  // setVisibleRange fetches the pages for the rows from ≤ i < to that are not loaded yet.
+  // setVisibleRange fetches the pages for the rows in [from, to) that are not loaded yet.
   setVisibleRange = async (from: number, to: number) => {
     for (let page = Math.floor(from / PAGE_SIZE); page * PAGE_SIZE < to; page++) {
       if (this.requestedPages.has(page)) continue;

@@ -17,26 +17,28 @@ const isTypeable = (text: string) => text.trim() !== "" && text.length <= 40 && 
 // and longer than the stop words.
 const searchableWord = (text: string) => (/\s.*\s/.test(text) ? /(?:^| )([A-Za-z]{6,30})(?= )/.exec(text)?.[1] : undefined);
 
-export function buildSamples({ Collection, fields: all }: Schema): Sample[] {
+export function buildSamples({ Collection, fields: allFields }: Schema): Sample[] {
   // Fields that most documents have come first, and among those the least nested.
   const depth = (f: Field) => parsePath(f.Path).length;
-  const fields = all.filter((f) => isQueryable(f.Path) && f.samples.length > 0).sort((a, b) => b.Count - a.Count || depth(a) - depth(b));
-  const single = fields.filter((f) => !f.Path.includes("[]"));
+  const fields = allFields
+    .filter((f) => isQueryable(f.Path) && f.samples.length > 0)
+    .sort((a, b) => b.Count - a.Count || depth(a) - depth(b));
+  const scalarFields = fields.filter((f) => !f.Path.includes("[]"));
   const example = (f: Field) => displayValue(f.samples[0]);
   const isShort = (f: Field) =>
     hasOnlyType(f, "number") || (hasOnlyType(f, "string") && isTypeable(example(f)) && !isTruncated(f.samples[0]!));
   const literal = (f: Field) => (hasOnlyType(f, "string") ? quoteRql(example(f)) : example(f));
 
-  const strings = single.filter((f) => hasOnlyType(f, "string"));
-  const words = strings.filter((f) => isShort(f) && !isDate(example(f)));
-  const category = words.find((f) => /country|city|status|state|type|kind|category|group/i.test(f.Path));
-  const word = category ?? words.find((f) => !isReference(example(f))) ?? words[0];
-  const number = single.find((f) => hasOnlyType(f, "number"));
-  const date = strings.find((f) => isDate(example(f)));
-  const prose = strings.find((f) => searchableWord(example(f)));
-  const reference = strings.find((f) => isReference(example(f)));
-  const item = fields.find((f) => f.Path.includes("[]") && isShort(f));
-  const group = category ?? single.find((f) => hasOnlyType(f, "boolean")) ?? reference ?? word;
+  const stringFields = scalarFields.filter((f) => hasOnlyType(f, "string"));
+  const shortStrings = stringFields.filter((f) => isShort(f) && !isDate(example(f)));
+  const category = shortStrings.find((f) => /country|city|status|state|type|kind|category|group/i.test(f.Path));
+  const filterField = category ?? shortStrings.find((f) => !isReference(example(f))) ?? shortStrings[0];
+  const number = scalarFields.find((f) => hasOnlyType(f, "number"));
+  const date = stringFields.find((f) => isDate(example(f)));
+  const textField = stringFields.find((f) => searchableWord(example(f)));
+  const reference = stringFields.find((f) => isReference(example(f)));
+  const arrayField = fields.find((f) => f.Path.includes("[]") && isShort(f));
+  const group = category ?? scalarFields.find((f) => hasOnlyType(f, "boolean")) ?? reference ?? filterField;
 
   const samples: Sample[] = [];
   function add(title: string, used: (Field | undefined)[], clauses: (...names: string[]) => string) {
@@ -46,12 +48,12 @@ export function buildSamples({ Collection, fields: all }: Schema): Sample[] {
     samples.push({ title, text: `${from}\n${clauses(...paths.map(field))}` });
   }
   add("List documents", [], () => "limit 25");
-  add("Filter by a value", [word], (f) => `where ${f} = ${literal(word!)}`);
+  add("Filter by a value", [filterField], (f) => `where ${f} = ${literal(filterField!)}`);
   add("Filter by a range, and sort", [number], (f) => `where ${f} >= ${literal(number!)}\norder by ${f} desc`);
   add("Find the latest", [date], (f) => `order by ${f} desc\nlimit 10`);
-  add("Look into an array", [item], (f) => `where ${f} = ${literal(item!)}`);
-  add("Search for a word", [prose], (f) => `where search(${f}, ${quoteRql(searchableWord(example(prose!))!)})`);
-  add("Select some fields", single.length > 0 ? single.slice(0, 3) : [undefined], (...names) => `select ${names.join(", ")}`);
+  add("Look into an array", [arrayField], (f) => `where ${f} = ${literal(arrayField!)}`);
+  add("Search for a word", [textField], (f) => `where search(${f}, ${quoteRql(searchableWord(example(textField!))!)})`);
+  add("Select some fields", scalarFields.length > 0 ? scalarFields.slice(0, 3) : [undefined], (...names) => `select ${names.join(", ")}`);
   add("Count by group", [group], (f) => `group by ${f}\norder by count() desc\nselect ${f}, count()`);
   add("Include related documents", [reference], (f) => `include ${f}\nlimit 25`);
   return samples;

@@ -16,34 +16,34 @@ interface SeriesPoint {
   From?: string; // set for an aggregated interval
   Key?: string | null; // the group key
   Values?: number[];
-  [figure: string]: unknown; // aggregates, each with one number per value
+  [aggregate: string]: unknown; // aggregates, each with one number per value
 }
 
 const COLORS = ["--accent", "--good", "--number", "--bad", "--key", "--warn"];
-// their magnitude is unrelated to the magnitude of the values
+// The magnitude of these aggregates is unrelated to the magnitude of the values.
 const OFF_SCALE_AGGREGATES = ["Count", "Sum", "Slope", "StandardDeviation"];
 
 // namedValues yields the numbers of a point, each with the name of its line.
-function* namedValues(part: SeriesPoint): Generator<[string, number]> {
-  const all = part.Values ? [["Value", part.Values] as const] : Object.entries(part).filter(([, numbers]) => Array.isArray(numbers));
+function* namedValues(point: SeriesPoint): Generator<[string, number]> {
+  const all = point.Values ? [["Value", point.Values] as const] : Object.entries(point).filter(([, numbers]) => Array.isArray(numbers));
   const comparable = all.filter(([name]) => !OFF_SCALE_AGGREGATES.includes(name));
   for (const [name, numbers] of comparable.length > 0 ? comparable : all.slice(-1)) {
-    const line = part.Key ? `${part.Key}: ${name}` : name;
+    const line = point.Key ? `${point.Key}: ${name}` : name;
     for (const [i, number] of (numbers as number[]).entries()) yield [i ? `${line} ${i + 1}` : line, number];
   }
 }
 
-function graphOf(parts: SeriesPoint[]): Pick<Graph, "lines" | "data"> {
-  const times = [...new Set(parts.map((p) => Date.parse((p.Timestamp ?? p.From)!) / 1000))].sort((a, b) => a - b);
-  const at = new Map(times.map((time, i) => [time, i]));
+function buildGraph(points: SeriesPoint[]): Pick<Graph, "lines" | "data"> {
+  const times = [...new Set(points.map((p) => Date.parse((p.Timestamp ?? p.From)!) / 1000))].sort((a, b) => a - b);
+  const indexByTime = new Map(times.map((time, i) => [time, i]));
   const values = new Map<string, (number | null)[]>();
-  for (const part of parts) {
-    for (const [name, number] of namedValues(part)) {
+  for (const point of points) {
+    for (const [name, number] of namedValues(point)) {
       // A value stays undefined at times that belong only to another line. The chart connects the
       // line across them.
       if (!values.has(name) && values.size < COLORS.length) values.set(name, new Array(times.length));
       const line = values.get(name);
-      if (line) line[at.get(Date.parse((part.Timestamp ?? part.From)!) / 1000)!] = number;
+      if (line) line[indexByTime.get(Date.parse((point.Timestamp ?? point.From)!) / 1000)!] = number;
     }
   }
   const lines = [...values.keys()].map((name, i) => ({ name, color: COLORS[i]! }));
@@ -58,6 +58,6 @@ const isSeries = (value: any) =>
 export const findGraphs = (rows: any[]): Graph[] =>
   rows.flatMap((value, i) => {
     const row = { row: i + 1, id: value?.["@metadata"]?.["@id"] ?? "" };
-    if (isSeries(value)) return [{ ...row, column: "", ...graphOf(value.Results) }];
-    return Object.entries<any>(value ?? {}).flatMap(([column, v]) => (isSeries(v) ? [{ ...row, column, ...graphOf(v.Results) }] : []));
+    if (isSeries(value)) return [{ ...row, column: "", ...buildGraph(value.Results) }];
+    return Object.entries<any>(value ?? {}).flatMap(([column, v]) => (isSeries(v) ? [{ ...row, column, ...buildGraph(v.Results) }] : []));
   });

@@ -24,7 +24,7 @@
 
   const inputKey = $derived(JSON.stringify([script, message, messageProps]));
 
-  function commandOf(text: string): Command {
+  function parseCommand(text: string): Command {
     const { Type, Id, Document } = JSON.parse(text);
     return {
       Action: Type,
@@ -46,7 +46,7 @@
     await testRun.run(inputKey, async (signal) => {
       const text = await (await send("POST", apiPath("admin/queue-sink/test"), { body, signal })).text();
       const { Output, Error } = JSON.parse(text);
-      return { commands: rawArray(text, "Commands").map(commandOf), output: Output, error: Error };
+      return { commands: rawArray(text, "Commands").map(parseCommand), output: Output, error: Error };
     });
     markers.set(Scripts[0]!.Script, [testRun.result?.error]);
     markers.markError(testRun.failure, Scripts);

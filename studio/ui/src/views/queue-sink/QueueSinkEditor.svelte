@@ -47,18 +47,18 @@ put("orders/" + this.Id, {
   // Without a window, the server uses its default. A window of zero turns deduplication off.
   const deduplicates = $derived(!draft.current.DeduplicationWindow || parseTimeSpan(draft.current.DeduplicationWindow) !== null);
 
-  function show(script: number) {
+  function showScript(script: number) {
     selected = script;
     setQuery({ tab: null });
   }
 
   function onSaveError(e: unknown) {
-    const at = markers.markError(e, scripts);
-    if (at >= 0) show(at);
+    const index = markers.markError(e, scripts);
+    if (index >= 0) showScript(index);
   }
 
-  async function test(deadLetter: DeadLetter) {
-    show(
+  async function testDeadLetter(deadLetter: DeadLetter) {
+    showScript(
       Math.max(
         0,
         scripts.findIndex((s) => s.Name === deadLetter.Transform),
@@ -120,7 +120,7 @@ put("orders/" + this.Id, {
       </CardStack>
     {:else if tab === "status" && row}
       <CardStack><section class="card"><TaskDetails status={{ ...row.task, ...row.task.Details }} now={Date.now()} /></section></CardStack>
-    {:else if tab === "dead-letters"}<DeadLetters {draft} {test} />{/if}
+    {:else if tab === "dead-letters"}<DeadLetters {draft} test={testDeadLetter} />{/if}
   {/snippet}
 </TaskLayout>
 

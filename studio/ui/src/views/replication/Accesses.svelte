@@ -22,28 +22,28 @@
   const path = apiPath("admin/tasks/pull-replication/hub/access");
 
   let start = $state(0);
-  let editing = $state.raw<{ before?: Access } | null>(null);
+  let editing = $state.raw<{ original?: Access } | null>(null);
   let revoking = $state.raw<Access | null>(null);
 
-  const list = new Polled<{ Results: Access[] }>(path, () => ({ name: hub.Name }), 10_000);
-  const all = $derived(list.value?.Results ?? []);
+  const polled = new Polled<{ Results: Access[] }>(path, () => ({ name: hub.Name }), 10_000);
+  const accesses = $derived(polled.value?.Results ?? []);
 
   // An access that has any paths is limited to them, even if its hub does not require filtering.
-  const isLimited = (a: Access) => hub.WithFiltering || a.AllowedHubToSinkPaths?.length || a.AllowedSinkToHubPaths?.length;
-  const pathsText = (a: Access, paths: string[] | null) => (isLimited(a) ? paths?.join(", ") || "Nothing" : "Everything");
+  const isLimited = (access: Access) => hub.WithFiltering || access.AllowedHubToSinkPaths?.length || access.AllowedSinkToHubPaths?.length;
+  const pathsText = (access: Access, paths: string[] | null) => (isLimited(access) ? paths?.join(", ") || "Nothing" : "Everything");
 
   async function revoke({ Name, Thumbprint }: Access) {
     await del(path, { query: { name: hub.Name, thumbprint: Thumbprint } });
     notifySuccess(`${Name} revoked.`);
     start = 0;
-    await list.refresh();
+    await polled.refresh();
   }
 </script>
 
 <Card title="Accesses">
   {#snippet tools()}<button class="button" onclick={() => (editing = {})}>New access</button>{/snippet}
-  {#if list.failure}<ErrorMessage error={list.failure} />{/if}
-  {#if all.length > 0}
+  {#if polled.failure}<ErrorMessage error={polled.failure} />{/if}
+  {#if accesses.length > 0}
     <HorizontalScroll>
       <table class="plain">
         <thead>
@@ -52,31 +52,31 @@
           </tr>
         </thead>
         <tbody>
-          {#each all.slice(start, start + PAGE_SIZE) as a (a.Thumbprint)}
+          {#each accesses.slice(start, start + PAGE_SIZE) as access (access.Thumbprint)}
             <tr>
               <td>
-                <b>{a.Name}</b>
-                <div class="soft small mono" title={a.Thumbprint}>{a.Thumbprint.slice(0, 12)}</div>
+                <b>{access.Name}</b>
+                <div class="soft small mono" title={access.Thumbprint}>{access.Thumbprint.slice(0, 12)}</div>
               </td>
-              <td>{parseMode(hub.Mode).toSink ? pathsText(a, a.AllowedHubToSinkPaths) : "Nothing"}</td>
-              <td>{parseMode(hub.Mode).toHub ? pathsText(a, a.AllowedSinkToHubPaths) : "Nothing"}</td>
-              <td class:bad={parseTimestamp(a.NotAfter) < list.seenAt}>{formatTime(a.NotAfter).slice(0, 10)}</td>
+              <td>{parseMode(hub.Mode).toSink ? pathsText(access, access.AllowedHubToSinkPaths) : "Nothing"}</td>
+              <td>{parseMode(hub.Mode).toHub ? pathsText(access, access.AllowedSinkToHubPaths) : "Nothing"}</td>
+              <td class:bad={parseTimestamp(access.NotAfter) < polled.receivedAt}>{formatTime(access.NotAfter).slice(0, 10)}</td>
               <td class="buttons">
-                <button class="button bare" aria-label="Edit {a.Name}" onclick={() => (editing = { before: a })}>Edit</button>
-                <button class="button bare danger" aria-label="Revoke {a.Name}" onclick={() => (revoking = a)}>Revoke</button>
+                <button class="button bare" aria-label="Edit {access.Name}" onclick={() => (editing = { original: access })}>Edit</button>
+                <button class="button bare danger" aria-label="Revoke {access.Name}" onclick={() => (revoking = access)}>Revoke</button>
               </td>
             </tr>
           {/each}
         </tbody>
       </table>
     </HorizontalScroll>
-    <Pager label="accesses" {start} size={PAGE_SIZE} total={all.length} onMove={(to) => (start = to)} />
-  {:else if list.value}
+    <Pager label="accesses" {start} size={PAGE_SIZE} total={accesses.length} onMove={(to) => (start = to)} />
+  {:else if polled.value}
     <p class="soft">No accesses yet. An access is a certificate that lets one sink connect to this hub, and nothing else.</p>
   {/if}
 </Card>
 
-{#if editing}<EditAccess {hub} {path} original={editing.before} onSaved={list.refresh} close={() => (editing = null)} />{/if}
+{#if editing}<EditAccess {hub} {path} original={editing.original} onSaved={polled.refresh} close={() => (editing = null)} />{/if}
 {#if revoking}
   <Confirm title="Revoke {revoking.Name}?" confirmLabel="Revoke access" onConfirm={() => revoke(revoking!)} close={() => (revoking = null)}>
     <p>Sinks with this certificate are disconnected. They keep the documents that they have.</p>

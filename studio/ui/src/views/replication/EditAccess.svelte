@@ -33,14 +33,14 @@
   const fileName = $derived(`${access.Name.trim().replace(/[^\p{L}\p{N}_-]+/gu, "-")}.pfx`);
   const download = () => saveFile(fileName, [decodeBase64(pfx)], "application/x-pkcs12");
 
-  async function certificate(): Promise<{ PublicKey: string; Certificate?: string }> {
+  async function obtainCertificate(): Promise<{ PublicKey: string; Certificate?: string }> {
     if (original) return { PublicKey: original.Certificate };
     if (source === "upload") return { PublicKey: stripPrivateKey(await readBase64(files![0]!)) };
     return post(apiPath("admin/pull-replication/generate-certificate"), { query: { name: access.Name.trim() } });
   }
 
-  async function send() {
-    const { PublicKey, Certificate } = await certificate();
+  async function save() {
+    const { PublicKey, Certificate } = await obtainCertificate();
     await put(path, { query: { name: hub.Name }, body: { ...access, Name: access.Name.trim(), CertificateBase64: PublicKey } });
     notifySuccess(`${access.Name} saved.`);
     await onSaved();
@@ -66,7 +66,7 @@
     title={original ? `Access ${original.Name}` : "New access"}
     submitLabel={original || source === "upload" ? "Save" : "Save and download"}
     ready={access.Name.trim() !== "" && (source === "generate" || Boolean(files?.length))}
-    onSubmit={send}
+    onSubmit={save}
     {close}
   >
     <label class="field">

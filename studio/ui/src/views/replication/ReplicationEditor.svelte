@@ -18,33 +18,33 @@
 
   let props: { draft: Draft } = $props();
 
-  const PREVENT = "PreventSinkToHubDeletions";
+  const PREVENT_DELETIONS = "PreventSinkToHubDeletions";
 
   const draft = untrack(() => props.draft);
   const isHub = draft.kind === "PullReplicationAsHub";
   const isSink = draft.kind === "PullReplicationAsSink";
 
-  const d = $derived(draft.current);
-  const { toHub, name: mode } = $derived(parseMode(d.Mode));
+  const definition = $derived(draft.current);
+  const { toHub, name: mode } = $derived(parseMode(definition.Mode));
 
   // Clients copy the database name of the connection string into the definition, so keep the two in
   // sync.
   function onConnectionSelected(c: Connection) {
-    if (d.Database) d.Database = c.Database;
+    if (definition.Database) definition.Database = c.Database;
   }
 </script>
 
 {#snippet direction()}
   <label class="field short">
     <span>Direction</span>
-    <select class="input" bind:value={() => mode, (selected) => (d.Mode = selected)}>
+    <select class="input" bind:value={() => mode, (selected) => (definition.Mode = selected)}>
       {#each Object.entries(MODES) as [value, title] (value)}<option {value}>{title}</option>{/each}
     </select>
   </label>
 {/snippet}
 
 {#snippet delay()}
-  <TimeSpanInput label="Delay" placeholder="None" bind:value={d.DelayReplicationFor} />
+  <TimeSpanInput label="Delay" placeholder="None" bind:value={definition.DelayReplicationFor} />
   <p class="soft small">Changes wait this long before they are sent, which leaves time to stop a mistake.</p>
 {/snippet}
 
@@ -64,15 +64,19 @@
             </p>
             {@render direction()}
             <label class="check">
-              <input type="checkbox" checked={d.WithFiltering} onchange={(e) => (d.WithFiltering = e.currentTarget.checked)} />
+              <input
+                type="checkbox"
+                checked={definition.WithFiltering}
+                onchange={(e) => (definition.WithFiltering = e.currentTarget.checked)}
+              />
               Accept only sinks that have an access with paths
             </label>
             {#if toHub}
               <label class="check">
                 <input
                   type="checkbox"
-                  checked={d.PreventDeletionsMode === PREVENT}
-                  onchange={(e) => (d.PreventDeletionsMode = e.currentTarget.checked ? PREVENT : "None")}
+                  checked={definition.PreventDeletionsMode === PREVENT_DELETIONS}
+                  onchange={(e) => (definition.PreventDeletionsMode = e.currentTarget.checked ? PREVENT_DELETIONS : "None")}
                 />
                 Keep documents that a sink deletes
               </label>
@@ -89,7 +93,7 @@
                 form="task"
                 required
                 autocomplete="off"
-                bind:value={() => d.HubName ?? d.HubDefinitionName ?? "", (name) => (d.HubName = name)}
+                bind:value={() => definition.HubName ?? definition.HubDefinitionName ?? "", (name) => (definition.HubName = name)}
               />
             </label>
             {@render direction()}
@@ -110,7 +114,7 @@
       </CardStack>
     {:else if tab === "status" && row}
       <CardStack>
-        {#if isHub}<Sinks hub={draft.id} />
+        {#if isHub}<Sinks hubId={draft.id} />
         {:else}<section class="card"><TaskDetails status={{ ...row.task, ...row.task.Details }} now={Date.now()} /></section>{/if}
       </CardStack>
     {:else if tab === "accesses"}<CardStack><Accesses hub={draft.saved} /></CardStack>{/if}

@@ -10,7 +10,7 @@
 
   let { sink = $bindable() }: { sink: Definition } = $props();
 
-  async function choose(file: File | undefined) {
+  async function selectFile(file: File | undefined) {
     if (!file) return;
     try {
       [sink.CertificateWithPrivateKey, sink.CertificatePassword] = [await readBase64(file), ""];
@@ -24,7 +24,7 @@
 
 <label class="field">
   <span>{isStored ? "Replace the stored certificate" : "Certificate"}</span>
-  <input type="file" accept=".pfx,.p12,.pem" onchange={(e) => choose(e.currentTarget.files?.[0])} />
+  <input type="file" accept=".pfx,.p12,.pem" onchange={(e) => selectFile(e.currentTarget.files?.[0])} />
 </label>
 {#if sink.CertificateWithPrivateKey && !isStored}
   <FieldsForm

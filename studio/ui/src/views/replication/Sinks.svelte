@@ -8,21 +8,21 @@
   import Card from "../subscriptions/Card.svelte";
   import { parseMode, MODES, watchSinks } from "./replication";
 
-  let { hub }: { hub: number } = $props();
+  let { hubId }: { hubId: number } = $props();
 
-  const list = watchSinks(currentRoute.database, () => hub);
+  const polled = watchSinks(currentRoute.database, () => hubId);
 </script>
 
 <Card title="Connected sinks">
-  {#if list.failure}<ErrorMessage error={list.failure} />{/if}
-  {#if list.value?.OngoingTasks.length}
+  {#if polled.failure}<ErrorMessage error={polled.failure} />{/if}
+  {#if polled.value?.OngoingTasks.length}
     <HorizontalScroll>
       <table class="plain">
         <thead>
           <tr><th>Database</th><th>Access</th><th>Address</th><th>Direction</th><th>Connected at</th><th>Lag</th><th>Served by</th></tr>
         </thead>
         <tbody>
-          {#each list.value.OngoingTasks as sink, i (i)}
+          {#each polled.value.OngoingTasks as sink, i (i)}
             <tr>
               <td>{sink.DestinationDatabase}</td>
               <td>{sink.AccessName}</td><td>{sink.DestinationUrl}</td><td>{MODES[parseMode(sink.Mode).name]}</td><td>
@@ -40,5 +40,5 @@
         </tbody>
       </table>
     </HorizontalScroll>
-  {:else if list.value}<p class="soft">No sink is connected.</p>{/if}
+  {:else if polled.value}<p class="soft">No sink is connected.</p>{/if}
 </Card>

@@ -11,7 +11,7 @@
   import { link, currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
 
-  interface Running {
+  interface RunningQuery {
     database: string;
     QueryId: number;
     IndexName: string | null; // null while the query waits for its index
@@ -24,36 +24,36 @@
 
   const ENDED_MAX = 20; // how many ended queries stay visible
 
-  let list = $state.raw<Running[] | null>(null);
-  let ended = $state.raw<Running[]>([]); // newest first, each with its last reported duration
-  let killed = $state<number[]>([]);
+  let queries = $state.raw<RunningQuery[] | null>(null);
+  let ended = $state.raw<RunningQuery[]>([]); // newest first, each with its last reported duration
+  let killedIds = $state<number[]>([]);
 
-  // parametersIn returns the raw parameters of each query in a feed message, in order.
-  const parametersIn = (text: string) =>
+  // extractParameters returns the raw parameters of each query in a feed message, in order.
+  const extractParameters = (text: string) =>
     rawElements(rawProperties(text).get("Results")!)
       .flatMap((db) => rawElements(rawProperties(db).get("RunningQueries")!))
       .map((q) => rawProperties(rawProperties(q).get("QueryInfo")!).get("QueryParameters"));
 
   $effect(() => {
-    const feed = openFeed<{ Results: { DatabaseName: string; RunningQueries: Running[] }[] }>(
+    const feed = openFeed<{ Results: { DatabaseName: string; RunningQueries: RunningQuery[] }[] }>(
       currentRoute.database ? databasePath(currentRoute.database, "debug/queries/running/live") : "debug/queries/running/live",
       {
-        message({ Results }, text) {
-          const parameters = parametersIn(text);
+        onMessage({ Results }, text) {
+          const parameters = extractParameters(text);
           const running = Results.flatMap((db) =>
             db.RunningQueries.map((q) => ({ ...q, database: db.DatabaseName, parameters: parameters.shift() })),
           );
-          const gone = (list ?? []).filter((q) => !running.some((n) => n.QueryId === q.QueryId));
-          if (gone.length) ended = [...gone.reverse(), ...ended].slice(0, ENDED_MAX);
-          list = running;
+          const justEnded = (queries ?? []).filter((q) => !running.some((n) => n.QueryId === q.QueryId));
+          if (justEnded.length) ended = [...justEnded.reverse(), ...ended].slice(0, ENDED_MAX);
+          queries = running;
         },
       },
     );
     return () => feed.close();
   });
 
-  async function kill(q: Running) {
-    killed.push(q.QueryId);
+  async function kill(q: RunningQuery) {
+    killedIds.push(q.QueryId);
     try {
       await post(databasePath(q.database, "debug/queries/kill"), { query: { id: q.QueryId } });
     } catch (e) {
@@ -62,7 +62,7 @@
   }
 </script>
 
-{#snippet row(q: Running, isRunning: boolean)}
+{#snippet row(q: RunningQuery, isRunning: boolean)}
   <tr class:soft={!isRunning}>
     <td class="number">{formatDuration(q.DurationInMs)}</td>
     <td title={formatTime(q.StartTime)}>{formatTime(q.StartTime).slice(11)}</td>
@@ -80,10 +80,10 @@
     </td>
     <td class="act">
       {#if isRunning}
-        {#if may("write", q.database)}<button class="button danger" disabled={killed.includes(q.QueryId)} onclick={() => kill(q)}>
+        {#if may("write", q.database)}<button class="button danger" disabled={killedIds.includes(q.QueryId)} onclick={() => kill(q)}>
             Kill
           </button>{/if}
-      {:else}{killed.includes(q.QueryId) ? "Killed" : "Ended"}{/if}
+      {:else}{killedIds.includes(q.QueryId) ? "Killed" : "Ended"}{/if}
     </td>
   </tr>
 {/snippet}
@@ -98,8 +98,8 @@
         </tr>
       </thead>
       <tbody>
-        {#each list ?? [] as q (q.QueryId)}{@render row(q, true)}{/each}
-        {#if list?.length === 0}
+        {#each queries ?? [] as q (q.QueryId)}{@render row(q, true)}{/each}
+        {#if queries?.length === 0}
           <tr><td colspan="6" class="soft">No running queries. Queries that take half a second or longer appear here.</td></tr>
         {/if}
         {#each ended as q (q.QueryId)}{@render row(q, false)}{/each}

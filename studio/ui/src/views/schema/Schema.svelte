@@ -12,7 +12,7 @@
 </script>
 
 {#if collection}
-  <Collections view="schema" chosen={collection}>
+  <Collections view="schema" selected={collection}>
     {#key collection}<SchemaFields {collection} />{/key}
   </Collections>
 {:else if currentDatabase.stats}

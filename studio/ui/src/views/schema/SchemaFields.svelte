@@ -10,11 +10,11 @@
   import { displayValue } from "../../lib/json";
   import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { serializeFilter, type Condition } from "../documents/filter";
-  import { isTruncated, isMixed, readSchema, typeQuery, type Field, type Schema } from "./schema";
+  import { isTruncated, isMixed, loadSchema, typeQuery, type Field, type Schema } from "./schema";
 
   let { collection }: { collection: string } = $props();
 
-  const LARGE_SAMPLE = 10_000; // the most documents that the server examines
+  const LARGE_SAMPLE = 10_000; // the maximum number of documents that the server examines
   const EXAMPLE_LENGTH_MAX = 36; // in characters
   const INITIAL_ROWS = 200; // objects that use data as keys can have thousands of fields
 
@@ -22,7 +22,7 @@
   let schema = $state.raw<Schema | null>(null);
   let failure = $state<unknown>(null);
   let attempt = $state(0);
-  let rows = $state(INITIAL_ROWS);
+  let rowLimit = $state(INITIAL_ROWS);
 
   const isLarge = $derived(currentRoute.query.large !== undefined);
   const search = $derived(currentRoute.query.field ?? "");
@@ -31,19 +31,21 @@
   $effect(() => {
     void attempt;
     const controller = new AbortController();
-    readSchema(db, collection, isLarge ? LARGE_SAMPLE : undefined, controller.signal).then(
-      (found) => ([schema, failure] = [found, null]),
+    loadSchema(db, collection, isLarge ? LARGE_SAMPLE : undefined, controller.signal).then(
+      (loaded) => ([schema, failure] = [loaded, null]),
       (e) => isAborted(e) || (failure = e),
     );
     return () => controller.abort();
   });
 
   const mixed = $derived(schema?.fields.filter(isMixed) ?? []);
-  const shown = $derived((onlyMixed ? mixed : (schema?.fields ?? [])).filter((f) => f.Path.toLowerCase().includes(search.toLowerCase())));
+  const visibleFields = $derived(
+    (onlyMixed ? mixed : (schema?.fields ?? [])).filter((f) => f.Path.toLowerCase().includes(search.toLowerCase())),
+  );
 
   // Users look for rare exceptions here, so never round to 0% or 100%.
-  function percent(part: number, whole: number): string {
-    const n = (100 * part) / whole;
+  function formatPercent(part: number, total: number): string {
+    const n = (100 * part) / total;
     return n < 1 ? "<1%" : n > 99 && n < 100 ? ">99%" : `${Math.round(n)}%`;
   }
 
@@ -92,7 +94,7 @@
     {@const total = schema.Sampled}
     <div class="body tight">
       {#if schema.Truncated}<p class="warn">Some documents are too large or too deeply nested to be described completely.</p>{/if}
-      {#if shown.length === 0}
+      {#if visibleFields.length === 0}
         <p class="soft">
           {total === 0 ? `No documents in ${collection}.` : schema.fields.length ? "No fields match." : "These documents have no fields."}
         </p>
@@ -100,7 +102,7 @@
         <table class="plain" aria-label="Fields of {collection}">
           <thead><tr><th>Field</th><th>Types</th><th>Present in</th><th>Examples</th></tr></thead>
           <tbody>
-            {#each shown.slice(0, rows) as field (field.Path)}
+            {#each visibleFields.slice(0, rowLimit) as field (field.Path)}
               {@const { Path: path, Count: presentIn } = field}
               {@const types = Object.entries(field.Types).sort((a, b) => b[1] - a[1])}
               <tr class:mixed={isMixed(field)}>
@@ -114,7 +116,7 @@
                   <div class="list">
                     {#each types as [type, n] (type)}
                       <a class="tag" href={link("query", typeQuery(collection, path, type))} title={pluralize(n, "document")}>
-                        {type}{types.length > 1 ? ` ${percent(n, presentIn)}` : ""}
+                        {type}{types.length > 1 ? ` ${formatPercent(n, presentIn)}` : ""}
                       </a>
                     {/each}
                   </div>
@@ -122,7 +124,7 @@
                 <td>
                   <div class="list present" title={pluralize(presentIn, "document")}>
                     <span class="meter"><i style:width="{(100 * presentIn) / total}%"></i></span>
-                    {percent(presentIn, total)}
+                    {formatPercent(presentIn, total)}
                     <!--
                       There is no link for array items: an empty array has no items, but a query
                       still treats its field as existing.
@@ -147,8 +149,8 @@
             {/each}
           </tbody>
         </table>
-        {#if shown.length > rows}
-          <p><button class="button" onclick={() => (rows = Infinity)}>Show all {pluralize(shown.length, "field")}</button></p>
+        {#if visibleFields.length > rowLimit}
+          <p><button class="button" onclick={() => (rowLimit = Infinity)}>Show all {pluralize(visibleFields.length, "field")}</button></p>
         {/if}
       {/if}
     </div>

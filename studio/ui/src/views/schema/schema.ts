@@ -19,8 +19,8 @@ export interface Schema {
   fields: Field[];
 }
 
-export async function readSchema(db: string, name: string, sample?: number, signal?: AbortSignal): Promise<Schema> {
-  const text = await (await send("GET", databasePath(db, "collections/schema"), { query: { name, sample }, signal })).text();
+export async function loadSchema(db: string, name: string, sampleSize?: number, signal?: AbortSignal): Promise<Schema> {
+  const text = await (await send("GET", databasePath(db, "collections/schema"), { query: { name, sample: sampleSize }, signal })).text();
   const fields = rawElements(rawProperties(text).get("Fields")!).map((f) => ({
     ...JSON.parse(f),
     samples: rawElements(rawProperties(f).get("Samples")!),
@@ -28,12 +28,12 @@ export async function readSchema(db: string, name: string, sample?: number, sign
   return { ...JSON.parse(text), fields };
 }
 
-// typesOf omits null, because an optional value does not count as a second type.
-export const typesOf = (field: Field) => Object.keys(field.Types).filter((type) => type !== "null");
+// nonNullTypes omits null, because an optional value does not count as a second type.
+export const nonNullTypes = (field: Field) => Object.keys(field.Types).filter((type) => type !== "null");
 
-export const isMixed = (field: Field) => typesOf(field).length > 1;
+export const isMixed = (field: Field) => nonNullTypes(field).length > 1;
 
-export const hasOnlyType = (field: Field, type: string) => typesOf(field).join() === type;
+export const hasOnlyType = (field: Field, type: string) => nonNullTypes(field).join() === type;
 
 // isTruncated reports whether a sample may be only the beginning of a string.
 export const isTruncated = (sample: string) => displayValue(sample).endsWith("…");

@@ -7,8 +7,8 @@
   const parts = $derived([...text.matchAll(/`([^`]*)`|\[([^\]]*)\]\(([^)\s]*)\)|.[^`[]*/gs)]);
 </script>
 
-{#each parts as [whole, code, label, target], i (i)}
+{#each parts as [match, code, label, target], i (i)}
   {#if code !== undefined}<code>{code}</code>
   {:else if target && manualLink(target)}<a href={manualLink(target)}>{label!.replaceAll("`", "")}</a>
-  {:else}{label ?? whole}{/if}
+  {:else}{label ?? match}{/if}
 {/each}

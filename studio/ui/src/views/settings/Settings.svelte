@@ -12,23 +12,23 @@
   import ChangeSetting from "./ChangeSetting.svelte";
   import Description from "./Description.svelte";
   import ReloadDatabase from "./ReloadDatabase.svelte";
-  import { matches, originOf, type Setting } from "./settings";
+  import { matches, sourceLabel, type Setting } from "./settings";
 
-  let list = $state.raw<Setting[] | null>(null);
+  let settings = $state.raw<Setting[] | null>(null);
   let failure = $state<unknown>(null);
   let changing = $state.raw<Setting | null>(null);
-  let reopening = $state(false);
+  let confirmingReload = $state(false);
 
-  const canChange = (s: Setting) => currentRoute.database !== "" && (s.OfDatabases || s.Source === "DatabaseRecord");
+  const canChange = (setting: Setting) => currentRoute.database !== "" && (setting.OfDatabases || setting.Source === "DatabaseRecord");
   const words = $derived((currentRoute.query.filter ?? "").toLowerCase().split(/\s+/).filter(Boolean));
-  const shown = $derived(
-    (list ?? [])
+  const visibleSettings = $derived(
+    (settings ?? [])
       .filter(
-        (s) =>
-          matches(s, words) &&
-          (currentRoute.query.only !== "set" || s.Source !== "Default") &&
-          (currentRoute.query.only !== "own" || s.OfDatabases) &&
-          (s.Acts || s.Source !== "Default" || currentRoute.query.all !== undefined),
+        (setting) =>
+          matches(setting, words) &&
+          (currentRoute.query.only !== "set" || setting.Source !== "Default") &&
+          (currentRoute.query.only !== "own" || setting.OfDatabases) &&
+          (setting.Acts || setting.Source !== "Default" || currentRoute.query.all !== undefined),
       )
       .sort((a, b) => Number(canChange(b)) - Number(canChange(a))),
   );
@@ -39,7 +39,7 @@
       const { Settings } = await get(
         currentRoute.database ? databasePath(currentRoute.database, "admin/configuration/settings") : "admin/configuration/settings",
       );
-      list = Settings;
+      settings = Settings;
     } catch (e) {
       failure = e;
     }
@@ -82,11 +82,11 @@
   {#if failure}<ErrorMessage error={failure} retry={load} />{/if}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
   <div class="body tight" role="region" aria-label="Settings" tabindex="0">
-    {#if list}
+    {#if settings}
       <table class="plain">
         <thead>
           <tr>
-            <th>{pluralize(shown.length, "setting")}</th>
+            <th>{pluralize(visibleSettings.length, "setting")}</th>
             <th>Value</th>
             <th>Default</th>
             <th>Source</th>
@@ -94,25 +94,27 @@
           </tr>
         </thead>
         <tbody>
-          {#each shown as s (s.Key)}
+          {#each visibleSettings as setting (setting.Key)}
             <tr>
               <td>
-                <code class="key">{s.Key}</code>
-                {#if !s.Acts}<span class="tag warn">no effect</span>{/if}
+                <code class="key">{setting.Key}</code>
+                {#if !setting.Acts}<span class="tag warn">no effect</span>{/if}
                 <p class="soft small">
-                  <Description text={s.Description} />
+                  <Description text={setting.Description} />
                 </p>
               </td>
-              <td class="value mono">{s.Value || "–"}</td>
-              <td class="value mono soft default">{s.Default || "–"}</td>
+              <td class="value mono">{setting.Value || "–"}</td>
+              <td class="value mono soft default">{setting.Default || "–"}</td>
               <td>
-                {#if s.Source === "Default"}<span class="soft">Default</span>{:else}<span class="tag good">{originOf(s)}</span>{/if}
-                {#if s.Name}<p class="mono small value">{s.Name}</p>{/if}
+                {#if setting.Source === "Default"}<span class="soft">Default</span>{:else}<span class="tag good">
+                    {sourceLabel(setting)}
+                  </span>{/if}
+                {#if setting.Name}<p class="mono small value">{setting.Name}</p>{/if}
               </td>
               {#if currentRoute.database}
                 <td class="number">
-                  {#if canChange(s)}
-                    <button class="button" aria-label="Change {s.Key}" onclick={() => (changing = s)}>Change</button>
+                  {#if canChange(setting)}
+                    <button class="button" aria-label="Change {setting.Key}" onclick={() => (changing = setting)}>Change</button>
                   {/if}
                 </td>
               {/if}
@@ -120,7 +122,7 @@
           {/each}
         </tbody>
       </table>
-      {#if shown.length === 0}<p class="none soft">No settings match.</p>{/if}
+      {#if visibleSettings.length === 0}<p class="none soft">No settings match.</p>{/if}
     {/if}
   </div>
 </div>
@@ -130,13 +132,13 @@
     setting={changing}
     close={() => (changing = null)}
     onChange={() => {
-      if (may("operator")) reopening = true;
+      if (may("operator")) confirmingReload = true;
       else notifySuccess("Setting saved. It takes effect when an operator reloads the database, or the server restarts.");
       void load();
     }}
   />
-{:else if reopening}
-  <ReloadDatabase close={() => (reopening = false)} />
+{:else if confirmingReload}
+  <ReloadDatabase close={() => (confirmingReload = false)} />
 {/if}
 
 <style>

@@ -7,11 +7,11 @@ export interface Setting {
   Source: "Default" | "Environment" | "File" | "CommandLine" | "DatabaseRecord";
   Name: string; // the name of the environment variable or the file
   Description: string; // Markdown, limited to `code` and links
-  Acts: boolean;
+  Acts: boolean; // false if the setting is accepted but has no effect
   OfDatabases: boolean; // a database can override the setting
 }
 
-const sources: Record<Setting["Source"], string> = {
+const SOURCE_LABELS: Record<Setting["Source"], string> = {
   Default: "Default",
   Environment: "Environment",
   File: "Settings file",
@@ -19,7 +19,7 @@ const sources: Record<Setting["Source"], string> = {
   DatabaseRecord: "This database",
 };
 
-export const originOf = (s: Setting) => sources[s.Source];
+export const sourceLabel = (s: Setting) => SOURCE_LABELS[s.Source];
 
 // matches reports whether all words occur in the name, value or description of a setting.
 export const matches = (s: Setting, words: string[]) => {

@@ -49,7 +49,7 @@
 
   async function load(database: string) {
     try {
-      const [all, sizes, open, feed] = await Promise.all([
+      const [detailedStats, sizes, txInfo, changeFeed] = await Promise.all([
         get(databasePath(database, "stats/detailed")),
         get<{ Collections: Record<string, Collection> }>(databasePath(database, "collections/stats/detailed")),
         may("admin", database)
@@ -57,10 +57,10 @@
           : { Environments: [] },
         get<{ Consumers: Consumer[] }>(databasePath(database, "debug/change-feed")),
       ]);
-      stats = all;
+      stats = detailedStats;
       collections = Object.values(sizes.Collections).sort((a, b) => b.DocumentsSize.SizeInBytes - a.DocumentsSize.SizeInBytes);
-      transactions = open.Environments.flatMap((e) => e.Transactions.map((t) => ({ ...t, Environment: e.Name })));
-      consumers = feed.Consumers;
+      transactions = txInfo.Environments.flatMap((e) => e.Transactions.map((t) => ({ ...t, Environment: e.Name })));
+      consumers = changeFeed.Consumers;
       failure = null;
     } catch (e) {
       failure = e;
@@ -77,7 +77,7 @@
     };
     void poll();
     // Index progress changes faster than the rest, so it comes from a live feed.
-    const feed = openFeed<Progress>(databasePath(database, "stats/live"), { message: (payload) => (progress = payload) });
+    const feed = openFeed<Progress>(databasePath(database, "stats/live"), { onMessage: (payload) => (progress = payload) });
     return () => {
       stopped = true;
       clearTimeout(timer);
@@ -85,8 +85,8 @@
     };
   });
 
-  const size = (s: { SizeInBytes: number }) => formatBytes(s.SizeInBytes);
-  const kinds = { Read: "Read", Write: "Write", Commit: "Committing" };
+  const formatSize = (s: { SizeInBytes: number }) => formatBytes(s.SizeInBytes);
+  const TRANSACTION_LABELS = { Read: "Read", Write: "Write", Commit: "Committing" };
 </script>
 
 <div class="body">
@@ -108,7 +108,7 @@
       <StatsCard
         title="On disk"
         stats={[
-          ["Total", size(stats.SizeOnDisk)],
+          ["Total", formatSize(stats.SizeOnDisk)],
           ["Data file", formatBytes(stats.Storage.DataFileBytes)],
           ["Journals", formatBytes(stats.Storage.JournalFileBytes)],
           ["Unflushed data", formatBytes(stats.Storage.UnflushedBytes)],
@@ -147,10 +147,10 @@
               <tr>
                 <td><a href={link("documents", { collection: c.Name })}>{c.Name}</a></td>
                 <td class="number">{formatCount(c.CountOfDocuments)}</td>
-                <td class="number">{size(c.DocumentsSize)}</td>
-                <td class="number">{size(c.DocumentsSizeBeforeCompression)}</td>
-                <td class="number">{size(c.RevisionsSize)}</td>
-                <td class="number">{size(c.TombstonesSize)}</td>
+                <td class="number">{formatSize(c.DocumentsSize)}</td>
+                <td class="number">{formatSize(c.DocumentsSizeBeforeCompression)}</td>
+                <td class="number">{formatSize(c.RevisionsSize)}</td>
+                <td class="number">{formatSize(c.TombstonesSize)}</td>
               </tr>
             {:else}
               <tr>
@@ -206,7 +206,7 @@
               {#each transactions as t, i (i)}
                 <tr>
                   <td>{t.Environment}</td>
-                  <td>{kinds[t.Kind]}{(t.Count ?? 1) > 1 ? `, ${pluralize(t.Count!, "reader")}` : ""}</td>
+                  <td>{TRANSACTION_LABELS[t.Kind]}{(t.Count ?? 1) > 1 ? `, ${pluralize(t.Count!, "reader")}` : ""}</td>
                   <td class="number">{formatDuration(t.Age)}</td>
                   <td class="number">{formatCount(t.PagesHeld ?? 0)}</td>
                 </tr>

@@ -8,7 +8,7 @@
   import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import { server } from "../../lib/state.svelte";
-  import { environmentPart, KINDS, groupParts, type EnvironmentReport, type Part } from "./parts";
+  import { environmentPart, KIND_LABELS, groupParts, type EnvironmentReport, type Part } from "./parts";
   import TreeMap from "./TreeMap.svelte";
 
   interface Reader {
@@ -29,10 +29,10 @@
   let failure = $state<unknown>(null);
   let refreshCount = $state(0);
 
-  const names = $derived(currentRoute.database || (server.databases ?? []).flatMap((d) => (d.Disabled ? [] : d.Name)).join("\n"));
+  const databaseNames = $derived(currentRoute.database || (server.databases ?? []).flatMap((d) => (d.Disabled ? [] : d.Name)).join("\n"));
   const measured = $derived(currentRoute.query.measured === "true");
 
-  async function read(name: string, details: boolean, signal: AbortSignal): Promise<Part> {
+  async function loadReport(name: string, details: boolean, signal: AbortSignal): Promise<Part> {
     const { Results, ConflictRevisions } = await get<{ Results: EnvironmentReport[]; ConflictRevisions?: Usage }>(
       databasePath(name, "debug/storage/report"),
       { query: { details }, signal },
@@ -41,30 +41,30 @@
     return groupParts(name, name, "all", Results.map(environmentPart));
   }
 
-  const administered = $derived(
-    names
+  const adminDatabaseNames = $derived(
+    databaseNames
       .split("\n")
       .filter((name) => may("admin", name))
       .join("\n"),
-  ); // only admins of a database can list its readers
+  ); // Only administrators of a database can list its readers.
 
-  async function readersOf(database: string, signal: AbortSignal): Promise<Reader[]> {
+  async function loadReaders(database: string, signal: AbortSignal): Promise<Reader[]> {
     const { Readers } = await get<{ Readers: Omit<Reader, "database">[] }>(databasePath(database, "debug/txinfo"), { signal });
     return Readers.map((r) => ({ ...r, database }));
   }
 
   $effect(() => {
     void refreshCount;
-    if (!names) return;
+    if (!databaseNames) return;
     const controller = new AbortController();
-    const list = names.split("\n");
+    const list = databaseNames.split("\n");
     Promise.all([
-      Promise.all(list.map((name) => read(name, measured, controller.signal))),
+      Promise.all(list.map((name) => loadReport(name, measured, controller.signal))),
       Promise.all(
-        administered
+        adminDatabaseNames
           .split("\n")
           .filter(Boolean)
-          .map((name) => readersOf(name, controller.signal)),
+          .map((name) => loadReaders(name, controller.signal)),
       ),
     ]).then(
       ([parts, readerLists]) => {
@@ -79,17 +79,17 @@
 
   // The URL holds the path from a database down to the displayed part, one name per line.
   const path = $derived((currentRoute.query.in ?? "").split("\n").filter(Boolean));
-  const top = $derived(databases && (currentRoute.database ? databases[0]! : groupParts("", "All databases", "all", databases)));
+  const root = $derived(databases && (currentRoute.database ? databases[0]! : groupParts("", "All databases", "all", databases)));
   const breadcrumbs = $derived.by(() => {
-    const list = top ? [top] : [];
+    const list = root ? [root] : [];
     for (const name of path) {
-      const next = list.at(-1)?.parts?.find((p) => p.name === name);
+      const next = list.at(-1)?.children?.find((p) => p.name === name);
       if (!next) break; // the part no longer exists
       list.push(next);
     }
     return list;
   });
-  const inConflicts = $derived(conflicts[currentRoute.database || path[0] || ""]);
+  const conflictUsage = $derived(conflicts[currentRoute.database || path[0] || ""]);
   const part = $derived(breadcrumbs.at(-1));
 
   const linkTo = (...names: string[]) =>
@@ -106,8 +106,8 @@
         {:else}<b>{p.title}</b> <span class="soft">{formatBytes(p.size)}</span>{/if}
       {/each}
     </nav>
-    {#if inConflicts?.Count}<span class="tag">
-        {pluralize(inConflicts.Count, "conflict revision")}, {formatBytes(inConflicts.SizeInBytes)}
+    {#if conflictUsage?.Count}<span class="tag">
+        {pluralize(conflictUsage.Count, "conflict revision")}, {formatBytes(conflictUsage.SizeInBytes)}
       </span>{/if}
     <label class="check push" title="Reads every page, which can take a while">
       <input type="checkbox" checked={measured} onchange={(e) => setQuery({ measured: e.currentTarget.checked })} /> Measure page usage
@@ -116,7 +116,7 @@
   </div>
   {#if failure}<ErrorMessage error={failure} retry={() => refreshCount++} />{/if}
   {#if part}
-    {#if part.parts}<div class="map"><TreeMap {part} {linkTo} /></div>{/if}
+    {#if part.children}<div class="map"><TreeMap {part} {linkTo} /></div>{/if}
     <div class="body tight">
       <table class="plain">
         <thead>
@@ -127,15 +127,15 @@
           </tr>
         </thead>
         <tbody>
-          {#each part.parts ?? [part] as p (p.name)}
+          {#each part.children ?? [part] as p (p.name)}
             <tr>
               <td>
-                {#if p.parts}<a href={linkTo(p.name)}>{p.title}</a>{:else}{p.title}{/if}
+                {#if p.children}<a href={linkTo(p.name)}>{p.title}</a>{:else}{p.title}{/if}
               </td>
-              <td class="soft">{KINDS[p.kind]}</td>
+              <td class="soft">{KIND_LABELS[p.kind]}</td>
               <td class="number">{p.entries === undefined ? "" : formatCount(p.entries)}</td>
               <td class="number">{p.pages ? formatCount(p.pages) : ""}</td>
-              {#if measured}<td class="number">{p.full === undefined ? "" : `${Math.round(p.full * 100)}%`}</td>{/if}
+              {#if measured}<td class="number">{p.usedFraction === undefined ? "" : `${Math.round(p.usedFraction * 100)}%`}</td>{/if}
               <td class="number">{formatBytes(p.size)}</td>
               <td class="share"><i style:width="{(100 * p.size) / (part.size || 1)}%"></i></td>
             </tr>

@@ -19,11 +19,11 @@
 
   const boxes = $derived.by(() => {
     const list: Tile[] = [];
-    for (const box of squarify(part.parts ?? [], { x: 0, y: 0, width, height })) {
+    for (const box of squarify(part.children ?? [], { x: 0, y: 0, width, height })) {
       list.push({ ...box, path: [box.item.name], inner: false });
-      if (!box.item.parts || box.width < 2 * LABEL_WIDTH_MIN || box.height < TITLE_HEIGHT + LABEL_WIDTH_MIN) continue;
+      if (!box.item.children || box.width < 2 * LABEL_WIDTH_MIN || box.height < TITLE_HEIGHT + LABEL_WIDTH_MIN) continue;
       const inside = { x: box.x + 3, y: box.y + TITLE_HEIGHT, width: box.width - 7, height: box.height - TITLE_HEIGHT - 4 };
-      for (const b of squarify(box.item.parts, inside)) list.push({ ...b, path: [box.item.name, b.item.name], inner: true });
+      for (const b of squarify(box.item.children, inside)) list.push({ ...b, path: [box.item.name, b.item.name], inner: true });
     }
     return list;
   });
@@ -32,8 +32,8 @@
 <div class="map" bind:clientWidth={width} bind:clientHeight={height}>
   {#each boxes as box (box.path.join("\n"))}
     <svelte:element
-      this={box.item.parts ? "a" : "div"}
-      href={box.item.parts ? linkTo(...box.path) : undefined}
+      this={box.item.children ? "a" : "div"}
+      href={box.item.children ? linkTo(...box.path) : undefined}
       class="box {box.item.kind}"
       class:inner={box.inner}
       title="{box.item.title}: {formatBytes(box.item.size)}"

@@ -7,8 +7,8 @@ export interface Part {
   size: number; // in bytes
   entries?: number;
   pages?: number;
-  full?: number; // the used fraction of its pages, if it was measured
-  parts?: Part[];
+  usedFraction?: number; // the used fraction of its pages, if it was measured
+  children?: Part[];
 }
 
 interface Structure {
@@ -35,18 +35,18 @@ export interface EnvironmentReport {
 const sum = <T>(list: T[], getValue: (item: T) => number | undefined) => list.reduce((total, item) => total + (getValue(item) ?? 0), 0);
 
 // groupParts returns a part that consists only of the given children.
-export function groupParts(name: string, title: string, kind: Part["kind"], parts: Part[]): Part {
-  parts = parts.filter((p) => p.size > 0).sort((a, b) => b.size - a.size);
-  const size = sum(parts, (p) => p.size);
-  const measured = parts.filter((p) => p.full !== undefined);
+export function groupParts(name: string, title: string, kind: Part["kind"], children: Part[]): Part {
+  children = children.filter((p) => p.size > 0).sort((a, b) => b.size - a.size);
+  const size = sum(children, (p) => p.size);
+  const measured = children.filter((p) => p.usedFraction !== undefined);
   return {
     name,
     title,
     kind,
     size,
-    pages: sum(parts, (p) => p.pages),
-    full: measured.length ? sum(measured, (p) => p.full! * p.size) / sum(measured, (p) => p.size) : undefined,
-    parts,
+    pages: sum(children, (p) => p.pages),
+    usedFraction: measured.length ? sum(measured, (p) => p.usedFraction! * p.size) / sum(measured, (p) => p.size) : undefined,
+    children,
   };
 }
 
@@ -57,7 +57,8 @@ const structurePart = (s: Structure): Part => ({
   size: s.AllocatedSpaceInBytes,
   entries: s.NumberOfEntries,
   pages: s.PageCount,
-  full: s.UsedSpaceInBytes === undefined || s.AllocatedSpaceInBytes === 0 ? undefined : s.UsedSpaceInBytes / s.AllocatedSpaceInBytes,
+  usedFraction:
+    s.UsedSpaceInBytes === undefined || s.AllocatedSpaceInBytes === 0 ? undefined : s.UsedSpaceInBytes / s.AllocatedSpaceInBytes,
 });
 
 // groupTables groups structures by name prefix: a table's rows and the trees that index them, such
@@ -93,7 +94,7 @@ export function environmentPart({ Name, Type, Report }: EnvironmentReport): Part
   ]);
 }
 
-export const KINDS: Record<Part["kind"], string> = {
+export const KIND_LABELS: Record<Part["kind"], string> = {
   all: "Database",
   documents: "Documents",
   index: "Index",

@@ -5,16 +5,16 @@
 <script lang="ts">
   let { text }: { text: string } = $props();
 
-  const LENGTH = 160;
+  const SUMMARY_LENGTH_MAX = 160;
 
-  const brief = $derived([...text.trim().split("\n", 1)[0]!].slice(0, LENGTH).join(""));
+  const summary = $derived([...text.trim().split("\n", 1)[0]!].slice(0, SUMMARY_LENGTH_MAX).join(""));
 </script>
 
-{#if brief === text.trim()}
-  <div>{brief}</div>
+{#if summary === text.trim()}
+  <div>{summary}</div>
 {:else}
   <details>
-    <summary>{brief}…</summary>
+    <summary>{summary}…</summary>
     <pre>{text}</pre>
   </details>
 {/if}

@@ -10,20 +10,20 @@
 
   let { definition }: { definition: Definition } = $props();
 
-  const all = $derived(snippets(defaultTarget(), definition.SubscriptionName));
-  const shown = $derived(all.find((s) => s.key === currentRoute.query.connect) ?? all[0]!);
+  const allSnippets = $derived(snippets(defaultTarget(), definition.SubscriptionName));
+  const selected = $derived(allSnippets.find((s) => s.key === currentRoute.query.connect) ?? allSnippets[0]!);
 </script>
 
 <Card title="Connect a worker">
   {#snippet tools()}
-    <button class="button" onclick={() => copy(shown.text)}><Copy size={14} /> Copy code</button>
+    <button class="button" onclick={() => copy(selected.text)}><Copy size={14} /> Copy code</button>
   {/snippet}
   <div role="tablist" aria-label="Clients">
-    {#each all as { key, title } (key)}
-      <button role="tab" aria-selected={key === shown.key} onclick={() => setQuery({ connect: key })}>{title}</button>
+    {#each allSnippets as { key, title } (key)}
+      <button role="tab" aria-selected={key === selected.key} onclick={() => setQuery({ connect: key })}>{title}</button>
     {/each}
   </div>
-  <div role="tabpanel" aria-label={shown.title}><pre>{shown.text}</pre></div>
+  <div role="tabpanel" aria-label={selected.title}><pre>{selected.text}</pre></div>
   <p class="soft small">This worker acknowledges what it prints, so other workers don't get those documents.</p>
 </Card>
 

@@ -8,14 +8,14 @@
   import Failures from "./Failures.svelte";
   import type { Subscription } from "./subscriptions";
 
-  let { subscription: s, onChange }: { subscription: Subscription; onChange: () => Promise<void> } = $props();
+  let { subscription, onChange }: { subscription: Subscription; onChange: () => Promise<void> } = $props();
 
   let card: Card;
 
   const kind = $derived(currentRoute.query.failed === "Retrying" ? "Retrying" : "Dead");
   const tabs = $derived([
-    { key: "Dead", title: `Dead letters (${formatCount(s.DeadLetters)})` },
-    { key: "Retrying", title: `Waiting for a retry (${formatCount(s.Retrying)})` },
+    { key: "Dead", title: `Dead letters (${formatCount(subscription.DeadLetters)})` },
+    { key: "Retrying", title: `Waiting for a retry (${formatCount(subscription.Retrying)})` },
   ]);
 </script>
 
@@ -28,6 +28,6 @@
     </div>
   {/snippet}
   <div role="tabpanel" aria-label={kind === "Dead" ? "Dead letters" : "Waiting for a retry"}>
-    {#key kind}<Failures name={s.SubscriptionName} {kind} {onChange} onActionDone={() => card?.keepFocus()} />{/key}
+    {#key kind}<Failures name={subscription.SubscriptionName} {kind} {onChange} onActionDone={() => card?.keepFocus()} />{/key}
   </div>
 </Card>

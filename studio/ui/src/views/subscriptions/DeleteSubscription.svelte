@@ -6,10 +6,10 @@
   import { notifySuccess } from "../../lib/notifications.svelte";
   import { subscriptionsPath, type Subscription } from "./subscriptions";
 
-  let { subscription: s, onDeleted, close }: { subscription: Subscription; onDeleted: () => unknown; close: () => void } = $props();
+  let { subscription, onDeleted, close }: { subscription: Subscription; onDeleted: () => unknown; close: () => void } = $props();
 
   async function remove() {
-    const name = s.SubscriptionName;
+    const name = subscription.SubscriptionName;
     await del(subscriptionsPath(), { query: { taskName: name } });
     notifySuccess(`${name} deleted.`);
     await onDeleted();
@@ -18,8 +18,10 @@
 
 <Confirm title="Delete subscription?" confirmLabel="Delete subscription" onConfirm={remove} {close}>
   <p>
-    <b>{s.SubscriptionName}</b> is deleted with its position{s.DeadLetters ? ` and ${pluralize(s.DeadLetters, "dead letter")}` : ""}.
-    {#if s.Workers.length}This disconnects {pluralize(s.Workers.length, "worker")}.{/if}
+    <b>{subscription.SubscriptionName}</b> is deleted with its position{subscription.DeadLetters
+      ? ` and ${pluralize(subscription.DeadLetters, "dead letter")}`
+      : ""}.
+    {#if subscription.Workers.length}This disconnects {pluralize(subscription.Workers.length, "worker")}.{/if}
     Your documents don't change.
   </p>
 </Confirm>

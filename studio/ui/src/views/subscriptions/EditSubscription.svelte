@@ -9,7 +9,7 @@
   import { currentRoute } from "../../lib/router.svelte";
   import SubscriptionEditor from "./SubscriptionEditor.svelte";
   import SubscriptionNotFound from "./SubscriptionNotFound.svelte";
-  import { isMissing, subscriptionsPath, type Definition } from "./subscriptions";
+  import { isNotFound, subscriptionsPath, type Definition } from "./subscriptions";
 
   const name = $derived(currentRoute.query.name ?? "");
 
@@ -22,7 +22,7 @@
     {#await load() then saved}
       <SubscriptionEditor {saved} />
     {:catch e}
-      {#if isMissing(e)}<SubscriptionNotFound {name} />{:else}<ErrorMessage error={e} />{/if}
+      {#if isNotFound(e)}<SubscriptionNotFound {name} />{:else}<ErrorMessage error={e} />{/if}
     {/await}
   {:else}<SubscriptionEditor />{/if}
 {/key}

@@ -40,36 +40,36 @@
 
   let start = $state(0);
   let busy = $state(false);
-  // null for ids means all documents
+  // If ids is null, the action applies to all documents.
   let dialog = $state.raw<{ action: "retry" | "discard"; ids: string[] | null } | null>(null);
 
   // The prop is invalidated by every status response for the subscription. This derived value
   // changes only when the name does.
-  const subscription = $derived(name);
-  const list = new Polled<{ TotalResults: number; Results: Failure[] }>(
+  const stableName = $derived(name);
+  const polled = new Polled<{ TotalResults: number; Results: Failure[] }>(
     subscriptionsPath("dead-letters"),
-    () => ({ name: subscription, state: kind, start, pageSize: PAGE_SIZE }),
+    () => ({ name: stableName, state: kind, start, pageSize: PAGE_SIZE }),
     1000,
   );
   const checked = new SvelteSet<string>();
 
-  const rows = $derived(list.value?.Results ?? []);
-  const total = $derived(list.value?.TotalResults ?? 0);
-  // only rows on the current page
-  const selected = $derived([...new Set(rows.map((f) => f.Id))].filter((id) => checked.has(id)));
+  const rows = $derived(polled.value?.Results ?? []);
+  const total = $derived(polled.value?.TotalResults ?? 0);
+  // The selection includes only rows on the current page.
+  const selected = $derived([...new Set(rows.map((failure) => failure.Id))].filter((id) => checked.has(id)));
   const noun = $derived(kind === "Dead" ? "dead letter" : "waiting document");
 
   $effect(() => {
-    if (list.value) start = clampPageStart(start, PAGE_SIZE, total);
+    if (polled.value) start = clampPageStart(start, PAGE_SIZE, total);
   });
 
-  const setChecked = (ids: string[], on: boolean) => ids.forEach((id) => (on ? checked.add(id) : checked.delete(id)));
+  const setChecked = (ids: string[], isChecked: boolean) => ids.forEach((id) => (isChecked ? checked.add(id) : checked.delete(id)));
 
   async function applyAction(action: "retry" | "discard", ids: string[] | null) {
     const n = await retryOrDiscard(name, action, ids ?? kind);
     notifySuccess(action === "retry" ? `${pluralize(n, "document")} will be sent again.` : `${pluralize(n, noun)} discarded.`);
     checked.clear();
-    await Promise.all([list.refresh(), onChange()]);
+    await Promise.all([polled.refresh(), onChange()]);
   }
 
   async function retry(ids: string[]) {
@@ -85,18 +85,18 @@
     void tick().then(onActionDone);
   }
 
-  function due(at: string) {
-    const left = Math.ceil((parseTimestamp(at) - list.seenAt) / 1000);
-    return left > 0 ? `next in ${formatSeconds(left)}` : "due now";
+  function formatDue(at: string) {
+    const secondsLeft = Math.ceil((parseTimestamp(at) - polled.receivedAt) / 1000);
+    return secondsLeft > 0 ? `next in ${formatSeconds(secondsLeft)}` : "due now";
   }
 </script>
 
-{#if list.failure}<ErrorMessage error={list.failure} />{/if}
-{#if list.value && total === 0}
+{#if polled.failure}<ErrorMessage error={polled.failure} />{/if}
+{#if polled.value && total === 0}
   <p class="soft">
     {kind === "Dead" ? "No dead letters. A document becomes one when its last try fails." : "No documents are waiting for a retry."}
   </p>
-{:else if list.value}
+{:else if polled.value}
   {#if may("write")}
     <div class="tools">
       {#if selected.length}
@@ -119,11 +119,11 @@
               <input
                 type="checkbox"
                 aria-label="Select all on this page"
-                checked={rows.every((f) => checked.has(f.Id))}
-                indeterminate={selected.length > 0 && !rows.every((f) => checked.has(f.Id))}
+                checked={rows.every((failure) => checked.has(failure.Id))}
+                indeterminate={selected.length > 0 && !rows.every((failure) => checked.has(failure.Id))}
                 onchange={(e) =>
                   setChecked(
-                    rows.map((f) => f.Id),
+                    rows.map((failure) => failure.Id),
                     e.currentTarget.checked,
                   )}
               />
@@ -136,29 +136,32 @@
         <!--
           Several revisions of one document may have failed, so the key includes the change vector.
         -->
-        {#each rows as f (`${f.Id} ${f.ChangeVector}`)}
+        {#each rows as failure (`${failure.Id} ${failure.ChangeVector}`)}
           <tr>
             {#if may("write")}
               <td class="box">
                 <input
                   type="checkbox"
-                  aria-label="Select {f.Id}"
-                  checked={checked.has(f.Id)}
-                  onchange={(e) => setChecked([f.Id], e.currentTarget.checked)}
+                  aria-label="Select {failure.Id}"
+                  checked={checked.has(failure.Id)}
+                  onchange={(e) => setChecked([failure.Id], e.currentTarget.checked)}
                 />
               </td>
             {/if}
-            <td><a href={link("document", { id: f.Id })}>{f.Id}</a></td>
+            <td><a href={link("document", { id: failure.Id })}>{failure.Id}</a></td>
             <td class="error">
-              <CollapsibleError text={f.Error} />
-              <div class="soft small" title="Last failed at {formatTime(f.FailedAt)}">
-                {pluralize(f.Tries, "try", "tries")}, last {formatAgo(f.FailedAt, list.seenAt)}{kind === "Retrying" && f.NextTry
-                  ? `, ${due(f.NextTry)}`
+              <CollapsibleError text={failure.Error} />
+              <div class="soft small" title="Last failed at {formatTime(failure.FailedAt)}">
+                {pluralize(failure.Tries, "try", "tries")}, last {formatAgo(failure.FailedAt, polled.receivedAt)}{kind === "Retrying" &&
+                failure.NextTry
+                  ? `, ${formatDue(failure.NextTry)}`
                   : ""}
               </div>
             </td>
             <td class="buttons">
-              {#if may("write")}<button class="button bare" aria-label="Retry {f.Id}" onclick={() => retry([f.Id])}>Retry</button>{/if}
+              {#if may("write")}<button class="button bare" aria-label="Retry {failure.Id}" onclick={() => retry([failure.Id])}>
+                  Retry
+                </button>{/if}
             </td>
           </tr>
         {/each}

@@ -5,9 +5,9 @@
   import type { Line } from "../../components/Chart.svelte";
 
   // These arrays are constants, because a new array would recreate the chart.
-  const SECONDS: Line[] = [{ name: "Lag", color: "--accent" }];
-  const DOCUMENTS: Line[] = [{ name: "Lag", color: "--flush" }];
-  const RATE: Line[] = [{ name: "Rate", color: "--journal" }];
+  const LAG_SECONDS_LINES: Line[] = [{ name: "Lag", color: "--accent" }];
+  const LAG_DOCUMENTS_LINES: Line[] = [{ name: "Lag", color: "--flush" }];
+  const RATE_LINES: Line[] = [{ name: "Rate", color: "--journal" }];
 </script>
 
 <script lang="ts">
@@ -31,14 +31,14 @@
   import { toggleLabel, toggleDisabled } from "./actions";
   import { appendSample, loadHistory, type Sample } from "./history";
   import {
-    isMissing,
+    isNotFound,
     summarizeSubscription,
-    lagDocuments,
+    formatLagDocuments,
     mayChange,
-    rateText,
+    formatRate,
     formatSeconds,
     STATES,
-    watchOne,
+    watchSubscription,
     type Subscription,
   } from "./subscriptions";
 
@@ -46,25 +46,25 @@
 
   const HISTORY_SECONDS = 15 * 60;
 
-  const status = watchOne(untrack(() => name));
+  const status = watchSubscription(untrack(() => name));
   let samples = $state.raw<Sample[]>([]);
   let deleting = $state.raw<Subscription | null>(null);
 
-  const s = $derived(name && !isMissing(status.failure) ? status.value?.Results[0] : undefined);
+  const subscription = $derived(name && !isNotFound(status.failure) ? status.value?.Results[0] : undefined);
 
   $effect(() => {
-    if (s)
+    if (subscription)
       samples = appendSample(
         untrack(() => samples),
-        s,
-        status.seenAt / 1000,
+        subscription,
+        status.receivedAt / 1000,
         HISTORY_SECONDS,
       );
   });
 
   // Errors from loading the history are ignored. The status already shows the cause, such as an
   // owner that does not respond.
-  const hasOwner = $derived(s !== undefined && s.Owner !== null);
+  const hasOwner = $derived(subscription !== undefined && subscription.Owner !== null);
   $effect(() => {
     if (!hasOwner) return;
     const controller = new AbortController();
@@ -75,60 +75,71 @@
     return () => controller.abort();
   });
 
-  function stats(s: Subscription): KeyMetric[] {
+  function keyMetrics(subscription: Subscription): KeyMetric[] {
     const rate = samples.at(-1)?.rate ?? null;
     return [
-      { name: "Lag", value: s.Lag ? formatSeconds(s.Lag.Seconds) : "Unknown", note: s.Lag ? lagDocuments(s.Lag) : "" },
-      { name: "Rate", value: rate === null ? "–" : rateText(rate), note: "per second" },
-      { name: "In flight", value: formatCount(s.InFlight), note: "not yet acknowledged" },
-      { name: "Delivered", value: formatCount(s.Delivered) },
+      {
+        name: "Lag",
+        value: subscription.Lag ? formatSeconds(subscription.Lag.Seconds) : "Unknown",
+        note: subscription.Lag ? formatLagDocuments(subscription.Lag) : "",
+      },
+      { name: "Rate", value: rate === null ? "–" : formatRate(rate), note: "per second" },
+      { name: "In flight", value: formatCount(subscription.InFlight), note: "not yet acknowledged" },
+      { name: "Delivered", value: formatCount(subscription.Delivered) },
       {
         name: "Dead letters",
-        value: formatCount(s.DeadLetters),
-        note: s.Retrying ? `${formatCount(s.Retrying)} retrying` : "",
+        value: formatCount(subscription.DeadLetters),
+        note: subscription.Retrying ? `${formatCount(subscription.Retrying)} retrying` : "",
         warn: true,
       },
-      { name: "Owner", value: s.Owner || "None", note: s.OwnerReason },
+      { name: "Owner", value: subscription.Owner || "None", note: subscription.OwnerReason },
     ];
   }
 
   const charts = $derived([
-    { title: "Lag in seconds", lines: SECONDS, values: [samples.map((m) => m.seconds)], axis: formatSeconds },
-    { title: "Lag in documents", lines: DOCUMENTS, values: [samples.map((m) => m.documents)], axis: rateText },
-    { title: "Delivered per second", lines: RATE, values: [samples.map((m) => m.rate)], axis: rateText },
+    { title: "Lag in seconds", lines: LAG_SECONDS_LINES, values: [samples.map((m) => m.seconds)], axis: formatSeconds },
+    { title: "Lag in documents", lines: LAG_DOCUMENTS_LINES, values: [samples.map((m) => m.documents)], axis: formatRate },
+    { title: "Delivered per second", lines: RATE_LINES, values: [samples.map((m) => m.rate)], axis: formatRate },
   ]);
 </script>
 
-{#if s}
+{#if subscription}
   <div class="view">
     <div class="bar">
-      <span class="path"><a href={link("subscriptions")}>Subscriptions</a> <span class="soft">/</span> <b>{s.SubscriptionName}</b></span>
-      <span class="tag {STATES[s.State].tone}">{STATES[s.State].label}</span>
+      <span class="path">
+        <a href={link("subscriptions")}>Subscriptions</a> <span class="soft">/</span> <b>{subscription.SubscriptionName}</b>
+      </span>
+      <span class="tag {STATES[subscription.State].tone}">{STATES[subscription.State].label}</span>
       <span class="push"><LiveIndicator polled={status} /></span>
-      {#if mayChange(s)}
-        <button class="button" onclick={() => toggleDisabled(s).then(status.refresh)}>{toggleLabel(s)}</button>
-        <button class="button danger" onclick={() => (deleting = s)}>Delete</button>
+      {#if mayChange(subscription)}
+        <button class="button" onclick={() => toggleDisabled(subscription).then(status.refresh)}>{toggleLabel(subscription)}</button>
+        <button class="button danger" onclick={() => (deleting = subscription)}>Delete</button>
       {/if}
-      {#if may("write")}<a class="button main" href={link("subscription-editor", { name })}>{mayChange(s) ? "Edit" : "Test query"}</a>{/if}
+      {#if may("write")}<a class="button main" href={link("subscription-editor", { name })}>
+          {mayChange(subscription) ? "Edit" : "Test query"}
+        </a>{/if}
     </div>
     <div class="body">
-      <StatusSummary {...summarizeSubscription(s)} />
-      <KeyMetrics metrics={stats(s)} />
+      <StatusSummary {...summarizeSubscription(subscription)} />
+      <KeyMetrics metrics={keyMetrics(subscription)} />
       <div class="charts"><Charts times={samples.map((m) => m.at)} {charts} height={130} /></div>
       <div class="columns">
         <div>
-          <Workers subscription={s} onChange={status.refresh} />
-          {#if s.Retries || s.DeadLetters || s.Retrying || s.Webhook}<DeadLetters subscription={s} onChange={status.refresh} />{/if}
-          <RecentErrors errors={s.Errors} />
+          <Workers {subscription} onChange={status.refresh} />
+          {#if subscription.Retries || subscription.DeadLetters || subscription.Retrying || subscription.Webhook}<DeadLetters
+              {subscription}
+              onChange={status.refresh}
+            />{/if}
+          <RecentErrors errors={subscription.Errors} />
         </div>
         <div>
-          <Summary definition={s} />
-          {#if may("write") && !s.Webhook}<ConnectWorker definition={s} />{/if}
+          <Summary definition={subscription} />
+          {#if may("write") && !subscription.Webhook}<ConnectWorker definition={subscription} />{/if}
         </div>
       </div>
     </div>
   </div>
-{:else if status.value || isMissing(status.failure)}<SubscriptionNotFound {name} />
+{:else if status.value || isNotFound(status.failure)}<SubscriptionNotFound {name} />
 {:else if status.failure}<ErrorMessage error={status.failure} />{/if}
 
 {#if deleting}<DeleteSubscription

@@ -23,7 +23,7 @@
   const original = toDraft(untrack(() => saved));
   let draft = $state(structuredClone(original));
   let failure = $state.raw<unknown>(null); // the error of the last save
-  // the server's last errors, and the query that caused them
+  // The server's last errors, and the query that caused them.
   let queryErrors = $state.raw({ query: "", messages: [] as string[] });
   let busy = $state(false);
   let form: HTMLFormElement;
@@ -35,10 +35,10 @@
 
   const markers = $derived.by((): ErrorMarker[] => {
     if (queryErrors.query !== draft.Query) return [];
-    const positions = queryErrors.messages.map((text) => /line (\d+), column (\d+):? *(.*)/.exec(text)).filter((found) => found !== null);
+    const positions = queryErrors.messages.map((text) => /line (\d+), column (\d+):? *(.*)/.exec(text)).filter((match) => match !== null);
     return [
       ...new Map(
-        positions.map(([all, line, column, message]) => [all, { line: +line!, column: +column!, message: message || all }]),
+        positions.map(([text, line, column, message]) => [text, { line: +line!, column: +column!, message: message || text }]),
       ).values(),
     ];
   });

@@ -44,11 +44,11 @@
   let ids = $state(""); // one per line, because an ID may contain spaces and commas
   let result = $state.raw<TestResult | null>(null);
   let failure = $state.raw<unknown>(null);
-  let running = $state.raw<AbortController | null>(null);
+  let controller = $state.raw<AbortController | null>(null);
 
-  $effect(() => () => running?.abort());
+  $effect(() => () => controller?.abort());
 
-  function resultOf(json: string): Result {
+  function parseResult(json: string): Result {
     const { "@metadata": metadata, Id, Exception } = JSON.parse(json);
     if (!metadata) return { id: Id, json, error: Exception, deleted: false };
     return { id: metadata["@id"], json, deleted: metadata["@deleted"] === true };
@@ -65,12 +65,12 @@
       signal,
     });
     const raw = rawProperties(await response.text());
-    const results = rawElements(raw.get("Results")!).map(resultOf);
-    const found = new Set(results.map((r) => r.id.toLowerCase()));
+    const results = rawElements(raw.get("Results")!).map(parseResult);
+    const returnedIds = new Set(results.map((r) => r.id.toLowerCase()));
     return {
       query,
       results,
-      skipped: selected?.filter((id) => !found.has(id.toLowerCase())) ?? [],
+      skipped: selected?.filter((id) => !returnedIds.has(id.toLowerCase())) ?? [],
       includes: Object.keys(JSON.parse(raw.get("Includes") ?? "null") ?? {}),
       scanned: Number(raw.get("Scanned")),
       complete: raw.get("Complete") === "true",
@@ -79,11 +79,11 @@
 
   export async function run() {
     const query = draft.Query;
-    running?.abort();
-    running = new AbortController();
+    controller?.abort();
+    controller = new AbortController();
     try {
       if (!query.trim()) throw new Error("Write a query first, such as: from Orders");
-      result = await runTest(query, running.signal);
+      result = await runTest(query, controller.signal);
       failure = null;
       onResult(
         query,
@@ -94,7 +94,7 @@
       [result, failure] = [null, e];
       onResult(query, [errorMessage(e)]);
     }
-    running = null;
+    controller = null;
   }
 
   function summary({ results, scanned }: TestResult): string {
@@ -110,7 +110,7 @@
       <option value="start">{SAMPLE_SIZE} matches after the start point</option>
       <option value="ids">Chosen IDs</option>
     </select>
-    <button class="button" title={formatShortcut("mod+Enter")} aria-busy={running !== null} onclick={run}>
+    <button class="button" title={formatShortcut("mod+Enter")} aria-busy={controller !== null} onclick={run}>
       <FlaskConical size={14} /> Test
     </button>
   {/snippet}
@@ -118,7 +118,7 @@
     <textarea class="input mono" rows="3" aria-label="Document IDs" placeholder="Document IDs, one per line" bind:value={ids}></textarea>
   {/if}
   <p role="status">
-    {#if running}<span class="soft">Testing…</span>
+    {#if controller}<span class="soft">Testing…</span>
     {:else if result}
       <b>{summary(result)}</b>
       <span class="soft">

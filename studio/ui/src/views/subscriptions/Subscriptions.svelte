@@ -20,45 +20,58 @@
   import { appendSample, RATE_SECONDS, type Sample } from "./history";
   import {
     summarizeSubscriptions,
-    lagDocuments,
+    formatLagDocuments,
     mayChange,
-    rateText,
+    formatRate,
     formatSeconds,
     STATES,
     urgency,
-    watchAll,
+    watchSubscriptions,
     type Subscription,
   } from "./subscriptions";
 
   const PAGE_SIZE = 50;
-  const ORDERS: Record<string, (s: Subscription) => number> = { "": urgency, name: () => 0, lag: (s) => s.Lag?.Seconds ?? 0 };
-  const names = new Intl.Collator(undefined, { numeric: true });
+  const ORDERS: Record<string, (subscription: Subscription) => number> = {
+    "": urgency,
+    name: () => 0,
+    lag: (subscription) => subscription.Lag?.Seconds ?? 0,
+  };
+  const collator = new Intl.Collator(undefined, { numeric: true });
 
-  const list = watchAll();
+  const polled = watchSubscriptions();
   let samples = $state.raw(new Map<number, Sample[]>());
   let deleting = $state.raw<Subscription | null>(null);
 
-  const all = $derived(list.value?.Results ?? []);
+  const subscriptions = $derived(polled.value?.Results ?? []);
   const filter = $derived(currentRoute.query.filter ?? "");
-  const found = $derived.by(() => {
+  const matching = $derived.by(() => {
     const words = filter.toLowerCase().split(/\s+/).filter(Boolean);
     const weight = ORDERS[currentRoute.query.sort ?? ""] ?? urgency;
-    return all
-      .filter((s) => words.every((word) => `${s.SubscriptionName} ${STATES[s.State].label} ${s.Query}`.toLowerCase().includes(word)))
-      .sort((a, b) => weight(b) - weight(a) || names.compare(a.SubscriptionName, b.SubscriptionName));
+    return subscriptions
+      .filter((subscription) =>
+        words.every((word) =>
+          `${subscription.SubscriptionName} ${STATES[subscription.State].label} ${subscription.Query}`.toLowerCase().includes(word),
+        ),
+      )
+      .sort((a, b) => weight(b) - weight(a) || collator.compare(a.SubscriptionName, b.SubscriptionName));
   });
-  const start = $derived(clampPageStart(Number(currentRoute.query.start), PAGE_SIZE, found.length));
+  const start = $derived(clampPageStart(Number(currentRoute.query.start), PAGE_SIZE, matching.length));
 
   $effect(() => {
-    const [before, at] = [untrack(() => samples), list.seenAt / 1000];
-    samples = new Map(all.map((s) => [s.SubscriptionId, appendSample(before.get(s.SubscriptionId) ?? [], s, at, RATE_SECONDS)]));
+    const [previous, at] = [untrack(() => samples), polled.receivedAt / 1000];
+    samples = new Map(
+      subscriptions.map((subscription) => [
+        subscription.SubscriptionId,
+        appendSample(previous.get(subscription.SubscriptionId) ?? [], subscription, at, RATE_SECONDS),
+      ]),
+    );
   });
 </script>
 
-{#if list.value}
+{#if polled.value}
   <div class="view">
     <div class="bar">
-      {#if all.length}
+      {#if subscriptions.length}
         <input
           class="input filter"
           type="search"
@@ -78,17 +91,22 @@
           <option value="lag">Longest lag first</option>
         </select>
       {/if}
-      <span class="soft">{found.length < all.length ? `${formatCount(found.length)} of ` : ""}{pluralize(all.length, "subscription")}</span>
-      <span class="push"><LiveIndicator polled={list} /></span>
+      <span class="soft">
+        {matching.length < subscriptions.length ? `${formatCount(matching.length)} of ` : ""}{pluralize(
+          subscriptions.length,
+          "subscription",
+        )}
+      </span>
+      <span class="push"><LiveIndicator {polled} /></span>
       {#if may("write")}<a class="button main" href={link("subscription-editor")}><Plus size={14} /> New subscription</a>{/if}
     </div>
     <div class="body">
-      {#if all.length === 0}
+      {#if subscriptions.length === 0}
         <NoSubscriptions />
       {:else}
-        <StatusSummary {...summarizeSubscriptions(all)} />
+        <StatusSummary {...summarizeSubscriptions(subscriptions)} />
         <section class="card sideways">
-          {#if found.length === 0}
+          {#if matching.length === 0}
             <p class="soft">No subscriptions match “{filter}”.</p>
           {:else}
             <table class="plain">
@@ -99,60 +117,73 @@
                 </tr>
               </thead>
               <tbody>
-                {#each found.slice(start, start + PAGE_SIZE) as s (s.SubscriptionId)}
-                  {@const name = s.SubscriptionName}
-                  {@const rate = samples.get(s.SubscriptionId)?.at(-1)?.rate ?? null}
-                  {@const waiting = s.Workers.filter((w) => w.Waiting).length}
+                {#each matching.slice(start, start + PAGE_SIZE) as subscription (subscription.SubscriptionId)}
+                  {@const name = subscription.SubscriptionName}
+                  {@const rate = samples.get(subscription.SubscriptionId)?.at(-1)?.rate ?? null}
+                  {@const waiting = subscription.Workers.filter((w) => w.Waiting).length}
                   <tr>
                     <td class="name">
                       <a href={link("subscription", { name })}><b>{name}</b></a>
-                      {#if s.Webhook}<span class="tag">Webhook</span>{/if}
-                      {#if s.Reason && urgency(s)}<div class="small reason {STATES[s.State].tone}" title={s.Reason}>{s.Reason}</div>{/if}
+                      {#if subscription.Webhook}<span class="tag">Webhook</span>{/if}
+                      {#if subscription.Reason && urgency(subscription)}<div
+                          class="small reason {STATES[subscription.State].tone}"
+                          title={subscription.Reason}
+                        >
+                          {subscription.Reason}
+                        </div>{/if}
                     </td>
-                    <td class="state"><span class="tag {STATES[s.State].tone}">{STATES[s.State].label}</span></td>
+                    <td class="state"><span class="tag {STATES[subscription.State].tone}">{STATES[subscription.State].label}</span></td>
                     <td data-label="Owner">
-                      {#if s.Owner}<NodeBadge tag={s.Owner} />{/if}<span class="soft small">{s.OwnerReason}</span>
+                      {#if subscription.Owner}<NodeBadge tag={subscription.Owner} />{/if}<span class="soft small">
+                        {subscription.OwnerReason}
+                      </span>
                     </td>
                     <td class="number" data-label="Workers">
-                      <span class:soft={!s.Workers.length}>{formatCount(s.Workers.length - waiting)}</span>
+                      <span class:soft={!subscription.Workers.length}>{formatCount(subscription.Workers.length - waiting)}</span>
                       {#if waiting}<div class="soft small">{formatCount(waiting)} waiting</div>{/if}
                     </td>
                     <td class="number lag" data-label="Lag">
-                      {#if !s.Lag}<span class="soft">Unknown</span>
-                      {:else if s.Lag.Documents === 0}<span class="soft">None</span>
-                      {:else}{formatSeconds(s.Lag.Seconds)}
-                        <div class="soft small">{lagDocuments(s.Lag)}</div>{/if}
+                      {#if !subscription.Lag}<span class="soft">Unknown</span>
+                      {:else if subscription.Lag.Documents === 0}<span class="soft">None</span>
+                      {:else}{formatSeconds(subscription.Lag.Seconds)}
+                        <div class="soft small">{formatLagDocuments(subscription.Lag)}</div>{/if}
                     </td>
-                    <td class="number" data-label="Per second"><span class:soft={!rate}>{rate === null ? "–" : rateText(rate)}</span></td>
+                    <td class="number" data-label="Per second"><span class:soft={!rate}>{rate === null ? "–" : formatRate(rate)}</span></td>
                     <td class="number" data-label="Dead letters">
-                      <span class={s.DeadLetters ? "tag bad" : "soft"}>{formatCount(s.DeadLetters)}</span>
-                      {#if s.Retrying}<div class="soft small">{formatCount(s.Retrying)} retrying</div>{/if}
+                      <span class={subscription.DeadLetters ? "tag bad" : "soft"}>{formatCount(subscription.DeadLetters)}</span>
+                      {#if subscription.Retrying}<div class="soft small">{formatCount(subscription.Retrying)} retrying</div>{/if}
                     </td>
                     <td class="buttons">
-                      {#if mayChange(s)}
+                      {#if mayChange(subscription)}
                         <button
                           class="button bare"
-                          aria-label="{toggleLabel(s)} {name}"
-                          onclick={() => toggleDisabled(s).then(list.refresh)}
+                          aria-label="{toggleLabel(subscription)} {name}"
+                          onclick={() => toggleDisabled(subscription).then(polled.refresh)}
                         >
-                          {toggleLabel(s)}
+                          {toggleLabel(subscription)}
                         </button>
-                        <button class="button bare" aria-label="Delete {name}" onclick={() => (deleting = s)}>Delete</button>
+                        <button class="button bare" aria-label="Delete {name}" onclick={() => (deleting = subscription)}>Delete</button>
                       {/if}
                     </td>
                   </tr>
                 {/each}
               </tbody>
             </table>
-            <Pager label="subscriptions" {start} size={PAGE_SIZE} total={found.length} onMove={(to) => setQuery({ start: to || null })} />
+            <Pager
+              label="subscriptions"
+              {start}
+              size={PAGE_SIZE}
+              total={matching.length}
+              onMove={(to) => setQuery({ start: to || null })}
+            />
           {/if}
         </section>
       {/if}
     </div>
   </div>
-{:else if list.failure}<ErrorMessage error={list.failure} />{/if}
+{:else if polled.failure}<ErrorMessage error={polled.failure} />{/if}
 
-{#if deleting}<DeleteSubscription subscription={deleting} onDeleted={list.refresh} close={() => (deleting = null)} />{/if}
+{#if deleting}<DeleteSubscription subscription={deleting} onDeleted={polled.refresh} close={() => (deleting = null)} />{/if}
 
 <style>
   .filter {

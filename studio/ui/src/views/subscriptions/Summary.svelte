@@ -5,31 +5,35 @@
   import { parseTimeSpan } from "./draft";
   import { formatSeconds, type Definition } from "./subscriptions";
 
-  let { definition: d }: { definition: Definition } = $props();
+  let { definition }: { definition: Definition } = $props();
 
-  const span = (text?: string | null) => {
+  const formatSpan = (text?: string | null) => {
     const ms = parseTimeSpan(text);
     return ms ? formatSeconds(ms / 1000) : "";
   };
 
   const options = $derived(
     [
-      ["Webhook", d.Webhook?.Url],
-      ["Signed with", d.Webhook?.SecretName],
-      ["Deletes", d.Deletes && "Included"],
-      ["Ordering key", d.OrderBy],
-      ["Visibility timeout", span(d.VisibilityTimeout)],
-      ["Dead letter after", d.Retries && pluralize(d.Retries, "failed delivery", "failed deliveries")],
-      ["Retry delay", d.Retries && `${span(d.RetryAfter) || "1 s"}, doubled up to ${span(d.RetryAfterMax) || "15 min"}`],
-      ["Delayed delivery", d.Delayed && "Until @refresh"],
-      ["Preferred node", d.MentorNode && d.MentorNode + (d.PinToMentorNode ? ", pinned" : "")],
-      ["Position", d.ChangeVectorForNextBatchStartingPoint || "Beginning"],
+      ["Webhook", definition.Webhook?.Url],
+      ["Signed with", definition.Webhook?.SecretName],
+      ["Deletes", definition.Deletes && "Included"],
+      ["Ordering key", definition.OrderBy],
+      ["Visibility timeout", formatSpan(definition.VisibilityTimeout)],
+      ["Dead letter after", definition.Retries && pluralize(definition.Retries, "failed delivery", "failed deliveries")],
+      [
+        "Retry delay",
+        definition.Retries &&
+          `${formatSpan(definition.RetryAfter) || "1 s"}, doubled up to ${formatSpan(definition.RetryAfterMax) || "15 min"}`,
+      ],
+      ["Delayed delivery", definition.Delayed && "Until @refresh"],
+      ["Preferred node", definition.MentorNode && definition.MentorNode + (definition.PinToMentorNode ? ", pinned" : "")],
+      ["Position", definition.ChangeVectorForNextBatchStartingPoint || "Beginning"],
     ].filter(([, value]) => value),
   );
 </script>
 
 <Card title="Definition">
-  <pre>{d.Query}</pre>
+  <pre>{definition.Query}</pre>
   <dl>
     {#each options as [name, value] (name)}
       <dt class="soft">{name}</dt>

@@ -14,22 +14,22 @@
   import Card from "./Card.svelte";
   import { subscriptionsPath, type Subscription } from "./subscriptions";
 
-  let { subscription: s, onChange }: { subscription: Subscription; onChange: () => Promise<void> } = $props();
+  let { subscription, onChange }: { subscription: Subscription; onChange: () => Promise<void> } = $props();
 
   const PAGE_SIZE = 10;
 
   let card: Card;
-  let requested = $state(0);
+  let requestedStart = $state(0);
   let dropping = $state<{ id?: string } | null>(null); // no ID means all workers
 
-  const start = $derived(clampPageStart(requested, PAGE_SIZE, s.Workers.length));
+  const start = $derived(clampPageStart(requestedStart, PAGE_SIZE, subscription.Workers.length));
   // the server would reconnect a webhook at once
-  const mayDrop = $derived(may("write") && !s.Webhook);
+  const mayDrop = $derived(may("write") && !subscription.Webhook);
 
   async function drop() {
     const { id } = dropping!;
-    await post(subscriptionsPath("drop"), { query: { name: s.SubscriptionName, workerId: id } });
-    notifySuccess(id ? `Worker ${id} dropped.` : `All workers of ${s.SubscriptionName} dropped.`);
+    await post(subscriptionsPath("drop"), { query: { name: subscription.SubscriptionName, workerId: id } });
+    notifySuccess(id ? `Worker ${id} dropped.` : `All workers of ${subscription.SubscriptionName} dropped.`);
     await onChange();
   }
 
@@ -41,10 +41,12 @@
 
 <Card title="Workers" bind:this={card}>
   {#snippet tools()}
-    {#if mayDrop && s.Workers.length > 1}<button class="button" onclick={() => (dropping = {})}>Drop all workers</button>{/if}
+    {#if mayDrop && subscription.Workers.length > 1}<button class="button" onclick={() => (dropping = {})}>Drop all workers</button>{/if}
   {/snippet}
-  {#if s.Workers.length === 0}
-    <p class="soft">None connected.{s.LastBatchAckTime ? ` The last batch was acknowledged ${formatAgo(s.LastBatchAckTime)}.` : ""}</p>
+  {#if subscription.Workers.length === 0}
+    <p class="soft">
+      None connected.{subscription.LastBatchAckTime ? ` The last batch was acknowledged ${formatAgo(subscription.LastBatchAckTime)}.` : ""}
+    </p>
   {:else}
     <!-- svelte-ignore a11y_no_noninteractive_tabindex (needed for keyboard scrolling) -->
     <div class="sideways" tabindex="0">
@@ -57,20 +59,20 @@
         </thead>
         <tbody>
           <!-- Workers choose their own IDs, so the IDs may not be unique. -->
-          {#each s.Workers.slice(start, start + PAGE_SIZE) as w, i (`${i} ${w.Id}`)}
+          {#each subscription.Workers.slice(start, start + PAGE_SIZE) as worker, i (`${i} ${worker.Id}`)}
             <tr>
               <td class="who">
-                {w.Id}
-                {#if w.Waiting}<span class="tag">Waiting</span>{/if}
-                <div class="soft small" title="Connected at {formatTime(w.ConnectedAt)}">
-                  {[w.Protocol, w.Address, `connected ${formatAgo(w.ConnectedAt)}`].filter(Boolean).join(", ")}
+                {worker.Id}
+                {#if worker.Waiting}<span class="tag">Waiting</span>{/if}
+                <div class="soft small" title="Connected at {formatTime(worker.ConnectedAt)}">
+                  {[worker.Protocol, worker.Address, `connected ${formatAgo(worker.ConnectedAt)}`].filter(Boolean).join(", ")}
                 </div>
               </td>
-              <td class="optional">{w.Strategy}</td>
-              <td class="number">{formatCount(w.InFlight)}</td>
-              <td class="number">{formatCount(w.Delivered)}</td>
+              <td class="optional">{worker.Strategy}</td>
+              <td class="number">{formatCount(worker.InFlight)}</td>
+              <td class="number">{formatCount(worker.Delivered)}</td>
               <td class="buttons">
-                {#if mayDrop}<button class="button bare" aria-label="Drop {w.Id}" onclick={() => (dropping = { id: w.Id })}>
+                {#if mayDrop}<button class="button bare" aria-label="Drop {worker.Id}" onclick={() => (dropping = { id: worker.Id })}>
                     Drop
                   </button>{/if}
               </td>
@@ -79,7 +81,7 @@
         </tbody>
       </table>
     </div>
-    <Pager label="workers" {start} size={PAGE_SIZE} total={s.Workers.length} onMove={(to) => (requested = to)} />
+    <Pager label="workers" {start} size={PAGE_SIZE} total={subscription.Workers.length} onMove={(to) => (requestedStart = to)} />
   {/if}
 </Card>
 

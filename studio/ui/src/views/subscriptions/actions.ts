@@ -4,16 +4,16 @@ import { get, post } from "../../lib/api";
 import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
 import { subscriptionsPath, type Subscription } from "./subscriptions";
 
-export const toggleLabel = (s: Subscription) => (s.Disabled ? "Enable" : "Disable");
+export const toggleLabel = (subscription: Subscription) => (subscription.Disabled ? "Enable" : "Disable");
 
-// toggleDisabled enables or disables s, and shows a notification with the outcome.
-export async function toggleDisabled(s: Subscription) {
-  const verb = toggleLabel(s).toLowerCase();
+// toggleDisabled enables or disables a subscription, and shows a notification with the outcome.
+export async function toggleDisabled(subscription: Subscription) {
+  const verb = toggleLabel(subscription).toLowerCase();
   try {
-    await post(subscriptionsPath("update"), { body: { Id: s.SubscriptionId, Disabled: !s.Disabled } });
-    notifySuccess(`${s.SubscriptionName} ${verb}d.`);
+    await post(subscriptionsPath("update"), { body: { Id: subscription.SubscriptionId, Disabled: !subscription.Disabled } });
+    notifySuccess(`${subscription.SubscriptionName} ${verb}d.`);
   } catch (e) {
-    notifyError(e, `Couldn't ${verb} ${s.SubscriptionName}`);
+    notifyError(e, `Couldn't ${verb} ${subscription.SubscriptionName}`);
   }
 }
 
@@ -21,15 +21,19 @@ const IDS_PER_REQUEST = 1000; // also the page size for listing IDs
 
 // retryOrDiscard retries or discards the documents with the given IDs, or all documents of one
 // kind. It returns the number of documents affected.
-export async function retryOrDiscard(name: string, action: "retry" | "discard", which: string[] | "Dead" | "Retrying"): Promise<number> {
+export async function retryOrDiscard(
+  name: string,
+  action: "retry" | "discard",
+  selection: string[] | "Dead" | "Retrying",
+): Promise<number> {
   const send = async (body: object): Promise<number> =>
     (await post(subscriptionsPath(`dead-letters/${action}`), { query: { name }, body })).Count;
-  if (which === "Dead") return send({ All: true });
+  if (selection === "Dead") return send({ All: true });
   // on the server, "All" covers only dead letters
-  const ids = which === "Retrying" ? await retryingIds(name) : which;
-  let n = 0;
-  for (let i = 0; i < ids.length; i += IDS_PER_REQUEST) n += await send({ Ids: ids.slice(i, i + IDS_PER_REQUEST) });
-  return n;
+  const ids = selection === "Retrying" ? await retryingIds(name) : selection;
+  let count = 0;
+  for (let i = 0; i < ids.length; i += IDS_PER_REQUEST) count += await send({ Ids: ids.slice(i, i + IDS_PER_REQUEST) });
+  return count;
 }
 
 async function retryingIds(name: string): Promise<string[]> {

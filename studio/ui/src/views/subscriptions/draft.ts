@@ -75,7 +75,7 @@ export function startPoint({ start, time, vector }: Draft): string | undefined {
 }
 
 function toRequest(d: Draft): Record<string, unknown> {
-  const { Name, Query, MentorNode, Deletes, Delayed, Webhook: w } = d;
+  const { Name, Query, MentorNode, Deletes, Delayed, Webhook: webhook } = d;
   return {
     ...{ Name, Query, MentorNode, Deletes, Delayed },
     ChangeVector: startPoint(d),
@@ -85,13 +85,17 @@ function toRequest(d: Draft): Record<string, unknown> {
     VisibilityTimeout: formatTimeSpan(d.VisibilityTimeout),
     RetryAfter: formatTimeSpan(d.RetryAfter),
     RetryAfterMax: formatTimeSpan(d.RetryAfterMax),
-    Webhook: d.hasWebhook ? { ...w, Url: w.Url.trim(), MaxDocs: w.MaxDocs ?? 0, Timeout: formatTimeSpan(w.Timeout) } : {},
+    Webhook: d.hasWebhook
+      ? { ...webhook, Url: webhook.Url.trim(), MaxDocs: webhook.MaxDocs ?? 0, Timeout: formatTimeSpan(webhook.Timeout) }
+      : {},
   };
 }
 
-// changedProperties returns the request properties in which draft differs from before. Sending only
-// these preserves concurrent changes by other users.
-export function changedProperties(draft: Draft, before: Draft): Record<string, unknown> {
-  const old = toRequest(before);
-  return Object.fromEntries(Object.entries(toRequest(draft)).filter(([key, value]) => JSON.stringify(value) !== JSON.stringify(old[key])));
+// changedProperties returns the request properties in which draft differs from original. Sending
+// only these preserves concurrent changes by other users.
+export function changedProperties(draft: Draft, original: Draft): Record<string, unknown> {
+  const originalRequest = toRequest(original);
+  return Object.fromEntries(
+    Object.entries(toRequest(draft)).filter(([key, value]) => JSON.stringify(value) !== JSON.stringify(originalRequest[key])),
+  );
 }

@@ -19,10 +19,10 @@ export interface Sample {
   rate: number | null; // in documents per second
 }
 
-// appendSample returns the samples of the last keepSeconds, followed by a new sample for s.
+// appendSample returns the samples of the last keepSeconds, followed by a new sample for status.
 export function appendSample(
   samples: Sample[],
-  s: Pick<Subscription, "Owner" | "Delivered" | "Lag">,
+  status: Pick<Subscription, "Owner" | "Delivered" | "Lag">,
   at: number,
   keepSeconds: number,
 ): Sample[] {
@@ -30,10 +30,10 @@ export function appendSample(
   if (last && at <= last.at) return samples;
   const sample: Sample = {
     at,
-    owner: s.Owner,
-    delivered: s.Delivered,
-    documents: s.Lag?.Documents ?? null,
-    seconds: s.Lag?.Seconds ?? null,
+    owner: status.Owner,
+    delivered: status.Delivered,
+    documents: status.Lag?.Documents ?? null,
+    seconds: status.Lag?.Seconds ?? null,
     rate: null,
   };
   const recent = samples.filter((old) => old === last || at - old.at <= keepSeconds);
@@ -62,7 +62,8 @@ export async function loadHistory(name: string, signal: AbortSignal): Promise<Sa
   });
   const clockOffset = parseTimestamp(Time) - Date.now();
   return Results.reduce(
-    (samples: Sample[], s) => appendSample(samples, { ...s, Owner }, (parseTimestamp(s.Time) - clockOffset) / 1000, Infinity),
+    (samples: Sample[], status) =>
+      appendSample(samples, { ...status, Owner }, (parseTimestamp(status.Time) - clockOffset) / 1000, Infinity),
     [],
   );
 }

@@ -4,15 +4,16 @@ import { curlPost, goStore, isSecured, stringLiteral, nodeStore, shellQuote, typ
 
 export { defaultTarget } from "../../lib/code";
 
-const subscribe = (to: ConnectionTarget) =>
-  `rookery subscribe ${shellQuote(`${to.url}/${encodeURIComponent(to.database)}`)}${isSecured(to) ? " --cert client.pem --ca ca.pem" : ""}`;
+const subscribeCommand = (target: ConnectionTarget) =>
+  `rookery subscribe ${shellQuote(`${target.url}/${encodeURIComponent(target.database)}`)}${isSecured(target) ? " --cert client.pem --ca ca.pem" : ""}`;
 
-export const watchCommand = (to: ConnectionTarget, query: string) => `${subscribe(to)} ${shellQuote(query)}`;
+export const watchCommand = (target: ConnectionTarget, query: string) => `${subscribeCommand(target)} ${shellQuote(query)}`;
 
-const curl = (to: ConnectionTarget, name: string) => curlPost(to, `subscriptions/stream?name=${encodeURIComponent(name)}`, "-sSNL");
+const curlSnippet = (target: ConnectionTarget, name: string) =>
+  curlPost(target, `subscriptions/stream?name=${encodeURIComponent(name)}`, "-sSNL");
 
-function node(to: ConnectionTarget, name: string): string {
-  return `${nodeStore(to)}
+function nodeSnippet(target: ConnectionTarget, name: string): string {
+  return `${nodeStore(target)}
 const worker = store.subscriptions.getSubscriptionWorker({
   subscriptionName: ${stringLiteral(name)},
 });
@@ -23,8 +24,8 @@ worker.on("batch", (batch, acknowledge) => {
 });`;
 }
 
-function go(to: ConnectionTarget, name: string): string {
-  return `${goStore(to)}
+function goSnippet(target: ConnectionTarget, name: string): string {
+  return `${goStore(target)}
 return client.Consume(ctx, store, ${stringLiteral(name)}, client.WorkerOptions{},
 \tfunc(ctx context.Context, b *client.Batch[map[string]any]) error {
 \t\tfor _, item := range b.Items {
@@ -34,9 +35,9 @@ return client.Consume(ctx, store, ${stringLiteral(name)}, client.WorkerOptions{}
 \t})`;
 }
 
-export const snippets = (to: ConnectionTarget, name: string) => [
-  { key: "rookery", title: "rookery", text: `${subscribe(to)} \\\n  --name ${shellQuote(name)}` },
-  { key: "curl", title: "curl", text: curl(to, name) },
-  { key: "node", title: "Node.js", text: node(to, name) },
-  { key: "go", title: "Go", text: go(to, name) },
+export const snippets = (target: ConnectionTarget, name: string) => [
+  { key: "rookery", title: "rookery", text: `${subscribeCommand(target)} \\\n  --name ${shellQuote(name)}` },
+  { key: "curl", title: "curl", text: curlSnippet(target, name) },
+  { key: "node", title: "Node.js", text: nodeSnippet(target, name) },
+  { key: "go", title: "Go", text: goSnippet(target, name) },
 ];

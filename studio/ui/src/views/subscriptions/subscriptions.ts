@@ -72,16 +72,17 @@ export const STATES: Record<Subscription["State"], { label: string; tone: Tone }
 
 export const subscriptionsPath = (rest = "") => databasePath(currentRoute.database, rest ? `subscriptions/${rest}` : "subscriptions");
 
-// watchAll polls the status of all subscriptions. The server measures the lag of each one for every
-// response, so a long list is polled less often.
-export const watchAll = () =>
+// watchSubscriptions polls the status of all subscriptions. The server measures the lag of each one
+// for every response, so a long list is polled less often.
+export const watchSubscriptions = () =>
   new Polled<{ Results: Subscription[] }>(subscriptionsPath("status"), undefined, (last) =>
     Math.min(1000 + 1.5 * (last?.Results.length ?? 0), 2500),
   );
 
-export const watchOne = (name: string) => new Polled<{ Results: Subscription[] }>(subscriptionsPath("status"), () => ({ name }), 1000);
+export const watchSubscription = (name: string) =>
+  new Polled<{ Results: Subscription[] }>(subscriptionsPath("status"), () => ({ name }), 1000);
 
-export const isMissing = (e: unknown) => e instanceof ApiError && e.type === "SubscriptionDoesNotExistException";
+export const isNotFound = (e: unknown) => e instanceof ApiError && e.type === "SubscriptionDoesNotExistException";
 
 // mayChange reports whether the user may create, edit, disable or delete a subscription. A webhook
 // requires admin access, because it makes the server send documents elsewhere.
@@ -93,7 +94,7 @@ const isHalted = (s: Subscription) => s.State === "Stopped" || (s.State === "Dis
 // urgency is above 0 if a subscription needs attention. Higher is worse.
 export const urgency = (s: Subscription) => (isHalted(s) ? 3 : s.DeadLetters > 0 ? 2 : s.State === "Retrying" ? 1 : 0);
 
-export const lagDocuments = ({ Documents, AtLeast }: NonNullable<Subscription["Lag"]>) =>
+export const formatLagDocuments = ({ Documents, AtLeast }: NonNullable<Subscription["Lag"]>) =>
   AtLeast ? `${formatCount(Documents)}+ documents` : pluralize(Documents, "document");
 
 export function formatSeconds(s: number): string {
@@ -101,14 +102,15 @@ export function formatSeconds(s: number): string {
   return s < 60 ? `${Number(s.toFixed(s < 1 ? 2 : 1))} s` : formatDuration(s * 1000);
 }
 
-export const rateText = (perSecond: number) => (perSecond < 10 ? String(Number(perSecond.toFixed(1))) : formatCount(Math.round(perSecond)));
+export const formatRate = (perSecond: number) =>
+  perSecond < 10 ? String(Number(perSecond.toFixed(1))) : formatCount(Math.round(perSecond));
 
 export function summarizeSubscriptions(list: Subscription[]): HealthSummary {
-  const countText = (is: (s: Subscription) => boolean, what: string) => {
-    const n = list.filter(is).length;
-    return n ? [`${formatCount(n)} ${what}`] : [];
+  const countText = (predicate: (s: Subscription) => boolean, label: string) => {
+    const n = list.filter(predicate).length;
+    return n ? [`${formatCount(n)} ${label}`] : [];
   };
-  const dead = list.reduce((sum, s) => sum + s.DeadLetters, 0);
+  const deadLetters = list.reduce((sum, s) => sum + s.DeadLetters, 0);
   const text =
     toSentence(
       [
@@ -119,7 +121,7 @@ export function summarizeSubscriptions(list: Subscription[]): HealthSummary {
         ...countText((s) => s.State === "NoWorker", "without a worker"),
         ...countText((s) => s.State === "Disabled", "disabled"),
       ].join(", "),
-    ) + (dead ? ` ${pluralize(dead, "dead letter")}.` : "");
+    ) + (deadLetters ? ` ${pluralize(deadLetters, "dead letter")}.` : "");
   const n = list.filter(urgency).length;
   if (n === 0) return { good: true, title: "No subscription is failing", text };
   return {
@@ -130,7 +132,7 @@ export function summarizeSubscriptions(list: Subscription[]): HealthSummary {
 }
 
 export function summarizeSubscription(s: Subscription): HealthSummary {
-  const reasonOr = (otherwise: string) => (s.Reason ? toSentence(s.Reason) : otherwise);
+  const reasonOr = (fallback: string) => (s.Reason ? toSentence(s.Reason) : fallback);
   if (s.State === "Stopped")
     return { good: false, bad: true, title: "This subscription is stopped", text: reasonOr("No node can run it.") };
   if (s.State === "Disabled")

@@ -35,33 +35,33 @@
   import { apiPath, type Draft } from "./draft.svelte";
   import CardStack from "./CardStack.svelte";
 
-  let { draft, test }: { draft: Draft; test: (letter: DeadLetter) => void } = $props();
+  let { draft, test }: { draft: Draft; test: (deadLetter: DeadLetter) => void } = $props();
 
   const PAGE_SIZE = 20;
   const [path, noun] = untrack(() => draft.kind) === "QueueSink" ? ["queue-sink", "message"] : ["etl", "document"];
 
   let start = $state(0);
-  // no ID means all dead letters
+  // Without an ID, the action applies to all dead letters.
   let dialog = $state.raw<{ action: "retry" | "discard"; id?: string } | null>(null);
   let card: Card;
 
   const name = $derived(draft.name);
-  const list = new Polled<{ TotalResults: number; Results: DeadLetter[] }>(
+  const polled = new Polled<{ TotalResults: number; Results: DeadLetter[] }>(
     apiPath(`${path}/dead-letters`),
     () => ({ name, start, pageSize: PAGE_SIZE }),
     1000,
   );
-  const total = $derived(list.value?.TotalResults ?? 0);
+  const total = $derived(polled.value?.TotalResults ?? 0);
 
   $effect(() => {
-    if (list.value) start = clampPageStart(start, PAGE_SIZE, total);
+    if (polled.value) start = clampPageStart(start, PAGE_SIZE, total);
   });
 
   async function applyAction(action: "retry" | "discard", id?: string) {
     const body = id === undefined ? { All: true } : { Ids: [id] };
     const { Count } = await post(apiPath(`admin/${path}/dead-letters/${action}`), { query: { name }, body });
     notifySuccess(action === "retry" ? `${pluralize(Count, noun)} will be tried again.` : `${pluralize(Count, "dead letter")} discarded.`);
-    await list.refresh();
+    await polled.refresh();
   }
 
   function close() {
@@ -80,38 +80,40 @@
         <button class="button danger" onclick={() => (dialog = { action: "discard" })}>Discard all</button>
       {/if}
     {/snippet}
-    {#if list.failure}<ErrorMessage error={list.failure} />{/if}
-    {#if list.value && total === 0}
+    {#if polled.failure}<ErrorMessage error={polled.failure} />{/if}
+    {#if polled.value && total === 0}
       <p class="soft">No dead letters. A {noun} that fails is listed here, and the others go on.</p>
     {:else if total && draft.isChanged}<p class="warn">A retry runs the saved script. Save your changes first.</p>{/if}
     <ul>
-      {#each list.value?.Results ?? [] as letter (`${letter.Transform} ${letter.Id} ${letter.ChangeVector}`)}
+      {#each polled.value?.Results ?? [] as deadLetter (`${deadLetter.Transform} ${deadLetter.Id} ${deadLetter.ChangeVector}`)}
         <li>
           <div class="what">
-            {#if noun === "document" && !letter.Deleted}<a href={link("document", { id: letter.Id })}>{letter.Id}</a>{:else}{letter.Id}{/if}
-            <div class="soft small" title={formatTime(letter.FailedAt)}>
-              {letter.Deleted ? "Deleted, " : ""}{letter.Transform}, {formatAgo(letter.FailedAt, list.seenAt)}
+            {#if noun === "document" && !deadLetter.Deleted}<a href={link("document", { id: deadLetter.Id })}>
+                {deadLetter.Id}
+              </a>{:else}{deadLetter.Id}{/if}
+            <div class="soft small" title={formatTime(deadLetter.FailedAt)}>
+              {deadLetter.Deleted ? "Deleted, " : ""}{deadLetter.Transform}, {formatAgo(deadLetter.FailedAt, polled.receivedAt)}
             </div>
-            {#if letter.Retrying}<span class="tag">Waits for its retry</span>{/if}
+            {#if deadLetter.Retrying}<span class="tag">Waits for its retry</span>{/if}
           </div>
           <div class="why">
-            <span class="tag bad">{letter.Line ? `Line ${letter.Line}` : letter.Step === "Load" ? "Refused" : "Script"}</span>
+            <span class="tag bad">{deadLetter.Line ? `Line ${deadLetter.Line}` : deadLetter.Step === "Load" ? "Refused" : "Script"}</span>
             <div>
-              <CollapsibleError text={letter.Error} />
-              {#if letter.Input}<details>
+              <CollapsibleError text={deadLetter.Error} />
+              {#if deadLetter.Input}<details>
                   <summary class="soft">Input</summary>
-                  <pre>{formatIfJson(letter.Input)}</pre>
+                  <pre>{formatIfJson(deadLetter.Input)}</pre>
                 </details>{/if}
             </div>
           </div>
           {#if may("admin")}
             <div>
-              <button class="button" aria-label="Dry run of {letter.Id}" onclick={() => test(letter)}>Dry run</button>
-              <button class="button bare" aria-label="Retry {letter.Id}" onclick={() => retry(letter.Id)}>Retry</button>
+              <button class="button" aria-label="Dry run of {deadLetter.Id}" onclick={() => test(deadLetter)}>Dry run</button>
+              <button class="button bare" aria-label="Retry {deadLetter.Id}" onclick={() => retry(deadLetter.Id)}>Retry</button>
               <button
                 class="button bare danger"
-                aria-label="Discard {letter.Id}"
-                onclick={() => (dialog = { action: "discard", id: letter.Id })}
+                aria-label="Discard {deadLetter.Id}"
+                onclick={() => (dialog = { action: "discard", id: deadLetter.Id })}
               >
                 Discard
               </button>

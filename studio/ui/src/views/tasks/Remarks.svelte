@@ -6,23 +6,23 @@
   import { formatAgo, parseTimestamp, pluralize } from "../../lib/format";
   import CollapsibleError from "../subscriptions/CollapsibleError.svelte";
   import { formatSeconds } from "../subscriptions/subscriptions";
-  import { kindOf, taskLink } from "./kinds";
+  import { taskKind, taskLink } from "./kinds";
   import type { Row } from "./tasks";
 
   let { row, now }: { row: Row; now: number } = $props();
 
   const { Details: details, LastError: error } = $derived(row.task);
-  const wait = $derived(details?.NextTry ? Math.ceil((parseTimestamp(details.NextTry) - now) / 1000) : null);
+  const waitSeconds = $derived(details?.NextTry ? Math.ceil((parseTimestamp(details.NextTry) - now) / 1000) : null);
   const reason = $derived(row.reason || (row.urgency === 2 ? (error?.Message ?? "") : ""));
 </script>
 
 {#if reason}<CollapsibleError text={reason} />{/if}
-{#if wait !== null && !row.task.Paused}
-  <div class="soft small">Next {row.urgency === 2 ? "try" : "run"} {wait > 0 ? `in ${formatSeconds(wait)}` : "now"}</div>
+{#if waitSeconds !== null && !row.task.Paused}
+  <div class="soft small">Next {row.urgency === 2 ? "try" : "run"} {waitSeconds > 0 ? `in ${formatSeconds(waitSeconds)}` : "now"}</div>
 {/if}
 {#if row.deadLetters}<div><a href={taskLink(row.task, "dead-letters")}>{pluralize(row.deadLetters, "dead letter")}</a></div>{/if}
 {#if details?.HeldTombstones}<div class="soft small">Holds back {pluralize(details.HeldTombstones, "tombstone")}</div>{/if}
-{#if details?.Note && kindOf(row.task).group === "Replication"}<div class="soft small">{details.Note}</div>{/if}
+{#if details?.Note && taskKind(row.task).group === "Replication"}<div class="soft small">{details.Note}</div>{/if}
 {#if error && row.urgency < 2}
   <div class="soft small"><CollapsibleError text="Last error, {formatAgo(error.At, now)} on node {error.Node}: {error.Message}" /></div>
 {/if}

@@ -11,7 +11,7 @@
   import MoreMenu from "../../components/MoreMenu.svelte";
   import { del, get, databasePath, post, type Query } from "../../lib/api";
   import { notifySuccess, notifyError } from "../../lib/notifications.svelte";
-  import { kindOf } from "./kinds";
+  import { taskKind } from "./kinds";
   import { isBackup, isOngoing, isSubscription, qualifiedName, type Task } from "./tasks";
 
   let {
@@ -27,7 +27,7 @@
   let deleting = $state(false);
 
   const verb = $derived(task.Paused ? "Resume" : "Pause");
-  const group = $derived(kindOf(task).group);
+  const group = $derived(taskKind(task).group);
   // Replication and queue sinks resume from the state of the other side, whatever position the task
   // has stored.
   const canRestart = $derived(!["Backups", "Replication", "Queue sinks"].includes(group));
@@ -37,16 +37,16 @@
     ...(group === "Maintenance" ? [] : [{ title: "Delete…", danger: true, run: () => (deleting = true) }]),
   ]);
 
-  async function change(action: string, result: string, query: Query = {}) {
+  async function sendAction(action: string, pastTense: string, query: Query = {}) {
     await post(databasePath(task.Database, `admin/tasks/${action}`), { query: { name: qualifiedName(task), ...query } });
-    notifySuccess(`${task.Name} ${result}.`);
+    notifySuccess(`${task.Name} ${pastTense}.`);
     restarting = assigning = null;
     await onChange();
   }
 
   function togglePause() {
     const action = verb.toLowerCase();
-    change(action, `${action}d`).catch((e) => notifyError(e, `Couldn't ${action} ${task.Name}`));
+    sendAction(action, `${action}d`).catch((e) => notifyError(e, `Couldn't ${action} ${task.Name}`));
   }
 
   async function chooseOwner() {
@@ -59,8 +59,8 @@
     }
   }
 
-  const restart = () => change("restart", "restarted", { from: restarting!.from.trim() || "beginning" });
-  const assign = () => change("assign", "saved", { node: assigning!.node, pin: assigning!.node !== "" && assigning!.pin });
+  const restart = () => sendAction("restart", "restarted", { from: restarting!.from.trim() || "beginning" });
+  const assign = () => sendAction("assign", "saved", { node: assigning!.node, pin: assigning!.node !== "" && assigning!.pin });
 
   async function remove() {
     const { Database, Kind, Name } = task;

@@ -17,10 +17,10 @@
   import ConnectionPicker from "../connections/ConnectionPicker.svelte";
   import type { Connection, TestReport } from "../connections/connections";
   import TaskActions from "./TaskActions.svelte";
-  import { recount } from "./attention.svelte";
+  import { refreshAttention } from "./attention.svelte";
   import { apiPath, type Draft } from "./draft.svelte";
   import DefinitionHistory from "./DefinitionHistory.svelte";
-  import { KINDS } from "./kinds";
+  import { TASK_KINDS } from "./kinds";
   import Lag from "./Lag.svelte";
   import Remarks from "./Remarks.svelte";
   import { withHealth, type Row, type TaskList } from "./tasks";
@@ -43,21 +43,23 @@
     panel: Snippet<[tab: string, row: Row | undefined]>;
   } = $props();
 
-  const kind = untrack(() => KINDS[draft.kind]!);
-  const list = new Polled<TaskList>(apiPath("tasks/status"), undefined, 1000);
+  const kind = untrack(() => TASK_KINDS[draft.kind]!);
+  const polled = new Polled<TaskList>(apiPath("tasks/status"), undefined, 1000);
 
   let failure = $state.raw<unknown>(null);
   let busy = $state(false);
   let form: HTMLFormElement;
 
-  const row = $derived(withHealth(list.value?.Tasks.filter((t) => t.Kind === draft.kind && t.Name === draft.name) ?? [])[0]);
-  const titles = $derived<Record<string, string>>(draft.id ? { ...tabs, ...savedTabs, ...(may("admin") && { history: "History" }) } : tabs);
-  const tab = $derived(Object.keys(titles).find((key) => key === currentRoute.query.tab) ?? Object.keys(titles)[0]!);
-  const ready = $derived(!busy && (draft.id ? draft.isChanged && list.value !== null : true));
+  const row = $derived(withHealth(polled.value?.Tasks.filter((t) => t.Kind === draft.kind && t.Name === draft.name) ?? [])[0]);
+  const tabTitles = $derived<Record<string, string>>(
+    draft.id ? { ...tabs, ...savedTabs, ...(may("admin") && { history: "History" }) } : tabs,
+  );
+  const tab = $derived(Object.keys(tabTitles).find((key) => key === currentRoute.query.tab) ?? Object.keys(tabTitles)[0]!);
+  const canSave = $derived(!busy && (draft.id ? draft.isChanged && polled.value !== null : true));
 
   const urgency = $derived(row?.urgency);
   $effect(() => {
-    if (urgency !== undefined) untrack(recount);
+    if (urgency !== undefined) untrack(refreshAttention);
   });
 
   guardUnsaved(() => may("admin") && draft.isChanged);
@@ -66,14 +68,14 @@
   );
 
   async function save() {
-    if (!ready) return;
+    if (!canSave) return;
     busy = true;
     failure = null;
     try {
       await draft.save(row?.task);
       notifySuccess(`${draft.name} saved.`);
       if (currentRoute.view === kind.view) setQuery({ type: draft.kind, name: draft.name });
-      await list.refresh();
+      await polled.refresh();
     } catch (e) {
       failure = e;
       onSaveError?.(e);
@@ -97,12 +99,12 @@
     <span class="push"></span>
     {#if row}
       {#if row.task.Owner}<span class="soft" title={row.task.Why}>Owner <NodeBadge tag={row.task.Owner} /></span>{/if}
-      {#if row.task.Lag}<div class="lag"><Lag lag={row.task.Lag} now={list.seenAt} /></div>{/if}
-      <LiveIndicator polled={list} />
+      {#if row.task.Lag}<div class="lag"><Lag lag={row.task.Lag} now={polled.receivedAt} /></div>{/if}
+      <LiveIndicator {polled} />
     {/if}
     {#if may("admin")}
-      {#if row}<TaskActions task={row.task} onChange={list.refresh} onDeleted={leave} />{/if}
-      <button class="button main" form="task" disabled={!ready}>Save</button>
+      {#if row}<TaskActions task={row.task} onChange={polled.refresh} onDeleted={leave} />{/if}
+      <button class="button main" form="task" disabled={!canSave}>Save</button>
     {:else}<span class="tag">Read-only</span>{/if}
   </div>
   <div class="bar">
@@ -126,19 +128,19 @@
     {/if}
   </div>
   {#if failure}<ErrorMessage error={failure} />{/if}
-  {#if list.value && !list.value.HasLeader}
+  {#if polled.value && !polled.value.HasLeader}
     <p class="trouble" role="alert">This node has no contact with a leader. It runs no tasks, and can't save changes until it has.</p>
-  {:else if row?.urgency === 2}<div class="trouble"><Remarks {row} now={list.seenAt} /></div>{/if}
-  {#if Object.keys(titles).length > 1}
+  {:else if row?.urgency === 2}<div class="trouble"><Remarks {row} now={polled.receivedAt} /></div>{/if}
+  {#if Object.keys(tabTitles).length > 1}
     <div role="tablist" aria-label="Parts of the task">
-      {#each Object.entries(titles) as [key, title] (key)}
+      {#each Object.entries(tabTitles) as [key, title] (key)}
         <button role="tab" aria-selected={key === tab} onclick={() => setQuery({ tab: key })}>
           {title}{#if key === "dead-letters" && row?.deadLetters}{" "}<span class="tag warn">{formatCount(row.deadLetters)}</span>{/if}
         </button>
       {/each}
     </div>
   {/if}
-  <div class="body tight" role="tabpanel" aria-label={titles[tab]}>
+  <div class="body tight" role="tabpanel" aria-label={tabTitles[tab]}>
     {#if tab === "history"}<DefinitionHistory {draft} />{/if}
     {@render panel(tab, row)}
   </div>

@@ -7,11 +7,11 @@
   import { link, currentRoute } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
   import { Draft, type Definition } from "./draft.svelte";
-  import { KINDS } from "./kinds";
+  import { TASK_KINDS } from "./kinds";
 
   let { createNew, editor }: { createNew: (kind: string) => Definition | Promise<Definition>; editor: Snippet<[Draft]> } = $props();
 
-  const kinds = Object.keys(KINDS).filter((kind) => KINDS[kind]!.view === currentRoute.view);
+  const kinds = Object.keys(TASK_KINDS).filter((kind) => TASK_KINDS[kind]!.view === currentRoute.view);
   const kind = $derived(kinds.find((k) => k === currentRoute.query.type) ?? kinds[0]!);
   const name = $derived(currentRoute.query.name ?? "");
 

@@ -7,11 +7,11 @@
   import NodeBadge from "../cluster/NodeBadge.svelte";
   import { watchSinks } from "../replication/replication";
   import TaskActions from "./TaskActions.svelte";
-  import { kindOf, taskLink } from "./kinds";
+  import { taskKind, taskLink } from "./kinds";
   import Lag from "./Lag.svelte";
   import Remarks from "./Remarks.svelte";
   import Target from "./Target.svelte";
-  import { summaryOf, targetOf, type TaskInfo } from "./targets";
+  import { describeTask, describeTarget, type TaskInfo } from "./targets";
   import type { Row } from "./tasks";
 
   let {
@@ -22,13 +22,13 @@
     onChange,
   }: { row: Row; info?: TaskInfo; now: number; singleDatabase: boolean; onChange: () => unknown } = $props();
 
-  const t = $derived(row.task);
-  const kind = $derived(kindOf(t));
-  const id = $derived(t.TaskId ?? 0);
-  const hub = untrack(() => (t.Kind === "PullReplicationAsHub" ? watchSinks(t.Database, () => id) : undefined));
+  const task = $derived(row.task);
+  const kind = $derived(taskKind(task));
+  const id = $derived(task.TaskId ?? 0);
+  const hub = untrack(() => (task.Kind === "PullReplicationAsHub" ? watchSinks(task.Database, () => id) : undefined));
   const sinks = $derived(hub?.value?.OngoingTasks.map((s) => s.DestinationDatabase));
-  const target = $derived(targetOf(row, info, sinks));
-  const line = $derived(row.urgency === 2 ? "dashed" : row.state === "Running" && sinks?.length !== 0 ? "solid" : "dotted");
+  const target = $derived(describeTarget(row, info, sinks));
+  const lineStyle = $derived(row.urgency === 2 ? "dashed" : row.state === "Running" && sinks?.length !== 0 ? "solid" : "dotted");
 
   // The format of a position depends on the task type. Timestamps are formatted like all other
   // times.
@@ -37,39 +37,43 @@
 
 <tr>
   <td class="owner">
-    {#key t.Owner}
+    {#key task.Owner}
       <span>
-        {#if t.Owner}<NodeBadge tag={t.Owner} />{:else}<span class={t.Paused ? "soft" : "bad"}>None</span>{/if}
+        {#if task.Owner}<NodeBadge tag={task.Owner} />{:else}<span class={task.Paused ? "soft" : "bad"}>None</span>{/if}
       </span>
     {/key}
-    {#if t.Owner}<div class="soft small">{t.State === "Moving" && t.Holder ? `taking over from ${t.Holder}` : t.Why}</div>{/if}
+    {#if task.Owner}<div class="soft small">
+        {task.State === "Moving" && task.Holder ? `taking over from ${task.Holder}` : task.Why}
+      </div>{/if}
   </td>
   <td class="task">
     <div>
       <kind.icon size={16} />
       <div>
-        {#if taskLink(t)}<a href={taskLink(t)}><b>{t.Name}</b></a>{:else}<b>{t.Name}</b>{/if}
-        <div class="soft small">{singleDatabase ? "" : `${t.Database}: `}{summaryOf(row, info)}</div>
+        {#if taskLink(task)}<a href={taskLink(task)}><b>{task.Name}</b></a>{:else}<b>{task.Name}</b>{/if}
+        <div class="soft small">{singleDatabase ? "" : `${task.Database}: `}{describeTask(row, info)}</div>
       </div>
     </div>
   </td>
   <td class="target">
-    {#if target}<Target {target} lineStyle={line} />{:else if t.Position}<div class="position soft small">
-        Position: {formatPosition(t.Position)}
+    {#if target}<Target {target} {lineStyle} />{:else if task.Position}<div class="position soft small">
+        Position: {formatPosition(task.Position)}
       </div>{/if}
   </td>
   <td class="state"><span class="tag {row.tone}">{row.state}</span></td>
-  <td class="lag" title={t.Position && `Position: ${t.Position}`}>
-    <Lag lag={t.Lag} {now} />
-    {#if t.Processed && !t.Lag?.Items}
-      <div class="soft small" title={t.LastProgress && `Last ${formatAgo(t.LastProgress, now)}`}>{formatCount(t.Processed)} processed</div>
+  <td class="lag" title={task.Position && `Position: ${task.Position}`}>
+    <Lag lag={task.Lag} {now} />
+    {#if task.Processed && !task.Lag?.Items}
+      <div class="soft small" title={task.LastProgress && `Last ${formatAgo(task.LastProgress, now)}`}>
+        {formatCount(task.Processed)} processed
+      </div>
     {/if}
   </td>
   <td class="remarks"><Remarks {row} {now} /></td>
   <td class="actions">
-    {#if may("admin", t.Database)}<TaskActions
-        task={t}
-        label={singleDatabase ? t.Name : `${t.Name} of ${t.Database}`}
+    {#if may("admin", task.Database)}<TaskActions
+        {task}
+        label={singleDatabase ? task.Name : `${task.Name} of ${task.Database}`}
         compact
         {onChange}
       />{/if}

@@ -2,11 +2,13 @@
 <script lang="ts">
   import { link } from "../../lib/router.svelte";
   import { may } from "../../lib/session.svelte";
-  import { KINDS } from "./kinds";
+  import { TASK_KINDS } from "./kinds";
 
   const EDITORS: Record<string, string> = { Subscription: "subscription-editor", Backup: "backup-schedule" };
 
-  const offered = $derived(Object.entries(KINDS).filter(([type, k]) => k.description && may(type === "Subscription" ? "write" : "admin")));
+  const offered = $derived(
+    Object.entries(TASK_KINDS).filter(([type, k]) => k.description && may(type === "Subscription" ? "write" : "admin")),
+  );
 </script>
 
 <ul>

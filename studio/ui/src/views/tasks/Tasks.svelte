@@ -17,71 +17,75 @@
   import { may } from "../../lib/session.svelte";
   import TasksOffNotice from "../backups/TasksOffNotice.svelte";
   import LiveIndicator from "../cluster/LiveIndicator.svelte";
-  import { watchAll } from "../subscriptions/subscriptions";
+  import { watchSubscriptions } from "../subscriptions/subscriptions";
   import { attention } from "./attention.svelte";
   import TaskTypePicker from "./TaskTypePicker.svelte";
-  import { GROUPS, kindOf, tabs } from "./kinds";
-  import { summaryOf, targetOf, type TaskInfo } from "./targets";
+  import { GROUPS, taskKind, taskTabs } from "./kinds";
+  import { describeTask, describeTarget, type TaskInfo } from "./targets";
   import TaskRow from "./TaskRow.svelte";
-  import { summarizeTasks, keyOf, withHealth, type Row, type TaskList } from "./tasks";
+  import { summarizeTasks, taskKey, withHealth, type Row, type TaskList } from "./tasks";
 
   const PAGE_SIZE = 50;
-  const DEFINITIONS_MS = 10_000; // polling interval for task definitions, which rarely change
+  const DEFINITIONS_POLL_MS = 10_000; // polling interval for task definitions, which rarely change
 
   const database = currentRoute.database;
-  const list = new Polled<TaskList>(database ? databasePath(database, "tasks/status") : "admin/cluster/tasks", undefined, 1000);
-  const subscriptions = database ? watchAll() : undefined;
-  const infos = database ? new Polled<{ OngoingTasks: TaskInfo[] }>(databasePath(database, "tasks"), undefined, DEFINITIONS_MS) : undefined;
+  const polled = new Polled<TaskList>(database ? databasePath(database, "tasks/status") : "admin/cluster/tasks", undefined, 1000);
+  const subscriptions = database ? watchSubscriptions() : undefined;
+  const infos = database
+    ? new Polled<{ OngoingTasks: TaskInfo[] }>(databasePath(database, "tasks"), undefined, DEFINITIONS_POLL_MS)
+    : undefined;
 
-  let choosing = $state(false);
+  let showTypePicker = $state(false);
 
-  const all = $derived(withHealth(list.value?.Tasks ?? [], subscriptions?.value?.Results));
+  const allRows = $derived(withHealth(polled.value?.Tasks ?? [], subscriptions?.value?.Results));
   const infoByName = $derived(new Map(infos?.value?.OngoingTasks.map((i) => [`${i.TaskType}/${i.TaskName}`, i])));
-  const infoOf = ({ task }: Row) => infoByName.get(`${task.Kind}/${task.Name}`);
+  const findInfo = ({ task }: Row) => infoByName.get(`${task.Kind}/${task.Name}`);
 
   const { kind = "", filter = "" } = $derived(currentRoute.query);
-  const ofKind = (group: string) => all.filter((r) => !group || kindOf(r.task).group === group);
-  const groups = $derived(["", ...GROUPS].filter((group) => group === kind || ofKind(group).length > 0));
-  const rows = $derived(ofKind(kind).filter(matches));
+  const rowsInGroup = (group: string) => allRows.filter((r) => !group || taskKind(r.task).group === group);
+  const groups = $derived(["", ...GROUPS].filter((group) => group === kind || rowsInGroup(group).length > 0));
+  const rows = $derived(rowsInGroup(kind).filter(matches));
   const start = $derived(clampPageStart(Number(currentRoute.query.start), PAGE_SIZE, rows.length));
-  const shown = $derived(rows.slice(start, start + PAGE_SIZE));
+  const pageRows = $derived(rows.slice(start, start + PAGE_SIZE));
 
   function matches(row: Row) {
-    const target = targetOf(row, infoOf(row));
+    const target = describeTarget(row, findInfo(row));
     const { Name, Database, ConnectionString } = row.task;
-    const texts = [Name, database ? "" : Database, ConnectionString, summaryOf(row, infoOf(row)), target?.title, target?.text];
+    const texts = [Name, database ? "" : Database, ConnectionString, describeTask(row, findInfo(row)), target?.title, target?.text];
     return texts.some((text) => text?.toLowerCase().includes(filter.trim().toLowerCase()));
   }
 
   // headingAt returns the heading above row i of the page, or "". Headings appear only while some
   // task needs attention.
   function headingAt(i: number) {
-    if (!rows[0]!.urgency || (i > 0 && !shown[i - 1]!.urgency === !shown[i]!.urgency)) return "";
-    return shown[i]!.urgency ? "Need attention" : "All others";
+    if (!rows[0]!.urgency || (i > 0 && !pageRows[i - 1]!.urgency === !pageRows[i]!.urgency)) return "";
+    return pageRows[i]!.urgency ? "Need attention" : "All others";
   }
 
   $effect(() => {
-    if (database && list.value) attention.count = all.filter((r) => r.urgency).length;
+    if (database && polled.value) attention.count = allRows.filter((r) => r.urgency).length;
   });
 
-  const changed = () => Promise.all([list.refresh(), subscriptions?.refresh()]);
+  const refresh = () => Promise.all([polled.refresh(), subscriptions?.refresh()]);
 </script>
 
 <div class="view">
-  {#if database && may("admin")}<Tabs label="Tasks" tabs={tabs()} />{/if}
+  {#if database && may("admin")}<Tabs label="Tasks" tabs={taskTabs()} />{/if}
   <div class="bar">
-    {#if database && may("write")}<button class="button main" onclick={() => (choosing = true)}><Plus size={15} /> New task</button>{/if}
-    {#if all.length > 0}
+    {#if database && may("write")}<button class="button main" onclick={() => (showTypePicker = true)}>
+        <Plus size={15} /> New task
+      </button>{/if}
+    {#if allRows.length > 0}
       <div class="kinds" role="group" aria-label="Kind of task">
         {#each groups as group (group)}
           <button class="button bare" aria-pressed={group === kind} onclick={() => setQuery({ kind: group, start: null })}>
-            {group || "All"} <span class="soft">{formatCount(ofKind(group).length)}</span>
+            {group || "All"} <span class="soft">{formatCount(rowsInGroup(group).length)}</span>
           </button>
         {/each}
       </div>
     {/if}
-    <span class="push" title={list.value && `Seen from node ${list.value.NodeTag}`}>
-      {#if list.value}<LiveIndicator polled={list} />{/if}
+    <span class="push" title={polled.value && `Seen from node ${polled.value.NodeTag}`}>
+      {#if polled.value}<LiveIndicator {polled} />{/if}
     </span>
     <input
       class="input"
@@ -93,9 +97,9 @@
   </div>
   <div class="body">
     {#if database}<TasksOffNotice {database} />{/if}
-    {#if !list.value}
-      {#if list.failure}<ErrorMessage error={list.failure} />{:else}<p class="soft" role="status">Loading tasks…</p>{/if}
-    {:else if all.length === 0 && list.value.HasLeader}
+    {#if !polled.value}
+      {#if polled.failure}<ErrorMessage error={polled.failure} />{:else}<p class="soft" role="status">Loading tasks…</p>{/if}
+    {:else if allRows.length === 0 && polled.value.HasLeader}
       <h2>No tasks yet</h2>
       <p class="soft intro">
         A task is work that one node does for all replicas of a database: it sends data to other systems, takes data in, makes backups, or
@@ -104,7 +108,7 @@
       </p>
       {#if database}<TaskTypePicker />{/if}
     {:else}
-      <StatusSummary {...summarizeTasks(list.value.HasLeader, all)} />
+      <StatusSummary {...summarizeTasks(polled.value.HasLeader, allRows)} />
       {#if rows.length > 0}
         <section class="card flush">
           <table>
@@ -115,22 +119,22 @@
               </tr>
             </thead>
             <tbody>
-              {#each shown as row, i (keyOf(row.task))}
+              {#each pageRows as row, i (taskKey(row.task))}
                 {#if headingAt(i)}<tr class="heading"><td colspan="7"><h3>{headingAt(i)}</h3></td></tr>{/if}
-                <TaskRow {row} info={infoOf(row)} now={list.seenAt} singleDatabase={database !== ""} onChange={changed} />
+                <TaskRow {row} info={findInfo(row)} now={polled.receivedAt} singleDatabase={database !== ""} onChange={refresh} />
               {/each}
             </tbody>
           </table>
         </section>
         <Pager label="tasks" {start} size={PAGE_SIZE} total={rows.length} onMove={(to) => setQuery({ start: to || null })} />
-      {:else if all.length > 0}
+      {:else if allRows.length > 0}
         <p class="soft">No task matches. <button class="link" onclick={() => setQuery({ kind: null, filter: null })}>Show all</button></p>
       {/if}
     {/if}
   </div>
 </div>
 
-{#if choosing}<Dialog title="New task" width={680} close={() => (choosing = false)}><TaskTypePicker /></Dialog>{/if}
+{#if showTypePicker}<Dialog title="New task" width={680} close={() => (showTypePicker = false)}><TaskTypePicker /></Dialog>{/if}
 
 <style>
   .kinds {

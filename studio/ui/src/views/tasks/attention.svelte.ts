@@ -3,7 +3,7 @@
 import { get, databasePath } from "../../lib/api";
 import { isSubscription, withHealth, type TaskList } from "./tasks";
 
-// long, because the server measures the lag of every task for each response
+// The interval is long, because the server measures the lag of every task for each response.
 const POLL_MS = 15_000;
 
 // The tasks view also sets the count, because it polls more often.
@@ -11,8 +11,8 @@ export const attention = $state({ count: 0 });
 
 let refreshNow: (() => unknown) | undefined;
 
-// recount refreshes the count at once. A view calls it when it sees its task change.
-export const recount = () => void refreshNow?.();
+// refreshAttention refreshes the count at once. A view calls it when it sees its task change.
+export const refreshAttention = () => void refreshNow?.();
 
 // watchAttention keeps the count up to date until the returned function is called.
 export function watchAttention(database: string): () => void {
@@ -25,7 +25,7 @@ export function watchAttention(database: string): () => void {
     attention.count = withHealth(Tasks, subscriptions).filter((r) => r.urgency).length;
   }
 
-  // App reports when the server is unreachable
+  // Errors are ignored, because App reports an unreachable server.
   const tick = () => document.hidden || load().catch(() => {});
   const timer = setInterval(tick, POLL_MS);
   refreshNow = tick;

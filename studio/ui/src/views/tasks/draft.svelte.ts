@@ -21,7 +21,7 @@ const canonicalJson = (d: Definition) =>
     value?.constructor === Object
       ? Object.fromEntries(
           Object.entries(value)
-            .filter(([, member]) => !isBlank(member))
+            .filter(([, child]) => !isBlank(child))
             .sort(([a], [b]) => a.localeCompare(b)),
         )
       : value,
@@ -38,7 +38,7 @@ export function toEditable(stored: Definition): Definition {
   return d;
 }
 
-function store(kind: string, body: Definition) {
+function saveDefinition(kind: string, body: Definition) {
   const query = { id: body.TaskId || null };
   switch (kind) {
     case "QueueSink":
@@ -54,7 +54,7 @@ function store(kind: string, body: Definition) {
   }
 }
 
-async function read(kind: string, name: string) {
+async function loadDefinition(kind: string, name: string) {
   const { TaskId, TaskName, Configuration } = await get(apiPath("task"), { query: { type: kind, taskName: name } });
   return { id: TaskId as number, definition: toEditable({ ...Configuration, Name: TaskName }) };
 }
@@ -70,7 +70,7 @@ export class Draft {
   }
 
   static async load(kind: string, name: string) {
-    const { id, definition } = await read(kind, name);
+    const { id, definition } = await loadDefinition(kind, name);
     return new Draft(kind, definition, id);
   }
 
@@ -88,10 +88,10 @@ export class Draft {
   async save(task: Task | undefined) {
     const sent = { ...$state.snapshot(this.current), Name: this.current.Name.trim() };
     const taskState = task && { Disabled: task.Paused, MentorNode: task.PreferredNode, PinToMentorNode: task.Pinned };
-    const { TaskId } = await store(this.kind, { ...sent, ...taskState, TaskId: this.id });
-    // the stored definition has masks in place of secrets
-    const { definition } = await read(this.kind, sent.Name).catch(() => ({ definition: sent }));
-    // unless the user has kept typing
+    const { TaskId } = await saveDefinition(this.kind, { ...sent, ...taskState, TaskId: this.id });
+    // Reload the definition, because the server returns it with masks in place of secrets.
+    const { definition } = await loadDefinition(this.kind, sent.Name).catch(() => ({ definition: sent }));
+    // Show the stored definition, unless the user has edited the draft in the meantime.
     if (canonicalJson({ ...this.current, Name: sent.Name }) === canonicalJson(sent)) this.current = structuredClone(definition);
     [this.id, this.saved] = [TaskId, definition];
   }

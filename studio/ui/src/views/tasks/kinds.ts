@@ -13,7 +13,7 @@ import type { Task } from "./tasks";
 
 export const GROUPS = ["ETL", "Queue sinks", "Replication", "Subscriptions", "Backups", "Maintenance"] as const;
 
-export interface Kind {
+export interface TaskKind {
   title: string;
   group: (typeof GROUPS)[number];
   icon: typeof Send;
@@ -23,7 +23,7 @@ export interface Kind {
   description?: string; // set for the types that "New task" offers
 }
 
-const etl = (title: string, connection: string, description: string): Kind => ({
+const etl = (title: string, connection: string, description: string): TaskKind => ({
   title,
   group: "ETL",
   icon: Send,
@@ -31,7 +31,7 @@ const etl = (title: string, connection: string, description: string): Kind => ({
   connection,
   description,
 });
-const replication = (title: string, description: string, connection?: string): Kind => ({
+const replication = (title: string, description: string, connection?: string): TaskKind => ({
   title,
   group: "Replication",
   icon: ArrowLeftRight,
@@ -39,9 +39,9 @@ const replication = (title: string, description: string, connection?: string): K
   connection,
   description,
 });
-const maintenance = (title: string, view: string): Kind => ({ title, group: "Maintenance", icon: CalendarClock, view });
+const maintenance = (title: string, view: string): TaskKind => ({ title, group: "Maintenance", icon: CalendarClock, view });
 
-export const KINDS: Record<string, Kind> = {
+export const TASK_KINDS: Record<string, TaskKind> = {
   RavenEtl: etl("Database ETL", "Raven", "Documents in another Rookery or RavenDB database"),
   SqlEtl: etl("SQL ETL", "Sql", "Rows in PostgreSQL, MySQL, MariaDB or SQL Server"),
   OlapEtl: etl("Parquet ETL", "Olap", "Files in a folder, S3, Azure or SFTP, on a schedule"),
@@ -79,18 +79,18 @@ export const KINDS: Record<string, Kind> = {
   ConflictResolution: maintenance("Resolves conflicts by script", "conflicts"),
 };
 
-export const kindOf = (t: Task): Kind => KINDS[t.Kind] ?? KINDS[t.Name] ?? maintenance(t.Kind, "");
+export const taskKind = (t: Task): TaskKind => TASK_KINDS[t.Kind] ?? TASK_KINDS[t.Name] ?? maintenance(t.Kind, "");
 
 // taskLink returns the URL of a task's view, or "" if there is none that the user may open.
 export function taskLink(t: Task, tab = ""): string {
-  const { view, group, needs = "read" } = kindOf(t);
+  const { view, group, needs = "read" } = taskKind(t);
   if (!view || !may(needs, t.Database)) return "";
   if (group === "Maintenance" || group === "Backups") return link(view, {}, t.Database);
   return link(view, group === "Subscriptions" ? { name: t.Name } : { type: t.Kind, name: t.Name, tab }, t.Database);
 }
 
-// tabs returns the task-related views of a database that the user may open.
-export const tabs = (): Record<string, string> => ({
+// taskTabs returns the task-related views of a database that the user may open.
+export const taskTabs = (): Record<string, string> => ({
   tasks: "All tasks",
   ...(may("admin") && { "connection-strings": "Connection strings", definitions: "Definitions" }),
 });

@@ -13,7 +13,7 @@ import Webhook from "@lucide/svelte/icons/webhook";
 import { pluralize } from "../../lib/format";
 import { joinWithAnd } from "../cluster/cluster";
 import { parseMode } from "../replication/replication";
-import { kindOf } from "./kinds";
+import { taskKind } from "./kinds";
 import { isBackup, isSubscription, type Row } from "./tasks";
 
 // TaskInfo is a task in the format that the official clients read.
@@ -41,18 +41,18 @@ const ICONS: Record<string, typeof Database> = {
   Rookery: Network,
 };
 
-// the rest of the URL may contain a token
-const hostOf = (url: string) => (URL.canParse(url) ? new URL(url).host : "");
+// urlHost returns only the host, because the rest of a URL may contain a token.
+const urlHost = (url: string) => (URL.canParse(url) ? new URL(url).host : "");
 
-// targetOf returns undefined for a task that works within its database. For a hub, sinks names the
-// connected sinks.
-export function targetOf({ task, subscription }: Row, info?: TaskInfo, sinks?: string[]): Target | undefined {
+// describeTarget returns undefined for a task that works within its database. For a hub, sinks
+// names the connected sinks.
+export function describeTarget({ task, subscription }: Row, info?: TaskInfo, sinks?: string[]): Target | undefined {
   const outbound = { sends: true, receives: false };
   const { toSink, toHub } = parseMode(info?.Configuration?.Mode ?? info?.Mode);
   if (isSubscription(task)) {
     if (!subscription) return { icon: Cpu, title: "Workers", text: "", ...outbound };
-    const { Webhook: hook, Workers } = subscription;
-    if (hook) return { icon: Webhook, title: "Webhook", text: hostOf(hook.Url), ...outbound };
+    const { Webhook: webhook, Workers } = subscription;
+    if (webhook) return { icon: Webhook, title: "Webhook", text: urlHost(webhook.Url), ...outbound };
     if (Workers.length === 0) return { icon: Unplug, title: "No worker", text: "", ...outbound };
     return { icon: Cpu, title: pluralize(Workers.length, "worker"), text: Workers.map((w) => w.Id).join(", "), ...outbound };
   }
@@ -73,10 +73,10 @@ export function targetOf({ task, subscription }: Row, info?: TaskInfo, sinks?: s
   return task.Kind === "QueueSink" ? { ...target, sends: false, receives: true } : { ...target, ...outbound };
 }
 
-// summaryOf returns the type of a task and the sources that it reads.
-export function summaryOf({ task }: Row, info?: TaskInfo): string {
-  const { title } = kindOf(task);
-  const parts: any[] = info?.Configuration?.Transforms ?? info?.Configuration?.Scripts ?? [];
-  const sources = new Set<string>(parts.flatMap((p) => (p.ApplyToAllDocuments ? "all documents" : (p.Collections ?? p.Queues ?? []))));
+// describeTask returns the type of a task and the sources that it reads.
+export function describeTask({ task }: Row, info?: TaskInfo): string {
+  const { title } = taskKind(task);
+  const scripts: any[] = info?.Configuration?.Transforms ?? info?.Configuration?.Scripts ?? [];
+  const sources = new Set<string>(scripts.flatMap((p) => (p.ApplyToAllDocuments ? "all documents" : (p.Collections ?? p.Queues ?? []))));
   return sources.size ? `${title} of ${joinWithAnd([...sources])}` : title;
 }

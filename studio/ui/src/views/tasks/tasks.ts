@@ -22,7 +22,7 @@ export interface Task {
   Name: string;
   State: "Active" | "Failing" | "Starting" | "Moving" | "Paused" | "Stopped";
   Owner: string | null;
-  Why: string;
+  Why: string; // the reason for the choice of owner, or for being stopped
   Holder: string | null; // still the previous owner while the task is moving
   PreferredNode: string | null;
   Pinned: boolean;
@@ -51,7 +51,7 @@ export interface Details {
   HeldTombstones: number | null;
 }
 
-export const TONES: Record<string, Tone> = {
+export const STATE_TONES: Record<string, Tone> = {
   Active: "good",
   Running: "good",
   Failing: "bad",
@@ -61,15 +61,17 @@ export const TONES: Record<string, Tone> = {
   Moving: "warn",
 };
 
-export const isSubscription = (t: Task) => t.Kind === "Subscription";
-export const isBackup = (t: Task) => t.Kind === "Backup";
-export const isOngoing = (t: Task) => Boolean(t.TaskId) && !isSubscription(t) && !isBackup(t);
+export const isSubscription = (task: Task) => task.Kind === "Subscription";
+export const isBackup = (task: Task) => task.Kind === "Backup";
+// isOngoing reports whether the task is an ETL task, a queue sink or a replication task.
+export const isOngoing = (task: Task) => Boolean(task.TaskId) && !isSubscription(task) && !isBackup(task);
 
 // qualifiedName returns the name that identifies a task in API routes. It includes the type for
 // user-named tasks, whose names may collide with other tasks.
-export const qualifiedName = (t: Task) => (isSubscription(t) || isBackup(t) || isOngoing(t) ? `${t.Kind}/${t.Name}` : t.Name);
+export const qualifiedName = (task: Task) =>
+  isSubscription(task) || isBackup(task) || isOngoing(task) ? `${task.Kind}/${task.Name}` : task.Name;
 
-export const keyOf = (t: Task) => `${t.Database}/${qualifiedName(t)}`;
+export const taskKey = (task: Task) => `${task.Database}/${qualifiedName(task)}`;
 
 // TaskHealth combines the cluster's state of a task with the status that is specific to its type.
 export interface TaskHealth {
@@ -77,18 +79,19 @@ export interface TaskHealth {
   tone: Tone;
   reason: string;
   deadLetters: number;
-  urgency: number; // above 0 if the task needs attention; higher is worse
+  urgency: number; // 2 if the task is failing or halted, 1 if it has dead letters, else 0
 }
 
-export function taskHealth(t: Task, subscription?: Subscription): TaskHealth {
-  const ownState = t.Details?.Status ?? (subscription?.State === "NoWorker" ? "Waiting" : subscription?.State);
-  const state = (t.State === "Active" || t.State === "Failing") && ownState && ownState !== "Disabled" ? ownState : t.State;
-  const reason = t.State === "Stopped" ? t.Why : (t.Details?.Reason ?? subscription?.Reason ?? "");
-  const deadLetters = t.Details?.DeadLetters ?? subscription?.DeadLetters ?? 0;
-  // paused by the server, because users give no reason
+export function taskHealth(task: Task, subscription?: Subscription): TaskHealth {
+  const detailedState = task.Details?.Status ?? (subscription?.State === "NoWorker" ? "Waiting" : subscription?.State);
+  const state =
+    (task.State === "Active" || task.State === "Failing") && detailedState && detailedState !== "Disabled" ? detailedState : task.State;
+  const reason = task.State === "Stopped" ? task.Why : (task.Details?.Reason ?? subscription?.Reason ?? "");
+  const deadLetters = task.Details?.DeadLetters ?? subscription?.DeadLetters ?? 0;
+  // A pause with a reason comes from the server, because users give no reason.
   const isHalted = state === "Paused" && reason !== "";
-  const tone = isHalted ? "bad" : (TONES[state] ?? "");
-  return { state, tone, reason, deadLetters, urgency: tone === "bad" || t.State === "Failing" ? 2 : deadLetters > 0 ? 1 : 0 };
+  const tone = isHalted ? "bad" : (STATE_TONES[state] ?? "");
+  return { state, tone, reason, deadLetters, urgency: tone === "bad" || task.State === "Failing" ? 2 : deadLetters > 0 ? 1 : 0 };
 }
 
 // withHealth pairs each task with its health, most urgent first.

@@ -48,9 +48,9 @@ export class ScriptMarkers {
   // if the error refers to no script.
   markError(e: unknown, scripts: Definition[]): number {
     if (!(e instanceof ApiError) || !e.line) return -1;
-    const at = scripts.length === 1 ? 0 : scripts.findIndex((s) => e.message.includes(JSON.stringify(s.Name)));
-    if (at >= 0) this.set(scripts[at]!.Script, [{ Message: e.message.split("\n")[0]!, Line: e.line, Column: e.column }]);
-    return at;
+    const index = scripts.length === 1 ? 0 : scripts.findIndex((s) => e.message.includes(JSON.stringify(s.Name)));
+    if (index >= 0) this.set(scripts[index]!.Script, [{ Message: e.message.split("\n")[0]!, Line: e.line, Column: e.column }]);
+    return index;
   }
 }
 

@@ -9,13 +9,13 @@
 
   let { collection = $bindable(), error, remove }: { collection: Collection; error: string; remove: () => void } = $props();
 
-  const reveal = (message: HTMLElement) => message.scrollIntoView({ block: "nearest" });
+  const scrollIntoView = (message: HTMLElement) => message.scrollIntoView({ block: "nearest" });
 </script>
 
 <section class="card flush" aria-label="Policies of {collection.name}">
   <header>
     <h3>{collection.name}</h3>
-    <label class="check"><input type="checkbox" bind:checked={collection.on} /> Enabled</label>
+    <label class="check"><input type="checkbox" bind:checked={collection.enabled} /> Enabled</label>
     {#if may("admin")}<button type="button" class="button bare danger" aria-label="Remove {collection.name}" onclick={remove}>
         Remove
       </button>{/if}
@@ -27,15 +27,15 @@
         <tr>
           <td>Raw entries</td>
           <td class="soft">–</td>
-          <td><PeriodInput label="Retention of raw entries" allowForever bind:period={collection.keep} /></td>
+          <td><PeriodInput label="Retention of raw entries" allowForever bind:period={collection.retention} /></td>
           <td></td>
         </tr>
         {#each collection.rollups as rollup, i (rollup)}
           {@const name = rollup.name || `rollup ${i + 1}`}
           <tr>
             <td><input class="input name" required aria-label="Name of rollup {i + 1}" bind:value={rollup.name} /></td>
-            <td><PeriodInput label="Interval of {name}" bind:period={rollup.every} /></td>
-            <td><PeriodInput label="Retention of {name}" allowForever bind:period={rollup.keep} /></td>
+            <td><PeriodInput label="Interval of {name}" bind:period={rollup.interval} /></td>
+            <td><PeriodInput label="Retention of {name}" allowForever bind:period={rollup.retention} /></td>
             <td class="buttons">
               {#if may("admin")}
                 <button type="button" class="button bare icon" aria-label="Remove {name}" onclick={() => collection.rollups.splice(i, 1)}>
@@ -48,7 +48,7 @@
       </tbody>
     </table>
   </HorizontalScroll>
-  {#if error}<p class="bad" role="alert" use:reveal>{error}</p>{/if}
+  {#if error}<p class="bad" role="alert" use:scrollIntoView>{error}</p>{/if}
   {#if may("admin")}
     <footer>
       <button type="button" class="button" onclick={() => collection.rollups.push(nextRollup(collection))}>Add rollup</button>

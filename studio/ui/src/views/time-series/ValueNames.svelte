@@ -4,34 +4,38 @@
   import { currentDatabase } from "../../lib/state.svelte";
   import { NAMES_MAX, type NamedValues } from "./policies";
 
-  let { named = $bindable(), error, remove }: { named: NamedValues; error: string; remove: () => void } = $props();
+  let { namedValues = $bindable(), error, remove }: { namedValues: NamedValues; error: string; remove: () => void } = $props();
 
   const id = $props.id();
   const NON_BLANK = ".*\\S.*";
 </script>
 
-<section class="card" aria-label="Names of {named.series || 'a new time series'}">
+<section class="card" aria-label="Names of {namedValues.series || 'a new time series'}">
   <div>
     <label class="field">
-      <span>Collection</span><input class="input" list={id} required pattern={NON_BLANK} bind:value={named.collection} />
+      <span>Collection</span><input class="input" list={id} required pattern={NON_BLANK} bind:value={namedValues.collection} />
     </label>
     <datalist {id}>
       {#each Object.keys(currentDatabase.collections).filter((name) => name[0] !== "@") as name (name)}<option value={name}></option>{/each}
     </datalist>
-    <label class="field"><span>Time series</span><input class="input" required pattern={NON_BLANK} bind:value={named.series} /></label>
-    {#each named.values as _, i (i)}
+    <label class="field">
+      <span>Time series</span><input class="input" required pattern={NON_BLANK} bind:value={namedValues.series} />
+    </label>
+    {#each namedValues.values as _, i (i)}
       <label class="field">
-        <span>Value {i + 1}</span><input class="input" required pattern={NON_BLANK} bind:value={named.values[i]} />
+        <span>Value {i + 1}</span><input class="input" required pattern={NON_BLANK} bind:value={namedValues.values[i]} />
       </label>
     {/each}
   </div>
   {#if error}<p class="bad" role="alert">{error}</p>{/if}
   {#if may("admin")}
     <div>
-      <button type="button" class="button" disabled={named.values.length >= NAMES_MAX} onclick={() => named.values.push("")}>
+      <button type="button" class="button" disabled={namedValues.values.length >= NAMES_MAX} onclick={() => namedValues.values.push("")}>
         Add value
       </button>
-      {#if named.values.length > 1}<button type="button" class="button" onclick={() => named.values.pop()}>Remove last value</button>{/if}
+      {#if namedValues.values.length > 1}<button type="button" class="button" onclick={() => namedValues.values.pop()}>
+          Remove last value
+        </button>{/if}
       <button type="button" class="button bare danger" onclick={remove}>Remove names</button>
     </div>
   {/if}

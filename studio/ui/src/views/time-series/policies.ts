@@ -1,7 +1,7 @@
 // Converts the time series configuration between the server's format and the form.
 
 import { pluralize } from "../../lib/format";
-import { spanToDays, daysToSpan } from "../keeping/policies";
+import { spanToDays, daysToSpan } from "../revisions-expiration/policies";
 
 interface TimeValue {
   Value: number;
@@ -32,7 +32,7 @@ export const UNITS = {
 export type Unit = keyof typeof UNITS;
 
 export const VALUE_MAX = 2 ** 31 - 1; // in seconds or months
-export const NAMES_MAX = 32; // the most values that an entry can have
+export const NAMES_MAX = 32; // the maximum number of values in an entry
 
 export interface Period {
   count: number | null;
@@ -41,14 +41,14 @@ export interface Period {
 
 export interface Rollup {
   name: string;
-  every: Period;
-  keep: Period;
+  interval: Period;
+  retention: Period;
 }
 
 export interface Collection {
   name: string;
-  on: boolean;
-  keep: Period; // the retention of raw entries
+  enabled: boolean;
+  retention: Period; // the retention of raw entries
   rollups: Rollup[];
 }
 
@@ -60,8 +60,8 @@ export interface NamedValues {
 
 export interface Draft {
   collections: Collection[];
-  named: NamedValues[];
-  minutes: number | null; // the interval between policy runs; null means the default
+  namedValues: NamedValues[];
+  checkMinutes: number | null; // the interval between policy runs; null means the default
 }
 
 export const forever = (): Period => ({ count: null, unit: "forever" });
@@ -79,14 +79,18 @@ export function toDraft(stored: Stored | null): Draft {
   return {
     collections: Object.entries(stored?.Collections ?? {}).map(([name, c]) => ({
       name,
-      on: !c.Disabled,
-      keep: toPeriod(c.RawPolicy?.RetentionTime),
-      rollups: (c.Policies ?? []).map((p) => ({ name: p.Name, every: toPeriod(p.AggregationTime), keep: toPeriod(p.RetentionTime) })),
+      enabled: !c.Disabled,
+      retention: toPeriod(c.RawPolicy?.RetentionTime),
+      rollups: (c.Policies ?? []).map((p) => ({
+        name: p.Name,
+        interval: toPeriod(p.AggregationTime),
+        retention: toPeriod(p.RetentionTime),
+      })),
     })),
-    named: Object.entries(stored?.NamedValues ?? {}).flatMap(([collection, all]) =>
+    namedValues: Object.entries(stored?.NamedValues ?? {}).flatMap(([collection, all]) =>
       Object.entries(all ?? {}).map(([series, values]) => ({ collection, series, values: [...(values ?? [])] })),
     ),
-    minutes: days && Number((days * 1440).toFixed(3)),
+    checkMinutes: days && Number((days * 1440).toFixed(3)),
   };
 }
 
@@ -94,7 +98,7 @@ export function toStored(draft: Draft): Stored {
   // Collection names are case-insensitive on the server, so merge the names for "Users" and
   // "users".
   const named = new Map<string, [collection: string, series: [string, string[]][]]>();
-  for (const n of draft.named) {
+  for (const n of draft.namedValues) {
     const key = n.collection.trim().toLowerCase();
     if (!named.has(key)) named.set(key, [n.collection.trim(), []]);
     named.get(key)![1].push([n.series.trim(), n.values.map((v) => v.trim())]);
@@ -104,64 +108,64 @@ export function toStored(draft: Draft): Stored {
       draft.collections.map((c) => [
         c.name,
         {
-          Disabled: !c.on,
-          RawPolicy: { Name: "rawpolicy", RetentionTime: toTimeValue(c.keep) },
+          Disabled: !c.enabled,
+          RawPolicy: { Name: "rawpolicy", RetentionTime: toTimeValue(c.retention) },
           Policies: c.rollups.map((r) => ({
             Name: r.name.trim(),
-            AggregationTime: toTimeValue(r.every),
-            RetentionTime: toTimeValue(r.keep),
+            AggregationTime: toTimeValue(r.interval),
+            RetentionTime: toTimeValue(r.retention),
           })),
         },
       ]),
     ),
     NamedValues: Object.fromEntries([...named.values()].map(([collection, series]) => [collection, Object.fromEntries(series)])),
-    PolicyCheckFrequency: draft.minutes ? daysToSpan(draft.minutes / 1440) : null,
+    PolicyCheckFrequency: draft.checkMinutes ? daysToSpan(draft.checkMinutes / 1440) : null,
   };
 }
 
-const same = (a: string, b: string) => a.trim().toLowerCase() === b.trim().toLowerCase();
+const sameName = (a: string, b: string) => a.trim().toLowerCase() === b.trim().toLowerCase();
 
 // validateNames returns the error in row i, or "". Duplicate rows are an error, because the server
 // would keep only one row per time series.
 export function validateNames(named: NamedValues[], i: number): string {
   const { collection, series, values } = named[i]!;
-  if (series && named.slice(0, i).some((n) => same(n.collection, collection) && same(n.series, series)))
+  if (series && named.slice(0, i).some((n) => sameName(n.collection, collection) && sameName(n.series, series)))
     return `${series} in ${collection} already has names. Remove one of the two.`;
-  const duplicate = values.find((v, k) => v && values.slice(0, k).some((before) => same(before, v)));
+  const duplicate = values.find((v, k) => v && values.slice(0, k).some((before) => sameName(before, v)));
   return duplicate ? `Two values are called ${duplicate}. Give each its own name.` : "";
 }
 
-const secondsOf = (length: Period) => {
-  const { Value, Unit } = toTimeValue(length);
+const toSeconds = (period: Period) => {
+  const { Value, Unit } = toTimeValue(period);
   return Unit === "None" ? Infinity : Unit === "Month" ? Value * 30.5 * 86_400 : Value;
 };
 
 // describeDeletions lists the entries that the old configuration kept and the new one deletes.
 export function describeDeletions(before: Draft, after: Draft): string[] {
   return after.collections
-    .filter((c) => c.on)
+    .filter((c) => c.enabled)
     .flatMap((c) => {
-      const previousPolicy = before.collections.find((b) => b.on && same(b.name, c.name));
+      const previousPolicy = before.collections.find((b) => b.enabled && sameName(b.name, c.name));
       return [
-        { label: "Raw entries", keep: c.keep, previous: previousPolicy?.keep },
+        { label: "Raw entries", retention: c.retention, previous: previousPolicy?.retention },
         ...c.rollups.map((r) => ({
           label: `${r.name} rollups`,
-          keep: r.keep,
-          previous: previousPolicy?.rollups.find((b) => same(b.name, r.name))?.keep,
+          retention: r.retention,
+          previous: previousPolicy?.rollups.find((b) => sameName(b.name, r.name))?.retention,
         })),
       ]
-        .filter(({ keep, previous }) => secondsOf(keep) < secondsOf(previous ?? forever()))
-        .map(({ label, keep }) => `${label} in ${c.name} older than ${pluralize(keep.count!, keep.unit)}`);
+        .filter(({ retention, previous }) => toSeconds(retention) < toSeconds(previous ?? forever()))
+        .map(({ label, retention }) => `${label} in ${c.name} older than ${pluralize(retention.count!, retention.unit)}`);
     });
 }
 
 // nextRollup suggests a rollup that is coarser than the collection's existing ones.
 export function nextRollup({ rollups }: Collection): Rollup {
-  const coarsest = Math.max(0, ...rollups.map((r) => secondsOf(r.every)));
-  const unit = (["hour", "day", "month", "year"] as const).find((unit) => secondsOf({ count: 1, unit }) > coarsest);
+  const coarsest = Math.max(0, ...rollups.map((r) => toSeconds(r.interval)));
+  const unit = (["hour", "day", "month", "year"] as const).find((unit) => toSeconds({ count: 1, unit }) > coarsest);
   return {
     name: unit ? `By${unit[0]!.toUpperCase()}${unit.slice(1)}` : "",
-    every: { count: unit ? 1 : null, unit: unit ?? "year" },
-    keep: forever(),
+    interval: { count: unit ? 1 : null, unit: unit ?? "year" },
+    retention: forever(),
   };
 }

@@ -3,47 +3,47 @@
   import Dialog from "../../components/Dialog.svelte";
   import { formatBytes, formatClock, formatDuration, formatTime } from "../../lib/format";
   import { link } from "../../lib/router.svelte";
-  import { isFailed, isMissing, isSlow, parametersOf, type Request } from "./requests";
+  import { isFailed, isNotFound, isSlow, urlParameters, type Request } from "./requests";
 
-  let { request: r, close }: { request: Request; close: () => void } = $props();
+  let { request, close }: { request: Request; close: () => void } = $props();
 
-  const path = $derived(r.RequestUri.split("?")[0]);
-  const parameters = $derived(parametersOf(r));
+  const path = $derived(request.RequestUri.split("?")[0]);
+  const parameters = $derived(urlParameters(request));
 </script>
 
-<Dialog title="{r.HttpMethod} {path}" width={720} {close}>
+<Dialog title="{request.HttpMethod} {path}" width={720} {close}>
   <dl>
     <dt>Status</dt>
     <dd>
-      <span class="tag" class:bad={isFailed(r)} class:warn={isMissing(r)} class:good={r.ResponseStatusCode < 400}>
-        {r.ResponseStatusCode}
+      <span class="tag" class:bad={isFailed(request)} class:warn={isNotFound(request)} class:good={request.ResponseStatusCode < 400}>
+        {request.ResponseStatusCode}
       </span>
     </dd>
     <dt>Time</dt>
     <dd>
-      {formatTime(r.TimeStamp).slice(0, 10)}
-      {formatClock(Date.parse(r.TimeStamp))}, took <b class:warn={isSlow(r)}>{formatDuration(r.ElapsedMilliseconds)}</b>
+      {formatTime(request.TimeStamp).slice(0, 10)}
+      {formatClock(Date.parse(request.TimeStamp))}, took <b class:warn={isSlow(request)}>{formatDuration(request.ElapsedMilliseconds)}</b>
     </dd>
     <dt>Received</dt>
-    <dd>{formatBytes(r.RequestSizeInBytes)}</dd>
+    <dd>{formatBytes(request.RequestSizeInBytes)}</dd>
     <dt>Sent</dt>
-    <dd>{formatBytes(r.ResponseSizeInBytes)}</dd>
+    <dd>{formatBytes(request.ResponseSizeInBytes)}</dd>
     <dt>Client</dt>
-    <dd>{r.ClientIP}</dd>
-    {#if r.DatabaseName}
+    <dd>{request.ClientIP}</dd>
+    {#if request.DatabaseName}
       <dt>Database</dt>
-      <dd><a href={link("documents", {}, r.DatabaseName)}>{r.DatabaseName}</a></dd>
+      <dd><a href={link("documents", {}, request.DatabaseName)}>{request.DatabaseName}</a></dd>
     {/if}
     {#each parameters as [name, value], i (i)}
       <dt class="mono">{name}</dt>
       <dd class="mono">{value}</dd>
     {/each}
   </dl>
-  {#if r.CustomInfo}
-    <pre class="query">{r.CustomInfo}</pre>
-    {#if r.DatabaseName}<p><a href={link("query", { q: r.CustomInfo }, r.DatabaseName)}>Open this query</a></p>{/if}
+  {#if request.CustomInfo}
+    <pre class="query">{request.CustomInfo}</pre>
+    {#if request.DatabaseName}<p><a href={link("query", { q: request.CustomInfo }, request.DatabaseName)}>Open this query</a></p>{/if}
   {/if}
-  {#if r.IsCut}<p class="warn">Truncated: only the beginning is shown.</p>{/if}
+  {#if request.IsCut}<p class="warn">Truncated: only the beginning is shown.</p>{/if}
 </Dialog>
 
 <style>

@@ -16,11 +16,11 @@
   });
 
   const { buckets, length, sum, sumSeconds } = $derived((void renderTick, getThroughput(Date.now())));
-  const max = $derived(Math.max(...buckets.map((p) => p.count)));
-  const all = $derived(buckets.reduce((n, p) => n + p.count, 0));
-  const time = $derived(length === 60 ? "1 min" : formatDuration(length * 1000));
+  const max = $derived(Math.max(...buckets.map((bucket) => bucket.count)));
+  const totalCount = $derived(buckets.reduce((n, bucket) => n + bucket.count, 0));
+  const durationText = $derived(length === 60 ? "1 min" : formatDuration(length * 1000));
 
-  function rate(n: number) {
+  function formatRate(n: number) {
     const r = n / sumSeconds;
     return r >= 10 || r === 0 ? formatCount(Math.round(r)) : r < 0.1 ? "< 0.1" : r.toFixed(1);
   }
@@ -31,11 +31,11 @@
   <dl>
     <div>
       <dt>Requests per second</dt>
-      <dd>{rate(sum.count)}</dd>
+      <dd>{formatRate(sum.count)}</dd>
     </div>
     <div>
       <dt>Failed per second</dt>
-      <dd class:bad={sum.failed}>{rate(sum.failed)}</dd>
+      <dd class:bad={sum.failed}>{formatRate(sum.failed)}</dd>
     </div>
     <div>
       <dt>Received</dt>
@@ -56,14 +56,16 @@
       width={buckets.length * STEP}
       height={HEIGHT}
       role="img"
-      aria-label="{pluralize(all, 'request')} in {time}, peak {formatCount(max)} per {formatDuration((length / buckets.length) * 1000)}"
+      aria-label="{pluralize(totalCount, 'request')} in {durationText}, peak {formatCount(max)} per {formatDuration(
+        (length / buckets.length) * 1000,
+      )}"
     >
-      {#each buckets as p, i (i)}
-        <rect x={i * STEP} width={STEP - 1} y={HEIGHT - barHeight(p.count)} height={barHeight(p.count)} />
-        <rect class="failed" x={i * STEP} width={STEP - 1} y={HEIGHT - barHeight(p.failed)} height={barHeight(p.failed)} />
+      {#each buckets as bucket, i (i)}
+        <rect x={i * STEP} width={STEP - 1} y={HEIGHT - barHeight(bucket.count)} height={barHeight(bucket.count)} />
+        <rect class="failed" x={i * STEP} width={STEP - 1} y={HEIGHT - barHeight(bucket.failed)} height={barHeight(bucket.failed)} />
       {/each}
     </svg>
-    <figcaption class="soft small">{formatCount(all)} in {time}</figcaption>
+    <figcaption class="soft small">{formatCount(totalCount)} in {durationText}</figcaption>
   </figure>
 </div>
 

@@ -15,18 +15,18 @@
   import { currentRoute, setQuery } from "../../lib/router.svelte";
   import { server } from "../../lib/state.svelte";
   import { Tail } from "../../lib/tail.svelte";
-  import { trafficHistory } from "../../lib/traffic";
+  import { loadTrafficHistory } from "../../lib/traffic";
   import ThroughputChart from "./ThroughputChart.svelte";
   import {
     isFailed,
-    isMissing,
+    isNotFound,
     isSlow,
-    throughputOf,
+    computeThroughput,
     BUCKET_COUNT,
     Rates,
     parseRequests,
     FILTERS,
-    spanOf,
+    timeRange,
     requestsFromHistory,
     serializeRequests,
     type Request,
@@ -48,12 +48,12 @@
   let file = $state.raw<{ name: string; tail: Tail<Request>; span: [number, number] } | null>(null);
   const tail = $derived(file?.tail ?? live);
   let rates = $state.raw(new Rates([]));
-  // the server's totals for the minute up to the request with the ID last
-  let history = $state.raw<{ last: number; sums: Request[] } | null>(null);
+  // The server's totals for the last minute, up to the request with the ID lastRequestId.
+  let history = $state.raw<{ lastRequestId: number; sums: Request[] } | null>(null);
   let paused = $state(false);
   let connected = $state(true);
   let lost = $state(0);
-  let shown = $state.raw<Request | null>(null);
+  let openRequest = $state.raw<Request | null>(null);
 
   $effect(() => {
     void [db, file];
@@ -65,7 +65,7 @@
   // The totals include neither query texts nor individual durations, so these filters cannot use
   // them.
   const usableHistory = $derived(filter || kind === "slow" ? null : history);
-  const isNew = (r: Request) => r.RequestId > (usableHistory?.last ?? 0);
+  const isNew = (r: Request) => r.RequestId > (usableHistory?.lastRequestId ?? 0);
 
   $effect(() => {
     void [db, filter, kind];
@@ -83,16 +83,16 @@
     const feed = openFeed<{ Lost: number; Requests: Request[] }>(
       "admin/traffic-watch",
       {
-        opened() {
+        onOpen() {
           connected = true;
           history = null; // a restarted server numbers its requests from 1 again
-          trafficHistory({ resourceName: db, seconds: BUCKET_COUNT }, controller.signal).then(
-            (payload) => (history = { last: payload.LastRequestId, sums: requestsFromHistory(payload) }),
+          loadTrafficHistory({ resourceName: db, seconds: BUCKET_COUNT }, controller.signal).then(
+            (payload) => (history = { lastRequestId: payload.LastRequestId, sums: requestsFromHistory(payload) }),
             (e) => isAborted(e) || notifyError(e, "Couldn't load the last minute"),
           );
         },
-        closed: () => (connected = false),
-        message({ Lost, Requests }) {
+        onClose: () => (connected = false),
+        onMessage({ Lost, Requests }) {
           const at = Date.now();
           for (const r of Requests) r.at = at;
           lost += Lost;
@@ -117,7 +117,7 @@
 
   const getThroughput = $derived.by(() => {
     if (!file) return (now: number) => rates.throughput(now);
-    const throughput = throughputOf(tail.rows, file.span);
+    const throughput = computeThroughput(tail.rows, file.span);
     return () => throughput;
   });
 
@@ -129,10 +129,10 @@
     input.value = "";
     if (!selected) return;
     try {
-      const list = parseRequests(await selected.text());
-      const all = new Tail<Request>(list.length, matches);
-      all.add(list);
-      file = { name: selected.name, tail: all, span: spanOf(list) };
+      const requests = parseRequests(await selected.text());
+      const fileTail = new Tail<Request>(requests.length, matches);
+      fileTail.add(requests);
+      file = { name: selected.name, tail: fileTail, span: timeRange(requests) };
     } catch (e) {
       notifyError(e, selected.name);
     }
@@ -169,7 +169,7 @@
       </select>
     {/if}
     <span class="soft small">
-      {formatCount(tail.rows.length)} of {formatCount(tail.total)}{#if tail.waiting}, {formatCount(tail.waiting)} new above{/if}
+      {formatCount(tail.rows.length)} of {formatCount(tail.total)}{#if tail.pendingCount}, {formatCount(tail.pendingCount)} new above{/if}
     </span>
     {#if lost}<span class="warn small">{pluralize(lost, "request")} skipped to keep up</span>{/if}
     <span class="push files">
@@ -203,7 +203,7 @@
         onVisibleRange={tail.setVisibleRange}
         {cell}
         openOnClick
-        open={(i) => (shown = tail.row(i) ?? null)}
+        open={(i) => (openRequest = tail.row(i) ?? null)}
       />
     {/key}
   </div>
@@ -212,7 +212,7 @@
 {#snippet cell(r: Request, column: Column)}
   {#if column.key === "time"}{formatClock(Date.parse(r.TimeStamp))}
   {:else if column.key === "method"}{r.HttpMethod}
-  {:else if column.key === "status"}<span class:bad={isFailed(r)} class:warn={isMissing(r)}>{r.ResponseStatusCode}</span>
+  {:else if column.key === "status"}<span class:bad={isFailed(r)} class:warn={isNotFound(r)}>{r.ResponseStatusCode}</span>
   {:else if column.key === "duration"}<span class:warn={isSlow(r)}>{formatDuration(r.ElapsedMilliseconds)}</span>
   {:else if column.key === "received"}{r.RequestSizeInBytes ? formatBytes(r.RequestSizeInBytes) : ""}
   {:else if column.key === "sent"}{r.ResponseSizeInBytes ? formatBytes(r.ResponseSizeInBytes) : ""}
@@ -220,7 +220,7 @@
   {:else}{r.RequestUri}{/if}
 {/snippet}
 
-{#if shown}<RequestDialog request={shown} close={() => (shown = null)} />{/if}
+{#if openRequest}<RequestDialog request={openRequest} close={() => (openRequest = null)} />{/if}
 
 <style>
   .files {

@@ -25,43 +25,43 @@ type Kind = "read" | "write" | "query" | "watch";
 // Monitoring tools, including the Studio, poll these paths.
 const MONITORING_PATHS =
   /\/(stats|operations|debug|logs|traffic-watch|traffic-history|changes|healthcheck|version|topology|whoami|performance)(\/|$)|^\/(databases|studio(\/.*)?|)$/i;
-const QUERY = /\/queries$/i;
-const READ = /\/(docs|multi_get|has-changed|bulk|export|test)$/i; // these are reads even with POST
+const QUERY_PATHS = /\/queries$/i;
+const READ_PATHS = /\/(docs|multi_get|has-changed|bulk|export|test)$/i; // these are reads even with POST
 
-function kindOf({ HttpMethod, RequestUri }: Request): Kind {
+function classifyRequest({ HttpMethod, RequestUri }: Request): Kind {
   const path = RequestUri.split("?")[0]!;
-  const reads = HttpMethod === "GET" || HttpMethod === "HEAD";
-  if (QUERY.test(path) && (reads || HttpMethod === "POST")) return "query";
-  if (reads) return MONITORING_PATHS.test(path) ? "watch" : "read";
-  return HttpMethod === "POST" && READ.test(path) ? "read" : "write";
+  const isRead = HttpMethod === "GET" || HttpMethod === "HEAD";
+  if (QUERY_PATHS.test(path) && (isRead || HttpMethod === "POST")) return "query";
+  if (isRead) return MONITORING_PATHS.test(path) ? "watch" : "read";
+  return HttpMethod === "POST" && READ_PATHS.test(path) ? "read" : "write";
 }
 
 const SLOW_MS = 1000;
 
 // A 404 is not a failure, because clients routinely ask for documents that may not exist.
-export const isMissing = (r: Request) => r.ResponseStatusCode === 404;
-export const isFailed = (r: Request) => r.ResponseStatusCode >= 400 && !isMissing(r);
+export const isNotFound = (r: Request) => r.ResponseStatusCode === 404;
+export const isFailed = (r: Request) => r.ResponseStatusCode >= 400 && !isNotFound(r);
 // a WebSocket lasts as long as its client listens
-const isFeed = (r: Request) => r.ResponseStatusCode === 101;
-export const isSlow = (r: Request) => r.ElapsedMilliseconds >= SLOW_MS && !isFeed(r);
+const isWebSocket = (r: Request) => r.ResponseStatusCode === 101;
+export const isSlow = (r: Request) => r.ElapsedMilliseconds >= SLOW_MS && !isWebSocket(r);
 
 // FILTERS are the options of the view's filter. The default excludes monitoring requests, which
 // would drown out the others.
 export const FILTERS: Record<string, { name: string; matches: (r: Request) => boolean }> = {
-  "": { name: "Data requests", matches: (r) => kindOf(r) !== "watch" },
-  read: { name: "Reads", matches: (r) => kindOf(r) === "read" },
-  write: { name: "Writes", matches: (r) => kindOf(r) === "write" },
-  query: { name: "Queries", matches: (r) => kindOf(r) === "query" },
-  watch: { name: "Monitoring", matches: (r) => kindOf(r) === "watch" },
+  "": { name: "Data requests", matches: (r) => classifyRequest(r) !== "watch" },
+  read: { name: "Reads", matches: (r) => classifyRequest(r) === "read" },
+  write: { name: "Writes", matches: (r) => classifyRequest(r) === "write" },
+  query: { name: "Queries", matches: (r) => classifyRequest(r) === "query" },
+  watch: { name: "Monitoring", matches: (r) => classifyRequest(r) === "watch" },
   failed: { name: "Failed", matches: isFailed },
-  missing: { name: "Not found", matches: isMissing },
+  missing: { name: "Not found", matches: isNotFound },
   slow: { name: "Slow", matches: isSlow },
   all: { name: "All", matches: () => true },
 };
 
-// parametersOf returns the URL parameters of a request, except the query text, which is shown
+// urlParameters returns the URL parameters of a request, except the query text, which is shown
 // separately.
-export const parametersOf = (r: Request): [string, string][] =>
+export const urlParameters = (r: Request): [string, string][] =>
   [...new URLSearchParams(r.RequestUri.split(/\?(.*)/s)[1])].filter(([, value]) => value !== r.CustomInfo);
 
 export interface Sum {
@@ -90,10 +90,10 @@ function addRequest(sum: Sum, r: Request) {
   if (isFailed(r)) sum.failed += r.Count ?? 1;
   sum.received += r.RequestSizeInBytes;
   sum.sent += r.ResponseSizeInBytes;
-  sum.time += isFeed(r) ? 0 : r.ElapsedMilliseconds;
+  sum.time += isWebSocket(r) ? 0 : r.ElapsedMilliseconds;
 }
 
-function total(buckets: Sum[]): Sum {
+function sumBuckets(buckets: Sum[]): Sum {
   const all = emptySum();
   for (const part of buckets) for (const key of Object.keys(all) as (keyof Sum)[]) all[key] += part[key];
   return all;
@@ -105,8 +105,8 @@ export class Rates {
   #seconds: Sum[] = Array.from({ length: BUCKET_COUNT }, emptySum); // the last element is the current second
   #now = 0; // the current second, in Unix time
 
-  constructor(list: Request[]) {
-    this.add(list);
+  constructor(requests: Request[]) {
+    this.add(requests);
   }
 
   #advanceTo(ms: number): Sum[] {
@@ -117,14 +117,14 @@ export class Rates {
     return this.#seconds;
   }
 
-  add(list: Request[]) {
-    for (const r of list) addRequest(this.#advanceTo(r.at).at(-1)!, r);
+  add(requests: Request[]) {
+    for (const r of requests) addRequest(this.#advanceTo(r.at).at(-1)!, r);
   }
 
   // throughput returns the totals of the minute that ends at ms, in Unix milliseconds.
   throughput(ms: number): Throughput {
     const buckets = this.#advanceTo(ms);
-    return { buckets, length: BUCKET_COUNT, sum: total(buckets.slice(-1 - AVERAGE_SECONDS, -1)), sumSeconds: AVERAGE_SECONDS };
+    return { buckets, length: BUCKET_COUNT, sum: sumBuckets(buckets.slice(-1 - AVERAGE_SECONDS, -1)), sumSeconds: AVERAGE_SECONDS };
   }
 }
 
@@ -145,31 +145,31 @@ export function requestsFromHistory({ To, Results }: TrafficHistory): Request[] 
   }));
 }
 
-const endOf = (r: Request) => Date.parse(r.TimeStamp) + r.ElapsedMilliseconds;
+const endTime = (r: Request) => Date.parse(r.TimeStamp) + r.ElapsedMilliseconds;
 
-// spanOf returns the earliest and the latest end time of the requests, in Unix milliseconds.
-export function spanOf(list: Request[]): [number, number] {
+// timeRange returns the earliest and the latest end time of the requests, in Unix milliseconds.
+export function timeRange(requests: Request[]): [number, number] {
   let [from, to] = [Infinity, -Infinity];
-  for (const r of list) [from, to] = [Math.min(from, endOf(r)), Math.max(to, endOf(r))];
+  for (const r of requests) [from, to] = [Math.min(from, endTime(r)), Math.max(to, endTime(r))];
   return [from, to];
 }
 
-// throughputOf returns the totals of requests that ended within a time range.
-export function throughputOf(list: Request[], [from, to]: [number, number]): Throughput {
+// computeThroughput returns the totals of requests that ended within a time range.
+export function computeThroughput(requests: Request[], [from, to]: [number, number]): Throughput {
   const buckets = Array.from({ length: BUCKET_COUNT }, emptySum);
   const length = Math.max(1000, to - from);
-  for (const r of list) addRequest(buckets[Math.min(BUCKET_COUNT - 1, Math.floor((BUCKET_COUNT * (endOf(r) - from)) / length))]!, r);
-  return { buckets, length: length / 1000, sum: total(buckets), sumSeconds: length / 1000 };
+  for (const r of requests) addRequest(buckets[Math.min(BUCKET_COUNT - 1, Math.floor((BUCKET_COUNT * (endTime(r) - from)) / length))]!, r);
+  return { buckets, length: length / 1000, sum: sumBuckets(buckets), sumSeconds: length / 1000 };
 }
 
 // serializeRequests returns the lines of an export file, each ending with a newline. The requests
 // are in the server's format, oldest first.
-export const serializeRequests = (list: Request[]): string[] => list.map((r) => JSON.stringify({ ...r, at: undefined }) + "\n");
+export const serializeRequests = (requests: Request[]): string[] => requests.map((r) => JSON.stringify({ ...r, at: undefined }) + "\n");
 
 // parseRequests parses an exported file. It throws an Error that explains what is wrong with an
 // invalid file.
 export function parseRequests(text: string): Request[] {
-  const list = text
+  const requests = text
     .split("\n")
     .filter((line) => line.trim())
     .map((line, i) => {
@@ -179,11 +179,11 @@ export function parseRequests(text: string): Request[] {
       } catch {
         /* The check below reports this. */
       }
-      if (typeof r?.RequestUri === "string" && !isNaN(endOf(r))) return { ...r, at: endOf(r) } as Request;
+      if (typeof r?.RequestUri === "string" && !isNaN(endTime(r))) return { ...r, at: endTime(r) } as Request;
       throw new Error(
         i ? `Line ${i + 1} of the file is damaged.` : "This is not a traffic recording. Use Export in this view to create one.",
       );
     });
-  if (list.length === 0) throw new Error("The file is empty.");
-  return list;
+  if (requests.length === 0) throw new Error("The file is empty.");
+  return requests;
 }

@@ -14,7 +14,7 @@
   import { currentRoute, setQuery } from "../../lib/router.svelte";
   import { spreadsheetParams } from "../../lib/spreadsheet";
   import { currentDatabase } from "../../lib/state.svelte";
-  import { kinds } from "./transfer";
+  import { itemTypeOptions } from "./transfer";
 
   const formats = [
     { name: "dump", title: "Full export (.ravendbdump)", extension: "ravendbdump" },
@@ -24,8 +24,8 @@
   ];
 
   const format = $derived(formats.find((f) => f.name === currentRoute.query.format) ?? formats[0]!);
-  const chosenKinds = $derived(parseNameList(currentRoute.query.kinds));
-  const chosenCollections = $derived(parseNameList(currentRoute.query.collections));
+  const selectedItemTypes = $derived(parseNameList(currentRoute.query.kinds));
+  const selectedCollections = $derived(parseNameList(currentRoute.query.collections));
   let script = $state(currentRoute.query.script ?? "");
   let useScript = $state(currentRoute.query.script !== undefined);
 
@@ -34,7 +34,9 @@
       .sort(([a], [b]) => a.localeCompare(b))
       .map(([name, n]) => ({ name, title: `${name} (${formatCount(n)})` })),
   );
-  const shown = $derived(operations.list.filter((o) => o.database === currentRoute.database && o.Kind === "DatabaseExport").slice(0, 3));
+  const recentExports = $derived(
+    operations.list.filter((o) => o.database === currentRoute.database && o.Kind === "DatabaseExport").slice(0, 3),
+  );
 
   async function start() {
     const { database } = currentRoute;
@@ -45,8 +47,8 @@
       link.href = apiUrl(databasePath(database, "smuggler/export"), {
         operationId: Id,
         ...(format.name === "spreadsheet" ? spreadsheetParams : { format: format.name }),
-        collections: chosenCollections,
-        operateOnTypes: format.name === "dump" ? chosenKinds.join(",") : "",
+        collections: selectedCollections,
+        operateOnTypes: format.name === "dump" ? selectedItemTypes.join(",") : "",
         options: useScript && script.trim() ? JSON.stringify({ TransformScript: script }) : "",
       }).href;
       link.download = `${database}.${format.extension}`;
@@ -79,8 +81,8 @@
         <CheckboxList
           title="Include"
           allLabel="Everything"
-          names={kinds}
-          selected={chosenKinds}
+          names={itemTypeOptions}
+          selected={selectedItemTypes}
           onChange={(names) => setQuery({ kinds: formatNameList(names) })}
         />
       {/if}
@@ -88,7 +90,7 @@
         title="Collections"
         allLabel="All collections"
         names={collections}
-        selected={chosenCollections}
+        selected={selectedCollections}
         onChange={(names) => setQuery({ collections: formatNameList(names) })}
       />
       <div class="script">
@@ -106,9 +108,9 @@
         {/if}
       </div>
     </div>
-    {#if shown.length}
+    {#if recentExports.length}
       <section aria-label="Exports" class="card">
-        {#each shown as operation (operation.Id)}<OperationStatus {operation} />{/each}
+        {#each recentExports as operation (operation.Id)}<OperationStatus {operation} />{/each}
       </section>
     {/if}
   </div>

@@ -15,81 +15,83 @@
   import { describeReport } from "../../lib/operations";
   import { link, currentRoute, setQuery } from "../../lib/router.svelte";
   import { refreshState } from "../../lib/state.svelte";
-  import Preview from "./Preview.svelte";
+  import ImportPreview from "./ImportPreview.svelte";
   import {
     collectionFromFileName,
     type DryRun,
     previewImport,
     defaultOptions,
-    queryOf,
+    toImportQuery,
     type PreviewResult,
-    send,
+    sendImport,
     inferColumnTypes,
     type Upload as UploadRequest,
   } from "./import";
   import ParseOptions from "./ParseOptions.svelte";
   import TransferReportView from "./TransferReportView.svelte";
-  import { kinds, type TransferReport } from "./transfer";
+  import { itemTypeOptions, type TransferReport } from "./transfer";
 
-  const KIND = "DatabaseImport";
+  const OPERATION_KIND = "DatabaseImport";
   const DEBOUNCE_MS = 250;
-  const WATCH_MS = 250;
+  const PROGRESS_POLL_MS = 250;
   const FORMATS: Record<string, string> = { dump: "Dump", lines: "JSON Lines", array: "JSON array", document: "One document", csv: "CSV" };
 
   let file = $state.raw<File | null>(null);
   let dragOver = $state(false); // a file is being dragged over the view
-  let choices = $state({ ...defaultOptions(), collection: currentRoute.query.collection ?? "", id: currentRoute.query.id ?? "" });
+  let options = $state({ ...defaultOptions(), collection: currentRoute.query.collection ?? "", id: currentRoute.query.id ?? "" });
   let skipInvalid = $state(false);
   let useScript = $state(false);
   let script = $state("");
-  let checkAll = $state(false); // preview the whole file even if it is large
+  let previewWholeFile = $state(false); // preview the whole file even if it is large
   let preview = $state.raw<PreviewResult | null>(null);
   // The last report that contained documents. It is kept so that a wrong option does not remove the
   // controls for correcting it.
-  let layout = $state.raw<DryRun>();
+  let lastValidReport = $state.raw<DryRun>();
   let previewing = $state(false);
   let previewPromise: ReturnType<typeof previewImport> | undefined;
   let busy = $state<"" | "types" | "import">("");
-  let started = $state.raw<UploadRequest | null>(null);
-  let stopped = $state.raw<{ typed: UploadRequest; mark: string; error: unknown; report?: TransferReport } | null>(null);
+  let startedUpload = $state.raw<UploadRequest | null>(null);
+  let interruption = $state.raw<{ typedUpload: UploadRequest; marker: string; error: unknown; report?: TransferReport } | null>(null);
 
-  const kindList = $derived(currentRoute.query.kinds ?? "");
-  const chosenKinds = $derived(parseNameList(kindList));
+  const itemTypesParam = $derived(currentRoute.query.kinds ?? "");
+  const selectedItemTypes = $derived(parseNameList(itemTypesParam));
   const database = $derived(currentRoute.database);
-  const isDump = $derived(layout ? layout.Format === "dump" : /\.ravendbdump(\.\w+)?$/i.test(file?.name ?? ""));
-  const isTable = $derived(layout ? layout.Format === "csv" : /\.(csv|tsv|tab|txt)(\.\w+)?$/i.test(file?.name ?? ""));
-  const types = $derived(isDump ? chosenKinds.join(",") : "");
+  const isDump = $derived(lastValidReport ? lastValidReport.Format === "dump" : /\.ravendbdump(\.\w+)?$/i.test(file?.name ?? ""));
+  const isCsv = $derived(lastValidReport ? lastValidReport.Format === "csv" : /\.(csv|tsv|tab|txt)(\.\w+)?$/i.test(file?.name ?? ""));
+  const types = $derived(isDump ? selectedItemTypes.join(",") : "");
   const upload = $derived<UploadRequest | null>(
-    file && { database, file, query: { ...queryOf(file, choices), operateOnTypes: types }, script: useScript ? script : "" },
+    file && { database, file, query: { ...toImportQuery(file, options), operateOnTypes: types }, script: useScript ? script : "" },
   );
   const operation = $derived(
     operations.list.find((o) => o.database === currentRoute.database && String(o.Id) === currentRoute.query.operation),
   );
   const report = $derived<TransferReport | null>(operation?.State.Result?.Items ? operation.State.Result : operation?.State.Progress);
   // no option has changed since the import started
-  const isUnchanged = $derived(upload !== null && started === upload);
+  const isUnchanged = $derived(upload !== null && startedUpload === upload);
 
   function selectFile(files: FileList | null | undefined) {
     dragOver = false;
     if (busy || !files?.[0]) return;
-    const [before, next] = [file, files[0]];
-    if (before && before.name !== next.name) {
-      choices = { ...defaultOptions(), collection: choices.collection === collectionFromFileName(before.name) ? "" : choices.collection };
+    const [previous, next] = [file, files[0]];
+    if (previous && previous.name !== next.name) {
+      options = { ...defaultOptions(), collection: options.collection === collectionFromFileName(previous.name) ? "" : options.collection };
     }
-    choices.collection ||= collectionFromFileName(next.name);
-    [file, preview, layout, stopped, checkAll] = [next, null, undefined, null, false];
+    options.collection ||= collectionFromFileName(next.name);
+    [file, preview, lastValidReport, interruption, previewWholeFile] = [next, null, undefined, null, false];
     setQuery({ operation: null });
   }
 
   $effect(() => {
     if (!upload) return;
-    const [sent, whole, controller] = [upload, checkAll, new AbortController()];
+    const [currentUpload, readWholeFile, controller] = [upload, previewWholeFile, new AbortController()];
     previewing = true;
-    previewPromise = new Promise((typed) => setTimeout(typed, DEBOUNCE_MS)).then(() => previewImport(sent, whole, controller.signal));
+    previewPromise = new Promise((resolve) => setTimeout(resolve, DEBOUNCE_MS)).then(() =>
+      previewImport(currentUpload, readWholeFile, controller.signal),
+    );
     void previewPromise.then((result) => {
       if (controller.signal.aborted) return;
       [preview, previewing] = [result, false];
-      if (result.report?.Format && (!result.error || result.report.Preview)) layout = result.report;
+      if (result.report?.Format && (!result.error || result.report.Preview)) lastValidReport = result.report;
     });
     return () => controller.abort();
   });
@@ -98,34 +100,34 @@
   $effect(() => () => (destroyed = true));
 
   async function start() {
-    const sent = upload!;
-    [busy, started, stopped] = ["types", sent, null];
+    const currentUpload = upload!;
+    [busy, startedUpload, interruption] = ["types", currentUpload, null];
     setQuery({ operation: null });
-    const { typed, report } = await previewPromise!;
-    await run(typed ?? (report?.Format === "csv" ? await inferColumnTypes(sent) : sent), "");
+    const { typedUpload, report } = await previewPromise!;
+    await run(typedUpload ?? (report?.Format === "csv" ? await inferColumnTypes(currentUpload) : currentUpload), "");
   }
 
   // run imports a file, starting at a resume marker. It keeps the last marker that the server
   // reported, which is the only way to resume if the server dies.
-  async function run(typed: UploadRequest, mark: string) {
-    const { database, file } = typed;
-    const to = link("documents", { collection: isDump ? "" : String(typed.query.collection) });
+  async function run(typedUpload: UploadRequest, marker: string) {
+    const { database, file } = typedUpload;
+    const to = link("documents", { collection: isDump ? "" : String(typedUpload.query.collection) });
     let progressTimer;
-    [busy, stopped] = ["import", null];
+    [busy, interruption] = ["import", null];
     try {
       const { Id } = await get(databasePath(database, "operations/next-operation-id"));
-      if (!destroyed) setQuery({ operation: Id, collection: isDump ? "" : choices.collection, id: isDump ? "" : choices.id });
-      const resume = mark;
+      if (!destroyed) setQuery({ operation: Id, collection: isDump ? "" : options.collection, id: isDump ? "" : options.id });
+      const resume = marker;
       progressTimer = setInterval(async () => {
         await watchOperations(currentRoute.database);
-        mark = operations.list.find((o) => o.database === database && o.Id === Id)?.State.Progress?.Mark ?? mark;
-      }, WATCH_MS);
-      const result = await send<TransferReport>(typed, { operationId: Id, size: file.size, resume }, { tolerant: skipInvalid });
+        marker = operations.list.find((o) => o.database === database && o.Id === Id)?.State.Progress?.Mark ?? marker;
+      }, PROGRESS_POLL_MS);
+      const result = await sendImport<TransferReport>(typedUpload, { operationId: Id, size: file.size, resume }, { skipInvalid });
       const warnings = result.Warnings ? `, ${pluralize(result.Warnings.length, "warning")}` : "";
-      notifySuccess(`Import of ${file.name}: ${describeReport(KIND, result)}${warnings}.`, { text: "View documents", to });
+      notifySuccess(`Import of ${file.name}: ${describeReport(OPERATION_KIND, result)}${warnings}.`, { text: "View documents", to });
     } catch (error) {
       const stopReport = error instanceof ApiError ? error.body?.Import : undefined;
-      stopped = { typed, error, report: stopReport, mark: stopReport?.Mark ?? mark };
+      interruption = { typedUpload, error, report: stopReport, marker: stopReport?.Mark ?? marker };
     }
     clearInterval(progressTimer);
     await watchOperations(currentRoute.database);
@@ -184,18 +186,18 @@
             <CheckboxList
               title="Include"
               allLabel="Everything"
-              names={kinds}
-              selected={chosenKinds}
+              names={itemTypeOptions}
+              selected={selectedItemTypes}
               onChange={(names) => setQuery({ kinds: formatNameList(names) })}
             />
           {:else}
-            <ParseOptions bind:choices report={layout} table={isTable} />
+            <ParseOptions bind:options report={lastValidReport} {isCsv} />
           {/if}
           <div class="switches">
             <label class="check"><input type="checkbox" bind:checked={skipInvalid} /> Skip invalid items and continue</label>
             {#if !isDump}
               <label class="check" title="Otherwise a row gets the same ID each time, so that importing again doubles nothing">
-                <input type="checkbox" bind:checked={choices.newIDs} /> Generate new IDs each time
+                <input type="checkbox" bind:checked={options.newIDs} /> Generate new IDs each time
               </label>
             {/if}
             <label class="check"><input type="checkbox" bind:checked={useScript} /> Use transform script</label>
@@ -216,9 +218,9 @@
           </div>
         </fieldset>
       {/if}
-      {#if stopped}
-        {@const { typed, mark, report: stopReport, error } = stopped}
-        {@const items = parseInt(mark) || 0}
+      {#if interruption}
+        {@const { typedUpload, marker, report: stopReport, error } = interruption}
+        {@const importedCount = parseInt(marker) || 0}
         <section class="card" aria-label="Interruption">
           <h2>{stopReport ? "Import stopped" : "Import interrupted"}</h2>
           <p class="bad reason" role="alert">
@@ -227,14 +229,14 @@
               : errorMessage(error).split(" (everything before this point")[0]}
           </p>
           <p>
-            {#if items}
-              The file is imported up to item {formatCount(items)}{stopReport ? "" : ", and possibly further"}.
+            {#if importedCount}
+              The file is imported up to item {formatCount(importedCount)}{stopReport ? "" : ", and possibly further"}.
             {:else}
               {stopReport || (error instanceof ApiError && error.status < 500)
                 ? "Nothing was written."
                 : "The first items may have been written."}
             {/if}
-            {#if !typed.query.source}
+            {#if !typedUpload.query.source}
               Rows without an ID are stored twice if they are imported again.
             {:else}
               {stopReport?.ProblemCount ? "You can correct the file and choose it again" : "It is safe to resume or to start over"}: nothing
@@ -250,7 +252,7 @@
                 disabled={!!busy}
                 onclick={() => {
                   skipInvalid ||= invalid;
-                  void run(typed, items ? mark : "");
+                  void run(typedUpload, importedCount ? marker : "");
                 }}
               >
                 {invalid ? "Skip invalid items and resume" : "Resume import"}
@@ -276,15 +278,19 @@
           <h2>Preview <span class="soft small">{FORMATS[preview.report?.Format ?? ""] ?? ""}</span></h2>
           <p class="soft small">
             Nothing is written until you import.
-            {#if !preview.whole}
-              This is the beginning of the file. <button class="link" onclick={() => (checkAll = true)}>Check the whole file</button>
+            {#if !preview.isComplete}
+              This is the beginning of the file. <button class="link" onclick={() => (previewWholeFile = true)}>
+                Check the whole file
+              </button>
             {/if}
           </p>
           {#if preview.error}<ErrorMessage error={preview.error} />{/if}
           {#if preview.report?.Items}<TransferReportView report={preview.report} />{/if}
         </section>
       {/if}
-      {#if layout}<fieldset class="preview" disabled={!!busy}><Preview bind:choices report={layout} /></fieldset>{/if}
+      {#if lastValidReport}<fieldset class="preview" disabled={!!busy}>
+          <ImportPreview bind:options report={lastValidReport} />
+        </fieldset>{/if}
     </div>
   </div>
 </div>

@@ -5,7 +5,7 @@
 <script lang="ts">
   import type { ImportOptions, DryRun } from "./import";
 
-  let { choices = $bindable(), report, table }: { choices: ImportOptions; report?: DryRun; table: boolean } = $props();
+  let { options = $bindable(), report, isCsv }: { options: ImportOptions; report?: DryRun; isCsv: boolean } = $props();
 
   const ORIGINS = {
     json: "Plain JSON",
@@ -16,7 +16,7 @@
     postgresql: "PostgreSQL",
     "postgresql-copy": "PostgreSQL COPY",
   };
-  const TABLE_ORIGINS = { postgresql: "PostgreSQL" };
+  const CSV_ORIGINS = { postgresql: "PostgreSQL" };
   const ENCODINGS = {
     "utf-8": "UTF-8",
     "utf-16": "UTF-16",
@@ -36,7 +36,7 @@
 
   const detected = $derived(report?.Table);
   const fields = $derived(Object.keys(report?.Preview?.[0] ?? {}).filter((name) => name !== "@metadata"));
-  const header = $derived(detected ? `${detected.HeaderLine > 0 ? detected.HeaderLine : "none"} (auto)` : "Automatic");
+  const headerPlaceholder = $derived(detected ? `${detected.HeaderLine > 0 ? detected.HeaderLine : "none"} (auto)` : "Automatic");
 </script>
 
 {#snippet choice(
@@ -47,8 +47,8 @@
 )}
   <label class="field">
     <span>{label}</span>
-    <select class="input" bind:value={choices[name]}>
-      <option value="">{detectedValue && !choices[name] ? `${titles[detectedValue] ?? detectedValue} (auto)` : "Automatic"}</option>
+    <select class="input" bind:value={options[name]}>
+      <option value="">{detectedValue && !options[name] ? `${titles[detectedValue] ?? detectedValue} (auto)` : "Automatic"}</option>
       {#each Object.entries(titles) as [value, title] (value)}<option {value}>{title}</option>{/each}
     </select>
   </label>
@@ -57,20 +57,20 @@
 <div class="fields">
   <label class="field">
     <span>Collection</span>
-    <input class="input" bind:value={choices.collection} placeholder="Products" />
+    <input class="input" bind:value={options.collection} placeholder="Products" />
     <small class="soft">for documents without a collection</small>
   </label>
   <div class="field">
     <label class="field">
       <span>ID field</span>
-      <input class="input" bind:value={choices.id} list="import-fields" placeholder="none" />
+      <input class="input" bind:value={options.id} list="import-fields" placeholder="none" />
     </label>
     <datalist id="import-fields">
       {#each fields as name (name)}<option value={name}></option>{/each}
     </datalist>
     <small class="soft">
-      {#if report?.SuggestedID && !choices.id}
-        <button class="link" onclick={() => ([choices.id, choices.idPrefix] = [report.SuggestedID!, report.SuggestedIDPrefix ?? ""])}>
+      {#if report?.SuggestedID && !options.id}
+        <button class="link" onclick={() => ([options.id, options.idPrefix] = [report.SuggestedID!, report.SuggestedIDPrefix ?? ""])}>
           Use {report.SuggestedID} as the ID
         </button>
       {:else}
@@ -80,36 +80,36 @@
   </div>
   <label class="field">
     <span>ID prefix</span>
-    <input class="input" bind:value={choices.idPrefix} placeholder="automatic" />
+    <input class="input" bind:value={options.idPrefix} placeholder="automatic" />
     <small class="soft">such as products/</small>
   </label>
 </div>
 <div class="fields narrow">
-  {#if table}
+  {#if isCsv}
     {@render choice("Delimiter", "delimiter", DELIMITERS, detected?.Delimiter)}
     {@render choice("Decimal separator", "decimal", DECIMALS, detected?.Decimal)}
     {@render choice("Date order", "dateOrder", DATE_ORDERS, detected?.DateOrder)}
     <label class="field">
       <span>Header line</span>
-      <input class="input" bind:value={choices.header} placeholder={header} title="A line number, or none" />
+      <input class="input" bind:value={options.header} placeholder={headerPlaceholder} title="A line number, or none" />
     </label>
     <label class="field">
       <span>Null marker</span>
-      <input class="input" bind:value={choices.null} placeholder="such as NULL" />
+      <input class="input" bind:value={options.null} placeholder="such as NULL" />
     </label>
   {:else}
     <label class="field">
       <span>Path to the documents</span>
-      <input class="input" bind:value={choices.path} placeholder="such as hits.hits" />
+      <input class="input" bind:value={options.path} placeholder="such as hits.hits" />
     </label>
-    {#if report?.Origin === "dynamodb" || report?.Origin === "postgresql" || choices.key}
+    {#if report?.Origin === "dynamodb" || report?.Origin === "postgresql" || options.key}
       <label class="field">
         <span>Key</span>
-        <input class="input" bind:value={choices.key} placeholder="such as pk, sk" />
+        <input class="input" bind:value={options.key} placeholder="such as pk, sk" />
       </label>
     {/if}
   {/if}
-  {@render choice("Source format", "from", table ? TABLE_ORIGINS : ORIGINS, report?.Origin)}
+  {@render choice("Source format", "from", isCsv ? CSV_ORIGINS : ORIGINS, report?.Origin)}
   {@render choice("Encoding", "encoding", ENCODINGS, detected?.Encoding)}
 </div>
 

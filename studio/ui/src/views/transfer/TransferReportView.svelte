@@ -4,14 +4,14 @@
 -->
 <script lang="ts">
   import { formatCount, pluralize } from "../../lib/format";
-  import { titleOfKind, type TransferReport } from "./transfer";
+  import { itemTypeTitle, type TransferReport } from "./transfer";
 
   let { report }: { report: TransferReport } = $props();
 
-  const items = $derived(Object.entries(report.Items).filter(([, c]) => c.ReadCount + c.ErroredCount > 0));
+  const items = $derived(Object.entries(report.Items).filter(([, counts]) => counts.ReadCount + counts.ErroredCount > 0));
   // a dry run lists only ten, because the preview follows below
   const problems = $derived((report.Problems ?? []).slice(0, report.DryRun ? 10 : undefined));
-  const more = $derived((report.ProblemCount ?? 0) - problems.length);
+  const omittedCount = $derived((report.ProblemCount ?? 0) - problems.length);
   const existing = $derived(
     Object.entries({
       "already there, unchanged": report.UnchangedCount ?? 0,
@@ -20,12 +20,12 @@
     }).filter(([, n]) => n > 0),
   );
   const newCount = $derived(existing.reduce((rest, [, n]) => rest - n, report.Items.Documents?.WrittenCount ?? 0));
-  const sentence = (text: string) => text.replace(/^\p{Ll}/u, (c) => c.toUpperCase());
+  const capitalize = (text: string) => text.replace(/^\p{Ll}/u, (counts) => counts.toUpperCase());
 </script>
 
 {#if report.Warnings?.length}
   <ul class="warnings" aria-label="Warnings">
-    {#each report.Warnings as warning, i (i)}<li>{sentence(warning)}</li>{/each}
+    {#each report.Warnings as warning, i (i)}<li>{capitalize(warning)}</li>{/each}
   </ul>
 {/if}
 {#if items.length}
@@ -38,20 +38,20 @@
       </tr>
     </thead>
     <tbody>
-      {#each items as [kind, c] (kind)}
+      {#each items as [kind, counts] (kind)}
         <tr>
-          <td>{titleOfKind(kind)}</td>
-          <td class="number">{formatCount(c.ReadCount)}</td>
-          <td class="number">{formatCount(c.WrittenCount)}</td>
-          <td class="number">{formatCount(c.SkippedCount)}</td>
-          <td class="number" class:bad={c.ErroredCount}>{formatCount(c.ErroredCount)}</td>
+          <td>{itemTypeTitle(kind)}</td>
+          <td class="number">{formatCount(counts.ReadCount)}</td>
+          <td class="number">{formatCount(counts.WrittenCount)}</td>
+          <td class="number">{formatCount(counts.SkippedCount)}</td>
+          <td class="number" class:bad={counts.ErroredCount}>{formatCount(counts.ErroredCount)}</td>
         </tr>
       {/each}
     </tbody>
   </table>
 {/if}
 {#if existing.length}
-  <p class="small">Documents: {formatCount(newCount)} new; {existing.map(([what, n]) => `${formatCount(n)} ${what}`).join("; ")}.</p>
+  <p class="small">Documents: {formatCount(newCount)} new; {existing.map(([label, n]) => `${formatCount(n)} ${label}`).join("; ")}.</p>
 {/if}
 {#if problems.length}
   <table class="plain" aria-label={report.DryRun ? "Errors found" : "Problems"}>
@@ -61,17 +61,17 @@
         <tr>
           <td class="number">{formatCount(p.Line)}</td>
           <td class="number">{formatCount(p.Column)}</td>
-          <td>{p.ID || titleOfKind(p.Kind)}</td>
+          <td>{p.ID || itemTypeTitle(p.Kind)}</td>
           <td class="message">{p.Message}</td>
         </tr>
       {/each}
     </tbody>
   </table>
-  {#if more > 0}<p class="soft small">And {pluralize(more, "more problem")}.</p>{/if}
+  {#if omittedCount > 0}<p class="soft small">And {pluralize(omittedCount, "more problem")}.</p>{/if}
 {/if}
 {#if report.Notes?.length}
   <ul class="small">
-    {#each report.Notes as note, i (i)}<li>{sentence(note)}</li>{/each}
+    {#each report.Notes as note, i (i)}<li>{capitalize(note)}</li>{/each}
   </ul>
 {/if}
 

@@ -1,11 +1,11 @@
 // The options of an import, and the dry runs that preview their effect.
 
-import { ApiError, databasePath, type Query, send as request } from "../../lib/api";
+import { ApiError, databasePath, type Query, send } from "../../lib/api";
 import type { TransferReport } from "./transfer";
 
 // For a larger file only the beginning is previewed, because every change of an option uploads it
 // again.
-const WHOLE_BYTES_MAX = 4 << 20;
+const FULL_PREVIEW_BYTES_MAX = 4 << 20;
 const PREVIEW_ITEMS = 1000;
 
 export interface Column {
@@ -56,11 +56,11 @@ export interface Upload {
   script: string;
 }
 
-export function queryOf(file: File, { newIDs, columns, key, ...texts }: ImportOptions): Query {
+export function toImportQuery(file: File, { newIDs, columns, key, ...rest }: ImportOptions): Query {
   return {
-    ...texts,
-    collection: texts.collection.trim(),
-    id: texts.id.trim(),
+    ...rest,
+    collection: rest.collection.trim(),
+    id: rest.id.trim(),
     source: newIDs ? "" : file.name,
     key: key.split(",").map((name) => name.trim()),
     column: columns.filter((c) => c.type).map((c) => `${c.header}=${c.type}`),
@@ -74,12 +74,16 @@ export const collectionFromFileName = (name: string) =>
     .map((w) => w.replace(/^./u, (c) => c.toUpperCase()))
     .join("");
 
-export async function send<T>(upload: Upload, more: Query, { content = upload.file as Blob, tolerant = false, signal }: SendOptions = {}) {
+export async function sendImport<T>(
+  upload: Upload,
+  extraQuery: Query,
+  { content = upload.file as Blob, skipInvalid = false, signal }: SendOptions = {},
+) {
   const body = new FormData();
-  body.append("importOptions", JSON.stringify({ SkipCorruptedData: tolerant, TransformScript: upload.script }));
+  body.append("importOptions", JSON.stringify({ SkipCorruptedData: skipInvalid, TransformScript: upload.script }));
   body.append("file", content);
-  const response = await request("POST", databasePath(upload.database, "smuggler/import"), {
-    query: { ...upload.query, ...more },
+  const response = await send("POST", databasePath(upload.database, "smuggler/import"), {
+    query: { ...upload.query, ...extraQuery },
     body,
     signal,
   });
@@ -92,19 +96,19 @@ function keepDigits(_: string, value: unknown, context?: { source?: string }) {
   const changed = typeof value === "number" && context?.source && context.source !== String(value);
   return changed ? (JSON as any).rawJSON(context.source) : value;
 }
-type SendOptions = { content?: Blob; tolerant?: boolean; signal?: AbortSignal };
+type SendOptions = { content?: Blob; skipInvalid?: boolean; signal?: AbortSignal };
 
 // PreviewResult is the outcome of a dry run. If the file cannot be read to its end, error is set,
 // and report may cover the part before the error.
 export interface PreviewResult {
   report?: DryRun;
   error?: unknown;
-  whole: boolean; // false if only the beginning of the file was read
+  isComplete: boolean; // false if only the beginning of the file was read
 }
 
-async function dryRun(upload: Upload, more: Query, options: SendOptions): Promise<Omit<PreviewResult, "whole">> {
+async function dryRun(upload: Upload, extraQuery: Query, options: SendOptions): Promise<Omit<PreviewResult, "isComplete">> {
   try {
-    return { report: await send<DryRun>(upload, { ...more, dryRun: true }, options) };
+    return { report: await sendImport<DryRun>(upload, { ...extraQuery, dryRun: true }, options) };
   } catch (error) {
     return { error, report: error instanceof ApiError ? (error.body?.Import ?? undefined) : undefined };
   }
@@ -121,21 +125,25 @@ function withTypes(upload: Upload, report?: DryRun): Upload {
 
 // previewImport performs a dry run. If it reads the whole file, it also returns the upload with the
 // inferred column types.
-export async function previewImport(upload: Upload, whole: boolean, signal: AbortSignal): Promise<PreviewResult & { typed?: Upload }> {
-  if (whole || upload.file.size <= WHOLE_BYTES_MAX) {
+export async function previewImport(
+  upload: Upload,
+  readWholeFile: boolean,
+  signal: AbortSignal,
+): Promise<PreviewResult & { typedUpload?: Upload }> {
+  if (readWholeFile || upload.file.size <= FULL_PREVIEW_BYTES_MAX) {
     const first = await dryRun(upload, {}, { signal });
-    const typed = withTypes(upload, first.report);
-    return { ...(typed === upload ? first : await dryRun(typed, {}, { signal })), whole: true, typed };
+    const typedUpload = withTypes(upload, first.report);
+    return { ...(typedUpload === upload ? first : await dryRun(typedUpload, {}, { signal })), isComplete: true, typedUpload };
   }
   const limit = { limit: PREVIEW_ITEMS };
-  const { report } = await dryRun(upload, limit, { signal, content: upload.file.slice(0, WHOLE_BYTES_MAX) });
-  if (!report?.Preview?.length) return { ...(await dryRun(upload, limit, { signal })), whole: false };
+  const { report } = await dryRun(upload, limit, { signal, content: upload.file.slice(0, FULL_PREVIEW_BYTES_MAX) });
+  if (!report?.Preview?.length) return { ...(await dryRun(upload, limit, { signal })), isComplete: false };
   const items = parseInt(report.Mark!);
   if (items < PREVIEW_ITEMS && report.Problems?.at(-1)?.Item === items - 1) {
     report.Problems.pop(); // the last item is not invalid, only truncated
     report.ProblemCount!--;
   }
-  return { report, whole: false };
+  return { report, isComplete: false };
 }
 
 // inferColumnTypes reads a large CSV file once before importing it, to determine the column types.

@@ -2,10 +2,10 @@
 
 import { ITEM_TYPES, splitCamelCase } from "../../lib/operations";
 
-const title = (text: string) => text.replace(/^./, (c) => c.toUpperCase());
+const capitalize = (text: string) => text.replace(/^./, (c) => c.toUpperCase());
 
-export const titleOfKind = (name: string) => title(ITEM_TYPES[name]?.[1] ?? splitCamelCase(name));
-export const kinds = Object.keys(ITEM_TYPES).map((name) => ({ name, title: titleOfKind(name) }));
+export const itemTypeTitle = (name: string) => capitalize(ITEM_TYPES[name]?.[1] ?? splitCamelCase(name));
+export const itemTypeOptions = Object.keys(ITEM_TYPES).map((name) => ({ name, title: itemTypeTitle(name) }));
 
 // TransferReport is the progress or result of an import or export.
 export interface TransferReport {

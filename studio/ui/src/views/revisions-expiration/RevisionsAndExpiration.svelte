@@ -1,0 +1,201 @@
+<!-- Configures how long revisions are kept, and the expiration and refresh of documents. -->
+<script lang="ts">
+  import ErrorMessage from "../../components/ErrorMessage.svelte";
+  import HorizontalScroll from "../../components/HorizontalScroll.svelte";
+  import { get, databasePath, post } from "../../lib/api";
+  import { notifySuccess } from "../../lib/notifications.svelte";
+  import { guardUnsaved, currentRoute } from "../../lib/router.svelte";
+  import { may } from "../../lib/session.svelte";
+  import { currentDatabase } from "../../lib/state.svelte";
+  import { toConfiguration, toPolicies, type Policy } from "./policies";
+
+  const db = currentRoute.database; // constant, because switching databases recreates the view
+
+  // The periodic server jobs that act on a timestamp in a document's metadata.
+  const TIMED_JOBS = [
+    { path: "expiration", frequencyProperty: "DeleteFrequencyInSec", description: "Delete documents when their @expires time has passed" },
+    { path: "refresh", frequencyProperty: "RefreshFrequencyInSec", description: "Refresh documents when their @refresh time has passed" },
+  ] as const;
+
+  let policies = $state<Policy[]>([]);
+  let jobs = $state<{ enabled: boolean; seconds: number; original: object }[]>([]);
+  let savedJson = $state("");
+  let busy = $state(false);
+  let failure = $state<unknown>(null);
+
+  const formJson = $derived(JSON.stringify([policies, jobs]));
+  const changed = $derived(savedJson !== "" && formJson !== savedJson);
+  const unconfiguredCollections = $derived(
+    Object.keys(currentDatabase.collections).filter(
+      (name) => name[0] !== "@" && !policies.some((policy) => policy.collection.toLowerCase() === name.toLowerCase()),
+    ),
+  );
+
+  async function load() {
+    failure = null;
+    try {
+      const [revisionsConfig, ...jobConfigs] = await Promise.all([
+        get(databasePath(db, "revisions/config")),
+        ...TIMED_JOBS.map(({ path }) => get(databasePath(db, `${path}/config`))),
+      ]);
+      policies = toPolicies(revisionsConfig);
+      jobs = jobConfigs.map((c, i) => ({
+        enabled: c !== null && !c.Disabled,
+        seconds: c?.[TIMED_JOBS[i]!.frequencyProperty] ?? 60,
+        original: c ?? {},
+      }));
+      savedJson = formJson;
+    } catch (e) {
+      failure = e;
+    }
+  }
+  void load();
+  guardUnsaved(() => changed);
+
+  async function save() {
+    busy = true;
+    failure = null;
+    try {
+      await post(databasePath(db, "admin/revisions/config"), { body: toConfiguration(policies) });
+      for (const [i, { path, frequencyProperty }] of TIMED_JOBS.entries()) {
+        const { enabled, seconds, original } = jobs[i]!;
+        await post(databasePath(db, `admin/${path}/config`), { body: { ...original, Disabled: !enabled, [frequencyProperty]: seconds } });
+      }
+      savedJson = formJson;
+      notifySuccess("Saved. Revision limits apply the next time a document changes.");
+    } catch (e) {
+      failure = e;
+    }
+    busy = false;
+  }
+
+  const addPolicy = (collection: string) =>
+    policies.push({ collection, enabled: true, count: null, days: null, purge: false, original: {} });
+</script>
+
+<form class="view" onsubmit={(event) => (event.preventDefault(), save())}>
+  <div class="bar">
+    {#if may("admin")}<button class="button main" disabled={!changed || busy}>Save</button>{:else}<span class="soft">
+        Changing these settings requires admin access to {db}.
+      </span>{/if}
+    {#if changed}<span class="tag warn">Unsaved</span>{/if}
+  </div>
+  {#if failure}<ErrorMessage error={failure} retry={savedJson ? undefined : load} />{/if}
+  {#if savedJson}
+    <fieldset class="body" disabled={!may("admin")}>
+      <section>
+        <h2>Revisions</h2>
+        <p class="soft">
+          Earlier versions of documents. With both limits set, a revision is deleted when it exceeds both; with none, all are kept.
+        </p>
+        <HorizontalScroll card>
+          <table class="plain">
+            <thead>
+              <tr>
+                <th>Collection</th><th>Enabled</th><th>Revisions to keep</th><th>Days to keep</th><th>On document delete</th><th>
+                  <span class="hidden-text">Remove</span>
+                </th>
+              </tr>
+            </thead>
+            <tbody>
+              {#each policies as policy, i (policy.collection)}
+                {@const name = policy.collection || (policies.length > 1 ? "All other collections" : "All collections")}
+                <tr>
+                  <td>{name}</td>
+                  <td><input type="checkbox" aria-label="Enabled: {name}" bind:checked={policy.enabled} /></td>
+                  <td>
+                    <input
+                      class="input"
+                      type="number"
+                      min="0"
+                      placeholder="no limit"
+                      aria-label="Revisions to keep: {name}"
+                      disabled={!policy.enabled}
+                      bind:value={policy.count}
+                    />
+                  </td>
+                  <td>
+                    <input
+                      class="input"
+                      type="number"
+                      min="0"
+                      step="any"
+                      placeholder="no limit"
+                      aria-label="Days to keep: {name}"
+                      disabled={!policy.enabled}
+                      bind:value={policy.days}
+                    />
+                  </td>
+                  <td>
+                    <select class="input" aria-label="On document delete: {name}" disabled={!policy.enabled} bind:value={policy.purge}>
+                      <option value={false}>Keep revisions</option>
+                      <option value={true}>Delete revisions</option>
+                    </select>
+                  </td>
+                  <td class="number">
+                    {#if policy.collection && may("admin")}
+                      <button type="button" class="button bare" aria-label="Remove {name}" onclick={() => policies.splice(i, 1)}>
+                        Remove
+                      </button>
+                    {/if}
+                  </td>
+                </tr>
+              {/each}
+            </tbody>
+          </table>
+        </HorizontalScroll>
+        {#if unconfiguredCollections.length && may("admin")}
+          <select
+            class="input"
+            aria-label="Add a collection"
+            value=""
+            onchange={(e) => (addPolicy(e.currentTarget.value), (e.currentTarget.value = ""))}
+          >
+            <option value="">Add a rule for a collection…</option>
+            {#each unconfiguredCollections as name (name)}<option>{name}</option>{/each}
+          </select>
+        {/if}
+      </section>
+      <section>
+        <h2>Expiration and refresh</h2>
+        {#each TIMED_JOBS as { path, description }, i (path)}
+          <div class="date">
+            <label class="check"><input type="checkbox" bind:checked={jobs[i]!.enabled} /> {description}</label>
+            <label>
+              Check every <input class="input" type="number" min="1" required disabled={!jobs[i]!.enabled} bind:value={jobs[i]!.seconds} /> seconds
+            </label>
+          </div>
+        {/each}
+      </section>
+    </fieldset>
+  {/if}
+</form>
+
+<style>
+  .body {
+    display: grid;
+    gap: 28px;
+    align-content: start;
+    min-width: 0;
+    margin: 0;
+    border: 0;
+  }
+  section {
+    display: grid;
+    gap: 10px;
+    grid-template-columns: minmax(0, 1fr);
+    max-width: 900px;
+  }
+  section > select {
+    justify-self: start;
+  }
+  input[type="number"] {
+    width: 84px;
+  }
+  .date {
+    display: flex;
+    flex-wrap: wrap;
+    gap: 6px 24px;
+    align-items: center;
+  }
+</style>
