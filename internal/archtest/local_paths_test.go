@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -20,11 +21,16 @@ var machineSpecific = regexp.MustCompile(strings.Join([]string{
 	`file:///` + `\w`,
 }, "|"))
 
+// machineSpecificHints has a substring of every match of machineSpecific. Searching for these first
+// is many times faster than running the expression on every line.
+var machineSpecificHints = []string{"/home", "/root", "/work", "/tmp", "://"}
+
 // machineSpecificLines returns the lines of text that match machineSpecific.
 func machineSpecificLines(text []byte) []string {
 	var found []string
 	for line := range bytes.Lines(text) {
-		if machineSpecific.Match(line) {
+		hasHint := slices.ContainsFunc(machineSpecificHints, func(hint string) bool { return bytes.Contains(line, []byte(hint)) })
+		if hasHint && machineSpecific.Match(line) {
 			found = append(found, strings.TrimSpace(string(line)))
 		}
 	}

@@ -193,7 +193,6 @@ func TestOpen_RestoresTheState(t *testing.T) {
 
 // Frequent snapshots keep the log short.
 func TestCluster_CompactsItsLog(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	fs := memfs.New()
 	o := testOptions(fs)
 	o.SnapshotEvery = 10
@@ -327,7 +326,7 @@ func TestOpen_RefusesNewerSnapshots(t *testing.T) {
 // After a power cut at any operation, every acknowledged command is present, the State is the last
 // published one or its successor, and the node becomes the leader again.
 func TestCluster_SurvivesPowerCuts(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	const commandCount = 8
 	command := func(i int) state.Command {
 		if i == 5 {

@@ -221,7 +221,7 @@ func TestValues_MatchMaps(t *testing.T) {
 // After a power cut at any operation, every acknowledged change of a value has been applied exactly
 // once, and a client that retries its last request gets the original result.
 func TestValues_SurvivePowerCuts(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	command := func(i int) state.Command {
 		switch i % 3 {
 		case 0:

@@ -11,7 +11,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -163,7 +162,6 @@ func TestChanges_WatchStartsDuringBatch(t *testing.T) {
 
 // A replay publishes the changes of the recorded commands.
 func TestChanges_ArePublishedByReplay(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	db := openDB(t, disk)
 	must(t, db.StartRecording("r"))

@@ -81,7 +81,7 @@ func wantIntact(t *testing.T, name string, disk *memfs.FS, want *model) {
 }
 
 func TestCompact_PreservesDataAndFreesSpace(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	seeds := uint64(6)
 	if testing.Short() {
 		seeds = 2
@@ -123,7 +123,7 @@ func wantProgress(t *testing.T, steps []database.CompactionProgress) {
 }
 
 func TestCompact_CancelLeavesTheOriginal(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	for stopAt := 1; ; stopAt++ {
 		disk := memfs.New()
 		want := fillDatabase(t, disk, 1, 60)
@@ -320,7 +320,6 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 }
 
 func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	fillDatabase(t, disk, 1, 20)
 	_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
@@ -348,7 +347,6 @@ func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
 }
 
 func TestCompact_RejectsMissingOpenOrUnknownDatabase(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
 	_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
 	if _, ok := errors.AsType[*storage.MissingError](err); !ok {

@@ -138,7 +138,7 @@ func reopenCompressed(t *testing.T, disk *memfs.FS) *compressedDB {
 // writes still use. This also holds for an encrypted database, whose dictionary files are sealed
 // with another key afterwards.
 func TestCompact_KeepsCompressedDocuments(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	for _, encrypted := range []bool{false, true} {
 		disk := memfs.New(memfs.WithoutCrashes())
 		o := smallOptions(disk)

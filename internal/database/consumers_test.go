@@ -151,7 +151,7 @@ func TestAcknowledge_CommitsWithCommands(t *testing.T) {
 // TestCrash_KeepsPositions cuts the power at each file operation. A consumer's position must be the
 // last acknowledged one, or the one that was being written.
 func TestCrash_KeepsPositions(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
@@ -194,7 +194,6 @@ func TestCrash_KeepsPositions(t *testing.T) {
 
 // Compaction preserves the positions of consumers.
 func TestCompact_KeepsPositions(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
 	db, err := database.Open(o)
 	must(t, err)

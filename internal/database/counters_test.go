@@ -49,7 +49,7 @@ func counterTotals(t *testing.T, db *database.DB) map[string]int64 {
 // After a power cut, every acknowledged change is present, and at most one more. The counters agree
 // with their documents.
 func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	commands, images := 300, 300
 	if testing.Short() {
 		images = 60
@@ -107,7 +107,6 @@ func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
 
 // Replaying a recording produces the same counters.
 func TestReplay_ReproducesCounters(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	db := openDB(t, disk)
 	must(t, db.StartRecording("first.rec"))

@@ -46,7 +46,7 @@ type lease struct {
 
 // BeginLease leases the newest committed state for the given duration, capped at LeaseMax.
 //
-// It returns a *LeasesError if there are too many leases, a *ClosedError, or an error from reading
+// It returns a *TooManyLeasesError if there are too many leases, a *ClosedError, or an error from reading
 // the state.
 func (db *DB) BeginLease(duration time.Duration) (Lease, error) {
 	return db.beginLease("snapshot of a client", min(duration, LeaseMax))
@@ -96,7 +96,7 @@ func (ls *leases) add(name string, l *lease, now time.Time) error {
 }
 
 // RenewLease makes a lease expire the given duration from now, but no later than LeaseMax after it
-// began. It returns a *LeaseOverError if the lease has ended.
+// began. It returns a *LeaseEndedError if the lease has ended.
 func (db *DB) RenewLease(token string, duration time.Duration) (Lease, error) {
 	now := db.options.Now()
 	db.leases.mu.Lock()
@@ -110,7 +110,7 @@ func (db *DB) RenewLease(token string, duration time.Duration) (Lease, error) {
 }
 
 // EndLease ends a lease. Requests that are reading its snapshot can finish. It returns a
-// *LeaseOverError if the lease has already ended.
+// *LeaseEndedError if the lease has already ended.
 func (db *DB) EndLease(token string) error {
 	db.leases.mu.Lock()
 	defer db.leases.mu.Unlock()
@@ -122,7 +122,7 @@ func (db *DB) EndLease(token string) error {
 }
 
 // ViewLease is like View on a leased snapshot, and may be called concurrently. If the lease has
-// ended, it returns a *LeaseOverError; it never reads another state instead.
+// ended, it returns a *LeaseEndedError; it never reads another state instead.
 func (db *DB) ViewLease(token string, fn func(tx *storage.ReadTx) error) error {
 	return db.ViewHeld(new(SnapshotHold), token, fn)
 }

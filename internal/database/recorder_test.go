@@ -92,7 +92,6 @@ func TestReplay_GivesEqualDocuments(t *testing.T) {
 
 // A replay must reuse generated IDs, because a random ID cannot be generated again.
 func TestReplay_ReusesGeneratedIDs(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	db := openDB(t, disk)
 	must(t, db.StartRecording("first.rec"))
@@ -303,7 +302,6 @@ func TestStopRecording_WaitsForRunningBatch(t *testing.T) {
 
 // Replay rejects invalid input, and reports how far it got.
 func TestReplay_RejectsInvalidRecordings(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	db := openDB(t, disk)
 	must(t, db.StartRecording("first.rec"))

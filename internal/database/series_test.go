@@ -122,7 +122,6 @@ func TestSeries_SurvivePowerCut(t *testing.T) {
 
 // Both replay and compaction preserve the time series.
 func TestSeries_AreReplayedAndCompacted(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	random := rand.New(rand.NewPCG(7, 8))
 	db := openSmall(t, disk)

@@ -26,7 +26,6 @@ import (
 // in a valid order. "make answers" runs more queries.
 func TestSameAnswer_IndexAndScan(t *testing.T) {
 	tiertest.Medium(t)
-	tiertest.SkipUnderRace(t)
 	queryCount := 0
 	defer func() { t.Logf("%d queries", queryCount) }()
 	rapid.Check(t, func(t *rapid.T) {

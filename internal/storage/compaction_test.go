@@ -126,7 +126,7 @@ func diskDigest(t *testing.T, disk *memfs.FS) uint64 {
 }
 
 func TestCompaction_CopiesTreesInFullPages(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
 	fillFragmented(t, disk, 20_000, 1)
 	before := diskDigest(t, disk)
@@ -155,7 +155,6 @@ func TestCompaction_CopiesTreesInFullPages(t *testing.T) {
 }
 
 func TestCompaction_PreservesArbitraryEntries(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		disk := memfs.New(memfs.WithoutCrashes())
 		env, err := storage.Open(storagetest.Options(disk))
@@ -209,7 +208,6 @@ func wantEntries(t *rapid.T, disk *memfs.FS, want map[string][]byte) {
 // No file may move before the marker is durable, and the marker is removed only after the moves are
 // durable.
 func TestCompaction_OrderOfOperations(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	fillFragmented(t, disk, 10, 1)
 	_, err := compact(smallBatchOptions(disk), treeParts())
@@ -255,7 +253,6 @@ func TestCopy_RejectsMissingOrWrongPart(t *testing.T) {
 }
 
 func TestCompaction_SealCanBeStopped(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
 	fillFragmented(t, disk, 2000, 1)
 	before := diskDigest(t, disk)
@@ -286,7 +283,6 @@ func TestCompaction_SealCanBeStopped(t *testing.T) {
 
 // A corrupt page must stop the copy.
 func TestCompaction_DamageIsNotCopied(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	fillFragmented(t, disk, 2000, 1)
 	rootPage := uint64(0)
@@ -311,7 +307,6 @@ func TestCompaction_DamageIsNotCopied(t *testing.T) {
 // TestCompaction_SurvivesPowerCut cuts the power at every file operation of a compaction. Package
 // database has a similar test with documents; this one also runs with encrypted pages.
 func TestCompaction_SurvivesPowerCut(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	perOp := 3
 	if testing.Short() {
 		perOp = 1
@@ -344,7 +339,7 @@ func TestCompaction_SurvivesPowerCut(t *testing.T) {
 
 // TestCompaction_NeedsLittleMemory copies and reports on more data than a transaction may pin.
 func TestCompaction_NeedsLittleMemory(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
 	fillFragmented(t, disk, 20_000, 1)
 	want := diskDigest(t, disk)
@@ -365,7 +360,6 @@ func TestCompaction_NeedsLittleMemory(t *testing.T) {
 
 // The copy is encrypted under the same key. It has a new ID, and therefore its own page keys.
 func TestCompaction_PreservesEncryption(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	const text = "a text that no file may hold as it is"
 	for _, algorithm := range algorithms {
 		disk := memfs.New(memfs.WithoutCrashes())

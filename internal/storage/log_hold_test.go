@@ -7,7 +7,6 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/storage"
@@ -154,7 +153,6 @@ func TestHoldLog_DetectsDivergedHistory(t *testing.T) {
 }
 
 func TestLogHold_SurvivesAPowerCutAtEachStep(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	b := newBackupFixture(t, 5, memfs.New(memfs.Record()), keepDefaultOptions)
 	b.write(2)
 	b.holdLog("log")
@@ -181,7 +179,6 @@ func ifShort(short, long int) int {
 }
 
 func TestCompaction_ReportsUnshippedCommits(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	b := newBackupFixture(t, 6, memfs.New(), keepDefaultOptions)
 	b.export()
 	before := b.env.Identity()
@@ -296,7 +293,6 @@ func TestExport_ReportsSameCorruptionAsCheck(t *testing.T) {
 }
 
 func TestAssembly_IsAtomicAcrossPowerCut(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	b := newBackupFixture(t, 9, memfs.New(), keepDefaultOptions)
 	b.write(6)
 	b.export()

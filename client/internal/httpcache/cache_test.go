@@ -7,13 +7,11 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/client/internal/httpcache"
-	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
 // The cache respects its size limit, returns only the latest entry for a key, and evicts the least
 // recently used entry first.
 func TestCache_MatchesModel(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	const bytesMax, overhead = 8 << 10, 256
 	rapid.Check(t, func(t *rapid.T) {
 		cache := httpcache.New(bytesMax)

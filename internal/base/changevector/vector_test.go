@@ -9,7 +9,6 @@ import (
 	"pgregory.net/rapid"
 
 	cv "github.com/rookerydb/rookery/internal/base/changevector"
-	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
 // testDatabaseID returns a valid database ID that is derived from name.
@@ -141,7 +140,6 @@ func drawVector(t *rapid.T, label string) cv.Vector {
 }
 
 func TestCompare_MatchesModel(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	opposite := map[cv.Order]cv.Order{cv.Equal: cv.Equal, cv.Before: cv.After, cv.After: cv.Before, cv.Conflict: cv.Conflict}
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := drawVector(t, "a"), drawVector(t, "b")

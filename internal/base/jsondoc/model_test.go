@@ -11,7 +11,6 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
-	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
 // node is a simple tree model of a JSON value, against which documents are compared.
@@ -317,7 +316,6 @@ func TestParse_AgreesWithEncodingJSON(t *testing.T) {
 }
 
 func TestParse_CompactsLikeEncodingJSON(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		doc, err := jsondoc.Parse(drawText(t))
 		if err != nil {

@@ -231,7 +231,6 @@ func runWithSeeds(t *testing.T, scenario func(t *testing.T, seed uint64)) {
 // restarts and partitions delay it only while they last.
 func TestTable_HundredNodesConverge(t *testing.T) {
 	tiertest.Medium(t)
-	tiertest.SkipUnderRace(t)
 	t.Parallel()
 	runWithSeeds(t, func(t *testing.T, seed uint64) {
 		t.Helper()

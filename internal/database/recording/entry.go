@@ -84,7 +84,7 @@ func entryHash(entry []byte) uint64 {
 }
 
 // DecodeEntry decodes the entry at the start of src. Its fields point into src. The error is a
-// *CutShortError if src ends before the entry does, and a *DecodeError otherwise.
+// *TruncatedError if src ends before the entry does, and a *DecodeError otherwise.
 func DecodeEntry(src []byte) (e Entry, rest []byte, err error) {
 	size, err := entryBytes(src)
 	if err != nil {

@@ -31,7 +31,7 @@ func parseVector(t rapid.TB, text string) changevector.Vector {
 // The model tracks the change vectors of each document: one normally, and several during a
 // conflict.
 func TestAddConflict_MatchesModel(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), withRevisions: rapid.Bool().Draw(t, "revisions")}
 		m.open(t)

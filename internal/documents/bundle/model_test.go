@@ -262,7 +262,7 @@ func unmarshalJSON(t *rapid.T, text []byte, dst any) {
 // TestCounters_MatchModel compares documents, counters and revisions with a model, across deletes
 // and restarts.
 func TestCounters_MatchModel(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		m := &counterModel{
 			disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), withRevisions: rapid.Bool().Draw(t, "keeps revisions"),

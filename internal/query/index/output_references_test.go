@@ -92,7 +92,7 @@ func (db *testDatabase) putOrder(id, day string, total int) {
 // Output and reference documents track the orders. After a power cut at any point they converge to
 // the orders again, with none missing and none left over.
 func TestOutputReferences_SurvivePowerCuts(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.Record())
 	db := openDatabaseOn(t, disk)
 	must(t, db.indexes.ApplyDefinitions([]byte(daysRecord), nil))

@@ -420,6 +420,8 @@ func intersection(rows []document, a, b condition[document]) condition[document]
 	hasMatchingEntry := func(id string, c condition[document]) bool {
 		return slices.ContainsFunc(rows, func(d document) bool { return d.id == id && c.matches(d) })
 	}
-	return condition[document]{"intersect(" + a.text + ", " + b.text + ")",
-		func(d document) bool { return hasMatchingEntry(d.id, a) && hasMatchingEntry(d.id, b) }}
+	return condition[document]{
+		"intersect(" + a.text + ", " + b.text + ")",
+		func(d document) bool { return hasMatchingEntry(d.id, a) && hasMatchingEntry(d.id, b) },
+	}
 }

@@ -169,7 +169,7 @@ func TestLog_ConcurrentWritersFormOneChain(t *testing.T) {
 }
 
 func TestLog_SurvivesPowerCuts(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	// run writes entries, and returns the number of the last entry that was confirmed as durable.
 	run := func(fx *fixture) (confirmed uint64) {
 		fx.keepBytes = 8 << 10

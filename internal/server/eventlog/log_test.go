@@ -65,7 +65,7 @@ func TestLog_KeepsNewestEventsInFixedSizeFile(t *testing.T) {
 }
 
 func TestLog_SurvivesPowerCuts(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	synctest.Test(t, func(t *testing.T) {
 		for _, existingEvents := range []int{0, EventsMax - 3} { // start with a new file, and near the end of the ring
 			base := memfs.New()

@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/server/keyring"
@@ -179,7 +178,6 @@ func TestCreate_RecoversFromFailureOfAnyDiskOperation(t *testing.T) {
 
 // A key that Create has returned can be loaded after a power cut.
 func TestCreate_SurvivesPowerCut(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	for op := 0; ; op++ {
 		disk := newDisk(t)
 		start := disk.OpCount()

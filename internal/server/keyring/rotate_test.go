@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -65,7 +64,6 @@ func TestRotate_ChangesOnlyTheMasterKey(t *testing.T) {
 // After a power cut at any point, the key in the master key file unwraps every database key, and
 // another rotation succeeds.
 func TestRotate_SurvivesPowerCut(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	build := func(opts ...memfs.Option) (*memfs.FS, map[string][32]byte, int) {
 		disk := newDisk(t, opts...)
 		keys := createAll(t, openKeyring(t, fileOptions(disk)))

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/server/login/logintest"
 )
 
@@ -90,7 +89,6 @@ func TestLogin_MessagesHaveFixedSizeAndLeakNoSecret(t *testing.T) {
 }
 
 func TestLogin_RejectsReplaysAndTampering(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	v := loadVectors()
 	s := v.newServer()
 	for i := range v.Request {

@@ -63,7 +63,6 @@ func replay(opts journal.Options, from journal.Start) (lines []string, end journ
 }
 
 func TestReplay_ReturnsAppendedRecords(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := newDisk(t)
 	log := createLog(t, testOptions(disk))
 	var want []string
@@ -93,7 +92,6 @@ func TestReplay_ReturnsAppendedRecords(t *testing.T) {
 }
 
 func TestReplay_StartsAtGivenPosition(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := newDisk(t)
 	log := createLog(t, testOptions(disk))
 	var middle journal.AppendResult
@@ -113,7 +111,6 @@ func TestReplay_StartsAtGivenPosition(t *testing.T) {
 }
 
 func TestReplay_EndsAtATornRecord(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := newDisk(t)
 	log := createLog(t, testOptions(disk))
 	for tx := 1; tx <= 4; tx++ {
@@ -134,7 +131,6 @@ func TestReplay_EndsAtATornRecord(t *testing.T) {
 }
 
 func TestReplay_RejectsGapInLog(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	wantGapDetected := func(name string, damage func(disk *memfs.FS)) {
 		t.Helper()
 		disk := newDisk(t)
@@ -284,7 +280,7 @@ func TestAppend_RejectsOversizedPayload(t *testing.T) {
 // After a power cut at any point, replay finds all acknowledged records, plus at most the one that
 // was being written.
 func TestReplay_AfterPowerCut(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	workload := func(disk *memfs.FS) (acked int) {
 		if disk.MkdirAll(dir) != nil {
 			return 0
@@ -346,7 +342,6 @@ func TestRetire_DeletesOversizedFiles(t *testing.T) {
 // A valid record of the next transaction that does not store its predecessor's hash belongs to a
 // different log, one that was restarted from a different header.
 func TestReplay_RejectsRecordFromAnotherHashChain(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := newDisk(t)
 	log := createLog(t, testOptions(disk))
 	appendRecord(t, log, 1, 100)

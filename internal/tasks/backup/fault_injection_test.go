@@ -200,7 +200,6 @@ func (fi *faultInjector) wantListedPoint(target *targettest.Memory) {
 // ROOKERY_BACKUP_SCHEDULES sets the number of random schedules, and SEED the first seed.
 func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 	tiertest.Medium(t)
-	tiertest.SkipUnderRace(t)
 	first, _ := strconv.ParseUint(os.Getenv("SEED"), 10, 64)
 	schedules, seen := iterations(t, "ROOKERY_BACKUP_SCHEDULES", 0, 30), map[string]int{}
 	for seed := first; seed < first+uint64(schedules) && !t.Failed(); seed++ {

@@ -27,7 +27,7 @@ const modelDocuments = 24
 // fenced destination must get no version twice, and no version after a newer one. SEED=… replays
 // one seed.
 func TestModel(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	first, count := uint64(1), uint64(100)
 	if testing.Short() {
 		count = 2

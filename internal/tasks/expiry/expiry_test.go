@@ -68,7 +68,7 @@ func secondsLater(seconds int) time.Time { return baseTime.Add(time.Duration(sec
 // Under any interleaving of operations, each document is deleted once and refreshed once, at the
 // times that its latest version specifies.
 func TestApply_MatchesModel(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	type dates struct{ expires, refresh time.Time }
 	rapid.Check(t, func(t *rapid.T) {
 		n := startNode(t)

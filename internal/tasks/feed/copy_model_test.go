@@ -9,7 +9,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 	"github.com/rookerydb/rookery/internal/database"
 	"github.com/rookerydb/rookery/internal/documents/bundle"
@@ -24,7 +23,6 @@ import (
 // commits the position with each batch. Ownership moves between replicas that lag and get lost. In
 // the end the mirror must equal the database.
 func TestModel_MirrorEqualsDatabase(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	seeds := *seedsFlag / 3
 	if testing.Short() {
 		seeds = 2

@@ -133,7 +133,7 @@ func attachmentContent(a bundle.Attachment) string {
 // After any sequence of operations, including other reverts, a revert restores the state that the
 // model recorded for that time.
 func TestRevertTo_MatchesModel(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
 		m := newMachine(t)
 		defer m.MustClose()

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/rookerydb/rookery/internal/base/fault"
-	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/base/vfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/errorfs"
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
@@ -60,7 +59,6 @@ func wantWorkload(t *testing.T, disk vfs.FS, confirmed int) {
 }
 
 func TestFolder_SurvivesPowerCut(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	for op := 0; ; op++ {
 		disk := memfs.New(memfs.DieAtOp(op))
 		confirmed, err := runWorkload(t, disk)

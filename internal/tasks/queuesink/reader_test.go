@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink"
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
@@ -87,7 +86,6 @@ func TestRun_PausesBeforeTheDeliveryLimit(t *testing.T) {
 }
 
 func TestRun_CountsDeliveriesAcrossCrashes(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	withFixture(t, countingScript, func(f *fixture) {
 		f.useCountingBroker()
 		f.replicated = 0 // No batch is ever acknowledged.

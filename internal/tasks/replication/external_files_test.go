@@ -6,12 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rookerydb/rookery/internal/base/tiertest"
 	"github.com/rookerydb/rookery/internal/database"
 )
 
 func TestExchange_KeepsProgressAfterCompaction(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	withEnv(t, func(env *testEnv) {
 		t, x, y := env.t, env.addGroup(1), env.addGroup(1)
 		a, task := x.replicas[0], env.addReplication(x, y).connect(0, 0)

@@ -52,7 +52,7 @@ type queueModel struct {
 // The model covers several workers, writes while batches are in flight, failures, lost workers, and
 // new owners that know only the saved position and the stored records.
 func TestQueue_MatchesModel(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	first, last := uint64(1), *modelRuns
 	if testing.Short() {
 		last = 100

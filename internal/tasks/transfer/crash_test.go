@@ -64,7 +64,6 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 
 // Rows without IDs are stored once, whether the import resumes from its last marker or starts over.
 func TestImport_DuplicatesNoRowAfterPowerCut(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	file, o := "a,b\n"+strings.Repeat("1,x\n2,y\n1,x\n", 4), parseOptions(t, "source=p.csv&collection=P")
 	disk := memfs.New(memfs.Record())
 	uninterrupted := newTarget(t, disk, nil)

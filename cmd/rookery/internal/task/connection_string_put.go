@@ -44,10 +44,12 @@ func connectionSystems() []connectionSystem {
 	loginFlags := []string{"user", "password-file"}
 	sqlSystem := func(flag, product, factory, userKey string) connectionSystem {
 		usage := fmt.Sprintf("a %s database: `text` such as 'Server=HOST;Database=NAME', or %s://HOST/NAME", product, flag)
-		return connectionSystem{flag, usage, append(loginFlags, "option"),
+		return connectionSystem{
+			flag, usage, append(loginFlags, "option"),
 			func(f *connectionFlags, _ *cobra.Command, _ cli.Remote, text string) (connection.String, error) {
 				return f.buildSQL(text, factory, userKey)
-			}}
+			},
+		}
 	}
 	return []connectionSystem{
 		sqlSystem("postgres", "PostgreSQL", "Npgsql", "Username"),

@@ -108,7 +108,6 @@ func newSyncedDisk(t failer, size int, opts ...memfs.Option) *memfs.FS {
 }
 
 func TestAfterCrash_SyncedDataSurvives(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := newSyncedDisk(t, 5000)
 	for _, mode := range memfs.CrashModes() {
 		wantOutcomes(t, disk, mode, "f: 5000×\"o\"\n")
@@ -116,7 +115,6 @@ func TestAfterCrash_SyncedDataSurvives(t *testing.T) {
 }
 
 func TestAfterCrash_UnsyncedBlocksSurviveIndependently(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := newSyncedDisk(t, 8192)
 	f := open(t, disk, "f", vfs.Write)
 	write(t, f, fill('a', 4096), 0)
@@ -130,7 +128,6 @@ func TestAfterCrash_UnsyncedBlocksSurviveIndependently(t *testing.T) {
 }
 
 func TestAfterCrash_TornModeSplitsWritesAtSectors(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := newSyncedDisk(t, 1024)
 	write(t, open(t, disk, "f", vfs.Write), fill('n', 1024), 0)
 	wantOutcomes(t, disk, memfs.RandomSubset, "f: 1024×\"o\"\n", "f: 1024×\"n\"\n")
@@ -139,7 +136,6 @@ func TestAfterCrash_TornModeSplitsWritesAtSectors(t *testing.T) {
 }
 
 func TestAfterCrash_BlockMayBeAtAnyStateSinceSync(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := newSyncedDisk(t, 512)
 	f := open(t, disk, "f", vfs.Write)
 	write(t, f, fill('1', 512), 0)
@@ -150,7 +146,6 @@ func TestAfterCrash_BlockMayBeAtAnyStateSinceSync(t *testing.T) {
 }
 
 func TestAfterCrash_UnsyncedGrowthMayBeMissing(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := newSyncedDisk(t, 512)
 	f := open(t, disk, "f", vfs.Write)
 	must(t, f.Truncate(1024))
@@ -159,7 +154,6 @@ func TestAfterCrash_UnsyncedGrowthMayBeMissing(t *testing.T) {
 }
 
 func TestAfterCrash_TruncateIsAtomic(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := newSyncedDisk(t, 2048)
 	f := open(t, disk, "f", vfs.Write)
 	must(t, f.Truncate(512))
@@ -187,7 +181,6 @@ func TestAfterCrash_WriteThroughIsDurable(t *testing.T) {
 }
 
 func TestAfterCrash_WriteThroughInFlightMayBeTorn(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	writeOne := func(disk *memfs.FS) error {
 		block := vfs.AlignedBytes(4096)
 		copy(block, fill('t', 4096))
@@ -207,7 +200,6 @@ func TestAfterCrash_WriteThroughInFlightMayBeTorn(t *testing.T) {
 }
 
 func TestAfterCrash_TruncateBeforeWriteThroughIsDurable(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := newSyncedDisk(t, 8192)
 	through := open(t, disk, "f", vfs.Write|vfs.WriteThrough)
 	must(t, through.Truncate(4096))
@@ -220,7 +212,6 @@ func TestAfterCrash_TruncateBeforeWriteThroughIsDurable(t *testing.T) {
 }
 
 func TestAfterCrash_CallersMayReuseWriteBuffers(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	for name, opts := range map[string][]memfs.Option{"plain": nil, "recording": {memfs.Record()}, "dying": {memfs.DieAtOp(4)}} {
 		for _, mode := range []vfs.Mode{vfs.Write, vfs.Write | vfs.WriteThrough} {
 			disk := newSyncedDisk(t, 4096, opts...)
@@ -239,7 +230,6 @@ func TestAfterCrash_CallersMayReuseWriteBuffers(t *testing.T) {
 }
 
 func TestAfterCrash_NamesAreDurableInOrder(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	for _, name := range []string{"a", "b"} {
 		f := create(t, disk, name)
@@ -256,7 +246,6 @@ func TestAfterCrash_NamesAreDurableInOrder(t *testing.T) {
 }
 
 func TestAfterCrash_RenameBetweenDirectoriesIsAtomic(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	must(t, disk.MkdirAll("from"))
 	must(t, disk.MkdirAll("to"))
@@ -271,7 +260,6 @@ func TestAfterCrash_RenameBetweenDirectoriesIsAtomic(t *testing.T) {
 }
 
 func TestAfterCrash_MkdirAllIsDurableImmediately(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := memfs.New()
 	must(t, disk.MkdirAll("a/b"))
 	must(t, create(t, disk, "a/b/file").Close())

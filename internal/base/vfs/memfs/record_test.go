@@ -66,7 +66,7 @@ func recordWorkload(t *testing.T) *memfs.FS {
 }
 
 func TestCrashAt_MatchesDieAtOp(t *testing.T) {
-	tiertest.SkipUnderRace(t)
+	tiertest.MediumUnderRace(t)
 	disk := recordWorkload(t)
 	for i := range disk.OpCount() + 1 {
 		dying := memfs.New(memfs.DieAtOp(i))
@@ -88,7 +88,6 @@ func TestCrashAt_MatchesDieAtOp(t *testing.T) {
 }
 
 func TestCrashAt_SupportsDescendingOrder(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := recordWorkload(t)
 	var forward []string
 	for i := range disk.OpCount() + 1 {
@@ -102,7 +101,6 @@ func TestCrashAt_SupportsDescendingOrder(t *testing.T) {
 }
 
 func TestCrashAt_RecordsAgainAfterCrash(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	image := recordWorkload(t).CrashAt(9, memfs.AllWritten, 0, memfs.Record())
 	before := dump(t, image)
 	if got := dump(t, image.CrashAt(0, memfs.SyncedOnly, 0)); got != before {
@@ -118,7 +116,6 @@ func TestCrashAt_RecordsAgainAfterCrash(t *testing.T) {
 }
 
 func TestAfterCrash_ImagesAreIndependent(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	disk := newSyncedDisk(t, 4096)
 	first, second := disk.AfterCrash(memfs.SyncedOnly, 0), disk.AfterCrash(memfs.SyncedOnly, 0)
 	f := open(t, first, "f", vfs.Write)
@@ -145,7 +142,6 @@ func TestAfterCrash_ImagesAreIndependent(t *testing.T) {
 // A crash at any point of WriteFileDurable leaves the old or the new contents, and the new contents
 // once it has returned. To validate the check itself, it must also catch writers that omit a step.
 func TestWriteFileDurable_SurvivesPowerCut(t *testing.T) {
-	tiertest.SkipUnderRace(t)
 	if got := findCrashViolation(t, vfs.WriteFileDurable); got != "" {
 		t.Error(got)
 	}

@@ -59,7 +59,7 @@ func (w *RowWriter) putRows(rows []entry.Entry) error {
 			w.encodedKey = AppendKey(w.encodedKey, v)
 		}
 		w.rows = append(w.rows, row{group: w.groups.indexByKey(w.encodedKey), data: data})
-		w.Writer.batchBytes += len(data) + 32
+		w.batchBytes += len(data) + 32
 	}
 	return nil
 }
@@ -102,7 +102,7 @@ func (w *RowWriter) combineRows(ctx context.Context, firstRow int) error {
 				return err
 			}
 			combined.data = w.data.commit(appendMultiRow(w.data.reserve(len(result)+nodeBytesMax), result, rows[:n]))
-			w.Writer.batchBytes += len(combined.data)
+			w.batchBytes += len(combined.data)
 		}
 		kept, rows = append(kept, combined), rows[n:]
 	}
