@@ -54,13 +54,13 @@ func (a Attachments) Delete(name string) error {
 }
 
 // Copy queues a command that copies the named attachment to the document toID, under the name
-// newName. The destination may be the same document. The server stores the content only once.
+// toName. The destination may be the same document. The server stores the content only once.
 func (a Attachments) Copy(name, toID, toName string) error {
 	c := &attachmentCommand{Type: "AttachmentCOPY", ID: a.id, Name: name, DestinationID: toID, DestinationName: toName}
 	return a.session.deferCommand(&deferredCommand{id: toID, body: c, writesDocument: true})
 }
 
-// Move queues commands that move the named attachment to the document toID, under the name newName.
+// Move queues commands that move the named attachment to the document toID, under the name toName.
 // To rename an attachment, pass the ID of the same document.
 func (a Attachments) Move(name, toID, toName string) error {
 	if err := a.Copy(name, toID, toName); err != nil || sameID(a.id, toID) && sameID(name, toName) {

@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// The tests of package rql are in this package, whose test binary links the server anyway.
+// object is an untyped JSON document. This file tests package rql. The tests are here rather than
+// beside that package, because they need a server, which this test binary links anyway.
 
 type object = map[string]any
 
@@ -113,7 +114,7 @@ func TestBuilder_MatchesHandwrittenQueries(t *testing.T) {
 	checkWhere(1, "Price = 0", rql.Not(rql.Not(price.Equal(0))), rql.And())
 	checkWhere(0, "Price = 99", rql.Or())
 	chain := rql.Or()
-	for i := range 200 { // exceeds the nesting limit of a query
+	for i := range 200 { // 200 nested Or calls would exceed the nesting limit unless they are flattened
 		chain = rql.Or(chain, price.Equal(i+5))
 	}
 	checkWhere(2, "Price > 4", chain)

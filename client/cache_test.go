@@ -53,7 +53,7 @@ func TestCache_RevalidatesAndIsNeverStale(t *testing.T) {
 		check("Ada Lovelace")
 		check("Ada Lovelace") // two more 304 responses
 		if counter.notModified != want {
-			t.Errorf("cache of %d: %d responses with status 304, want %d", cacheBytes, counter.notModified, want)
+			t.Errorf("CacheBytes %d: %d responses with status 304, want %d", cacheBytes, counter.notModified, want)
 		}
 	}
 }

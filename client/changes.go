@@ -139,8 +139,8 @@ func isTransient(err error) bool {
 	return !is[*DatabaseMissingError](err) && !is[*AuthorizationError](err) && !is[*UnsupportedError](err) && !is[*AnswerError](err)
 }
 
-// listen opens one connection and passes changes to emit until the connection ends. watched reports
-// whether the server confirmed all watches.
+// listen opens one connection and passes changes to emit until the connection ends. allConfirmed
+// reports whether the server confirmed all watches.
 func (s *Store) listen(ctx context.Context, watches []Watch, emit func(Change) bool) (watched bool, err error) {
 	conn, url, err := s.dialSocket(ctx, "/changes")
 	if err != nil {

@@ -50,7 +50,7 @@ func (r changeReader) want(want client.Change) {
 }
 
 // Only watched changes are reported, in order. A lost connection is reestablished and reported as
-// Watching.
+// Watching. The counter is incremented by 2 and then by 3, so its changes carry the values 2 and 5.
 func TestChanges_ReportsWatchedWritesAndReconnects(t *testing.T) {
 	node := rookerytest.Node(t)
 	transport := &socketRecorder{RoundTripper: node.HTTPClient().Transport}

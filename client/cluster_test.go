@@ -41,7 +41,9 @@ func TestValues_ChangeOnlyWithCurrentIndex(t *testing.T) {
 	wantEqual(t, ok, true)
 }
 
-// If two cluster-wide sessions change the same document, one of them fails and writes nothing.
+// If two cluster-wide sessions change the same document, one of them fails and writes nothing. A
+// cluster-wide session cannot save counters, and an ordinary session cannot save compare-exchange
+// values.
 func TestSession_ClusterWide(t *testing.T) {
 	store := rookerytest.New(t)
 	begin := func() *client.Session { return store.SessionWith(client.SessionOptions{ClusterWide: true}) }

@@ -92,8 +92,8 @@ func (c Config) withDefaults() (Config, error) {
 	return c, nil
 }
 
-// onlyTLS reports whether all configured URLs use HTTPS. If so, the store must not contact any node
-// without TLS.
+// requiresTLS reports whether all configured URLs use HTTPS. If so, the store must not contact any
+// node without TLS.
 func (c Config) onlyTLS() bool {
 	return !slices.ContainsFunc(c.URLs, func(u string) bool { return !isTLS(u) })
 }

@@ -16,6 +16,8 @@ type (
 	page[T any] struct{ _ T }
 )
 
+// The map goes from the expected name to a value of the type. The name "Users" is capitalized
+// because user implements client.Collector.
 func TestCollectionName(t *testing.T) {
 	for want, v := range map[string]any{
 		"Users": user{}, "companies": company{}, "categories": category{}, "days": day{}, "boxes": box{},

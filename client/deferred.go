@@ -69,7 +69,7 @@ func (s *Session) deferredCommands(puts []command) ([]command, error) {
 			lastPatch[e] = p
 		}
 		if cmd.writesDocument || lastPatch[e] != nil {
-			checked[e] = true // versionChecks covers it, or the patch returns the document
+			checked[e] = true // versionChecks or the patch's result rules out a lost update
 		}
 	}
 	commands := make([]command, 0, len(s.deferred))

@@ -252,7 +252,7 @@ func TestPatch_UpdatesTrackedValue(t *testing.T) {
 	wantEqual(t, p, client.Patched[user]{Status: client.NothingToPatch})
 }
 
-// pulse names the values of a time series entry in tests.
+// pulse is the value type of a client.Point: its fields name the two values of an entry.
 type pulse struct{ Rate, Effort float64 }
 
 // Entries in a range are returned in chronological order, and queued commands are applied in the

@@ -23,12 +23,13 @@ import (
 // fakeCluster is an http.RoundTripper that simulates nodes with names such as a, b and c. Tests use
 // it under synctest, so they do not wait in real time.
 type fakeCluster struct {
-	mu         sync.Mutex
-	log        []string                                               // requests, such as "a GET /docs"
-	etag       int                                                    // topology etag
-	nodes      []string                                               // nodes in the topology
-	handlers   map[string]func(*http.Request) outcome                 // by node; nil for a healthy node
-	addHeaders func(node string, req *http.Request, resp http.Header) // adds headers to responses
+	mu       sync.Mutex
+	log      []string                               // requests, such as "a GET /docs"
+	etag     int                                    // topology etag
+	nodes    []string                               // nodes in the topology
+	handlers map[string]func(*http.Request) outcome // by node; nil for a healthy node
+	// if not nil, adds headers to the responses of healthy nodes
+	addHeaders func(node string, req *http.Request, resp http.Header)
 }
 
 func newFakeCluster(nodes ...string) *fakeCluster {
@@ -135,7 +136,9 @@ func saveUser(ctx context.Context, store *client.Store) error {
 	return errors.Join(s.Store(ctx, &user{}, "users/1"), s.SaveChanges(ctx))
 }
 
-// The first of two nodes fails in various ways, during a read and during a write.
+// The first of two nodes fails in various ways, during a read and during a write. Each case gives
+// the behavior of that node, and the expected outcomes of the read and of the write: the request
+// succeeds on the second node, it returns an *UncertainError, or it returns another error.
 func TestFailover_RetriesOnlyWhenSafe(t *testing.T) {
 	const next, uncertain, fails = "next", "uncertain", "fails"
 	for name, c := range map[string]struct {

@@ -105,7 +105,7 @@ func (t *KeyTransport) token(ctx context.Context, u *url.URL, rejected string) (
 	}
 }
 
-// sendLogin is the login.Sender of t.
+// sendLogin sends one request of the login protocol. It is the login.Sender of t's token cache.
 func (t *KeyTransport) sendLogin(ctx context.Context, method, address string, message []byte) (status int, body []byte, err error) {
 	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(message))
 	if err != nil {

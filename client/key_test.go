@@ -59,8 +59,8 @@ func (i *interceptor) setIntercept(intercept func(*http.Request) (*http.Response
 	i.intercept = intercept
 }
 
-// wantRequests checks the requests made since the last call, ignoring background health checks. The
-// pattern "*" matches any requests.
+// wantRequests checks the requests made since the last call, ignoring background health checks.
+// requests is a comma-separated list of entries such as "a /docs", or "*" to accept any requests.
 func (i *interceptor) wantRequests(t *testing.T, requests string) {
 	t.Helper()
 	i.mu.Lock()
@@ -169,6 +169,8 @@ func testKeyRoundTrips(t *testing.T, proxy *interceptor) { //nolint:thelper // t
 	proxy.wantRequests(t, "a /login, a /docs")
 
 	// Simulate a restart, after which the node no longer has the public key that the client knows.
+	// Zeroing the body of the first login makes it equally undecryptable, so the client must log in
+	// again.
 	advanceClock(time.Hour)
 	proxy.setIntercept(func(req *http.Request) (*http.Response, error) {
 		proxy.setIntercept(nil)
@@ -186,7 +188,7 @@ func testKeyRoundTrips(t *testing.T, proxy *interceptor) { //nolint:thelper // t
 		return nil, nil
 	})
 	must(t, loadUser(t.Context(), store))
-	proxy.wantRequests(t, "a /login, a /docs") // the old token is still valid
+	proxy.wantRequests(t, "a /login, a /docs") // the renewal failed, but the old token is still valid
 }
 
 func testKeyRejectedToken(t *testing.T, proxy *interceptor) { //nolint:thelper // this function is the body of a test
@@ -257,7 +259,8 @@ func testKeyFailover(t *testing.T, proxy *interceptor) { //nolint:thelper // thi
 		}
 		return nil, nil
 	})
-	// without a write ID, the write fails over only because it was never sent
+	// Node a fails during the login. The write has no write ID, but may fail over because it was
+	// never sent.
 	must(t, overwriteUser(t.Context(), store))
 	if log := func() string { proxy.mu.Lock(); defer proxy.mu.Unlock(); return fmt.Sprint(proxy.log) }(); !strings.Contains(log, "b /bulk_docs") {
 		t.Errorf("requests = %s, want the write to fail over to b", log)
@@ -268,7 +271,7 @@ func testKeyImpostors(t *testing.T, proxy *interceptor) { //nolint:thelper // th
 	key, _ := proxy.newKey(t)
 	for url, code := range map[string]string{"https://relay": "api-key-wrong-host", "http://a": "api-key-over-http"} {
 		if _, err := proxy.open(t, url, key); !strings.Contains(errorAs[*client.AuthorizationError](t, err).Message, code) {
-			t.Errorf("Open(%s) = %v, want the error code for that address", url, err)
+			t.Errorf("Open(%s) = %v, want api-key-wrong-host for a relay, or api-key-over-http for plain HTTP", url, err)
 		}
 	}
 	proxy.setIntercept(func(req *http.Request) (*http.Response, error) {

@@ -18,7 +18,7 @@ type LazyBatch struct {
 // A lazyCall is one request of a LazyBatch, with the function that handles its response.
 type lazyCall struct {
 	call   *call                 // nil if the session already has all the documents
-	handle func(*response) error // called with nil if call is nil
+	handle func(*response) error // called with nil if request is nil
 	done   bool
 	err    error
 }

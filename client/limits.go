@@ -3,8 +3,8 @@ package client
 import "time"
 
 const (
-	// requestsPerSessionMax is the default for Config.MaxRequests. A session that needs more is
-	// nearly always loading documents in a loop, which LoadMany or Include would do in one request.
+	// maxRequestsDefault is the default for Config.MaxRequests. A session that needs more is nearly
+	// always loading documents in a loop, which LoadMany or Include would do in one request.
 	requestsPerSessionMax = 30
 
 	// responseBytesMax limits a response that is read into memory. The server accepts bodies of up
@@ -123,7 +123,7 @@ const (
 	// line of the stream, which gives the reason.
 	closeReasonTimeout = 200 * time.Millisecond
 
-	// decodeCountMin is the smallest number of items for which a decoding goroutine is worthwhile.
+	// itemsPerDecoderMin is the fewest items for which a decoding goroutine is worthwhile.
 	decodeCountMin = 64
 	// failureBytesMax limits the error message that is sent for a failed item.
 	failureBytesMax = 4 << 10

@@ -122,7 +122,7 @@ func TestLock_RefusesAFrozenHolder(t *testing.T) {
 		go func() { lateWriteErr <- p1.writeUnderLock(t.Context(), first, "users/late") }()
 		synctest.Wait()
 
-		// the holder's lease applies, not this one
+		// TryLock waits for the holder's lease to pass, not for the short lease that it requests.
 		second, ok, err := p2.TryLock(t.Context(), "report", client.LockOptions{Lease: 100 * time.Millisecond})
 		must(t, err)
 		if !ok || second.Fence() <= first.Fence() || first.Context().Err() == nil {
@@ -138,7 +138,8 @@ func TestLock_RefusesAFrozenHolder(t *testing.T) {
 	})
 }
 
-// A request whose response is lost changes the index without the holder's knowledge.
+// If the response to a renewal is lost, the index of the lock's value has changed without the
+// holder's knowledge. The holder must still be able to save under the lock, and to renew it.
 func TestLock_SurvivesLostResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p1, _ := startProcesses(t)

@@ -12,7 +12,7 @@ type node struct {
 	url      string // without a trailing slash
 	tag      string // such as "A"; empty if only the URL is known
 	database string // name of the database, as this node spells it
-	role     string // "Member"; nodes in other roles are used only if no member is available
+	role     string // "Member" or another role, which is used only if no member is available
 }
 
 // A topology lists the nodes of a database in order of preference. It is immutable.
@@ -64,7 +64,6 @@ func newNodeSelector(t topology) *nodeSelector {
 	return &nodeSelector{current: t, failed: map[string]bool{}}
 }
 
-// topology returns the current topology.
 func (n *nodeSelector) topology() topology {
 	n.mu.Lock()
 	defer n.mu.Unlock()

@@ -36,6 +36,8 @@ type bill struct {
 	Order int
 }
 
+// issue stores invoice under the next invoice number. Its body is a code block of docs/client.md,
+// and must stay identical to it.
 func issue(ctx context.Context, store *client.Store, invoice any) error {
 	for range 100 {
 		last, _, err := client.LoadValue[int](ctx, store, "last-invoice") // 0 before the first

@@ -5,11 +5,10 @@ import (
 	"errors"
 )
 
-// errResultCount reports a response that does not have one entry for each requested ID.
 var errResultCount = errors.New("not one result for each id")
 
 // parseResults parses the results and the included documents of a response. A null result becomes
-// nil.
+// nil. Missing and conflicted includes are dropped, so that loading them contacts the server.
 func parseResults(resp *response) (results, includes []*rawDocument, err error) {
 	var body struct {
 		Results  []json.RawMessage

@@ -94,8 +94,9 @@ func (e *retryError) Unwrap() []error {
 	return []error{e.first, e.last}
 }
 
-// A writerPool allocates write IDs. The server keeps one receipt for each writer, so writers are
-// reused; the pool grows only to the number of concurrent writes.
+// A writerPool allocates write IDs, each a random writer name plus a sequence number. The server
+// keeps one receipt per writer, so writers are reused, and there are only as many as there are
+// concurrent writes.
 type writerPool struct {
 	mu   sync.Mutex // guards idle
 	idle []*writeID
@@ -122,7 +123,7 @@ func (p *writerPool) put(w *writeID) {
 // A pendingSave records a SaveChanges that failed but may have been applied. If the session saves
 // the same batch again, it uses the same ID.
 type pendingSave struct {
-	sum       [sha256.Size]byte // hash of the request body
+	sum       [sha256.Size]byte
 	write     *writeID
 	requestID string // used instead of write for a cluster-wide save
 }

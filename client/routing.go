@@ -64,7 +64,7 @@ func advancePosition(position, entry string) string {
 	case i < 0:
 		entries = append(entries, entry)
 	case len(entry) > len(entries[i]) || len(entry) == len(entries[i]) && entry > entries[i]:
-		// The entries differ only in their etags, so the comparison above is numeric.
+		// Only the etags differ, so comparing length and then text compares them as numbers.
 		entries[i] = entry
 	}
 	return strings.Join(entries, ", ")

@@ -51,6 +51,9 @@ func openThreeNodeCluster(t *testing.T, c client.Config) (*fakeCluster, *client.
 	return f, store
 }
 
+// Each case gives the handler of node a, the handler of the other two nodes (nil if they are
+// healthy), Config.FailoverTimeout, the nodes that must receive the load, in order, and how long
+// the load must take.
 func TestSilence_FailsOverOnlyFromSilentNode(t *testing.T) {
 	for name, c := range map[string]struct {
 		a, others func(*http.Request) outcome

@@ -24,7 +24,7 @@ type command struct {
 	deleted bool
 
 	deferred *deferredCommand // set unless the command puts or deletes a document
-	checked  bool             // for a deferred command: the batch checks the version of entity
+	checked  bool             // for a deferred command; see applyDeferredResult
 }
 
 // batchResult is the server's result for one command.

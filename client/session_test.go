@@ -200,7 +200,7 @@ func TestStore_ConcurrencyOptions(t *testing.T) {
 		s = store.Session()
 		must(t, s.Store(t.Context(), &user{Name: "Edsger"}, "users/1", client.ExpectChangeVector(step.vector)))
 		if err := s.SaveChanges(t.Context()); (err == nil) != step.ok {
-			t.Errorf("expecting %q: %v, want success %v", step.vector, err, step.ok)
+			t.Errorf("SaveChanges with ExpectChangeVector(%q) = %v, want success %v", step.vector, err, step.ok)
 		}
 	}
 

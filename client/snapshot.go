@@ -167,7 +167,7 @@ func (s *Session) recordQuery(rql, index string) error {
 	name, isCollection := strings.CutPrefix(index, "collection/")
 	if match := autoIndexPattern.FindStringSubmatch(index); match != nil {
 		name, isCollection = match[1], true
-		// the name is ambiguous, so assume all collections
+		// The index name does not identify one collection, so assume all.
 		if name == "AllDocs" || strings.Count(index, "/By") > 1 {
 			name = allDocuments
 		}

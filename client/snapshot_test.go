@@ -21,7 +21,8 @@ func newSnapshotSession(tb testing.TB, store *client.Store) *client.Session {
 }
 
 // For every way of reading a document, or of finding it missing, a concurrent change makes the save
-// fail, and the error lists what changed.
+// fail, and the error lists what changed. A write to an unrelated document does not make it fail.
+// That second check is skipped for the two queries whose read set covers all collections.
 func TestSnapshotSession_ValidatesEveryKindOfRead(t *testing.T) {
 	read := map[string]func(ctx context.Context, s *client.Session) error{
 		"load": func(ctx context.Context, s *client.Session) error {
@@ -183,7 +184,8 @@ func TestTransact_PreventsWriteSkew(t *testing.T) {
 					if err != nil {
 						return err
 					}
-					if accounts["a"].Balance+accounts["b"].Balance >= 10 { // the combined balance must not become negative
+					// the combined balance must not become negative
+					if accounts["a"].Balance+accounts["b"].Balance >= 10 {
 						accounts[[]string{"a", "b"}[worker%2]].Balance -= 10
 					}
 					return nil

@@ -65,7 +65,6 @@ func (s *Store) refreshTopology(ctx context.Context) error {
 	return downErr
 }
 
-// containsFold reports whether urls contains url, ignoring case.
 func containsFold(urls []string, url string) bool {
 	for _, u := range urls {
 		if strings.EqualFold(u, url) {

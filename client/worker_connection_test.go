@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/client/internal/batchstream"
 )
 
-// No stream makes a worker panic, and a valid item is still valid JSON after its metadata is
-// removed.
+// FuzzBatchParser checks that a worker does not panic on any input, and that an item that is valid
+// JSON is still valid JSON after its metadata is removed.
 func FuzzBatchParser(f *testing.F) {
 	f.Add([]byte("{\"Batch\":\"1\",\"Size\":2}\n{\"Item\":{\"a\":1,\"@metadata\":{\"@id\":\"x\"}},\"Try\":1}\n\n{\"Item\":{\"@metadata\":{\"@id\":\"y\"},\"b\":[]}}\n{\"EndOfBatch\":\"1\"}\n"))
 	f.Add([]byte("{\"Batch\":\"1\",\"Size\":-1}\n{\"Item\": { \"@metadata\" : {\"@id\":\"y\"} , \"b\":2 } }\n{\"Includes\":{}}\n{\"EndOfBatch\":\"1\"}\n{\"Closed\":\"x\"}\n"))

@@ -153,7 +153,7 @@ func (w *worker) query() url.Values {
 	return query
 }
 
-// watchOwner is like watchSilence but does nothing if failover is disabled.
+// watchSilenceIfFailover is like watchSilence but does nothing if failover is disabled.
 func (s *Store) watchOwner(n node, silenceMin time.Duration, cancel context.CancelCauseFunc) (stop func()) {
 	if !s.failoverEnabled() {
 		return func() {}

@@ -255,7 +255,9 @@ func TestConsume_FollowsTheOwnerWithinTheTopology(t *testing.T) {
 	})
 }
 
-// The other nodes keep redirecting to the lost owner for 600 ms.
+// Node a owns the subscription and then fails, and the other nodes keep redirecting to it for 600
+// ms. The arguments of checkFailover are whether a goes silent rather than refusing connections,
+// the time within which the worker must have finished on another node, and what a sends first.
 func TestConsume_FindsTheNewOwnerSoon(t *testing.T) {
 	checkFailover := func(goesSilent bool, within time.Duration, parts ...string) {
 		t.Helper()

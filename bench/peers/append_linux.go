@@ -23,7 +23,7 @@ type appender struct {
 
 // appendGroup holds the appends that share one write.
 type appendGroup struct {
-	hasLeader bool          // a caller has joined, and will write the group
+	hasLeader bool          // set by the first caller to join the group, which will write it
 	buffer    []byte        // aligned for direct I/O
 	done      chan struct{} // closed when the group is durable or err is set
 	err       error

@@ -34,6 +34,8 @@ func openChangeStream(dir string, orders workload.OrderGenerator) (workload.Feed
 	return s, nil
 }
 
+// Load inserts orders 1 to count. It first saves the position of the change stream, so that each
+// Read can start before the first order.
 func (s *changeStream) Load(count uint64) error {
 	ctx, cancel := context.WithTimeout(context.Background(), changeStreamTimeout)
 	defer cancel()

@@ -19,15 +19,16 @@ import (
 // the round counts as disturbed. See usableRounds.
 const backgroundLoadMax = 0.25
 
-// subject is a system under comparison, with the command that runs one round on it.
+// subject is a system under comparison, with the command that runs one round on it. Its kind is the
+// family of workloads that the command runs, such as "engine" or "http".
 type subject struct {
 	kind, name string
 	command    []string
 	workloads  []string // the workloads that apply to the subject; nil means all of its kind
 }
 
-// baselineWorkloads returns the workloads for the baseline servers, which cannot read back what
-// they store.
+// baselineWorkloads returns the workloads for the subject "durable", a bare HTTP server that
+// appends request bodies to a file and cannot read them back.
 func baselineWorkloads() []string {
 	return []string{
 		workload.HTTPGet1, workload.HTTPGet32, workload.HTTPPut1, workload.HTTPPut32, workload.HTTPPut128,

@@ -58,6 +58,8 @@ func (c *etcdCluster) open(dir string) error {
 	})
 }
 
+// Writer returns a function that creates one key in a transaction, on the condition that the key
+// does not exist. It returns nil for workloads other than the Raft workloads.
 func (c *etcdCluster) Writer(name string) (func(uint64) error, error) {
 	if name != workload.Raft32 && name != workload.Raft256 {
 		return nil, nil
@@ -72,7 +74,8 @@ func (c *etcdCluster) Writer(name string) (func(uint64) error, error) {
 	}, nil
 }
 
-// Settle does nothing, because every follower is sent each entry at the same time as the majority.
+// Settle does nothing. The leader sends each entry to all followers at once, so no follower has a
+// backlog to wait for.
 func (c *etcdCluster) Settle() error { return nil }
 
 func (c *etcdCluster) Close() error {

@@ -16,8 +16,8 @@ import (
 type goal struct {
 	label      string // row in docs/benchmarks.md; empty for a ratio that is shown but has no target
 	kind, name string
-	// subject to compare with; if peer and baselineWorkload are empty, the absolute value is
-	// bounded
+	// peer is the subject to compare with. If peer and baselineWorkload are both empty, the bounds
+	// apply to Rookery's absolute value instead of a ratio.
 	peer             string
 	baselineWorkload string  // another workload of Rookery to compare with, instead of a peer
 	atLeast          float64 // lower bound; 0 means none
@@ -133,7 +133,8 @@ var goals = []goal{
 // and a server that only one goal refers to.
 var unavailablePeers = []string{"lmdb", "rocksdb", "mariadb"}
 
-// zeroThreshold is the value below which an average counts as zero.
+// zeroThreshold is the value below which a measurement satisfies a goal with mustBeZero. The
+// measurement may be an average, so it need not be exactly zero.
 const zeroThreshold = 0.01
 
 // goalResult is the outcome of one goal.

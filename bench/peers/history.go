@@ -16,8 +16,9 @@ import (
 )
 
 // historyColumns is the header of the history file, which holds the medians of earlier runs,
-// tab-separated and oldest first. Machines differ, so values are comparable only within one run.
-// Some runs are therefore recorded only as ratios, with the unit "relative".
+// tab-separated and oldest first. Runs are made on different machines, so only the ratios between
+// values of one run are meaningful. Some runs are recorded only as such ratios, with the unit
+// "relative".
 const historyColumns = "date\tcommit\tworkload\tsubject\tmedian\tunit"
 
 // historyEntry is one result of an earlier run.

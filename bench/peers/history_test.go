@@ -55,10 +55,13 @@ func TestDrifts_CompareWithNewestRecordedRatio(t *testing.T) {
 			httpMeasurement("durable", workload.HTTPPut32, durable),
 		}
 	}
-	check(putRates(300, 100, 600), 0.1)                                 // ratios 3 and 0.5, unchanged
-	check(putRates(300, 125, 600), 0.3)                                 // 2.4 instead of 3
+	// ratios 3 to postgres and 0.5 to durable, as in the history
+	check(putRates(300, 100, 600), 0.1)
+	// 2.4 instead of 3: 20% worse, within the tolerance
+	check(putRates(300, 125, 600), 0.3)
 	check(putRates(300, 125, 600), 0.1, "http put/32 against postgres") // the same, with a lower tolerance
-	// The ratio is 0.3 instead of 0.5. The older run's 0.75 no longer counts.
+	// The ratio to durable is 0.3, against 0.5 in the newest run. The ratio to postgres has
+	// improved.
 	check(putRates(300, 50, 1000), 0.3, "http put/32 against durable")
 	check([]measurement{httpMeasurement("rookery", workload.HTTPPatch100, 9)}, 0.1) // an absolute value
 
@@ -83,7 +86,7 @@ func TestCompareWithHistory_RecordsRunAsNextBaseline(t *testing.T) {
 		t.Error("a ratio of 1 instead of 3 was not reported as worse")
 	}
 	if err := run(100, "ccccccc"); err == nil {
-		t.Error("a run without a commit was recorded, or the run was compared with itself")
+		t.Error("no regression reported: the previous run was recorded although it had no commit, or this run was compared with itself")
 	}
 	if err := run(100, ""); err != nil {
 		t.Errorf("compareWithHistory() of a run equal to the last recorded run = %v, want nil", err)

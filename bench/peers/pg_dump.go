@@ -43,6 +43,7 @@ func (db *postgres) RestoreDump(folder string, count uint64) error {
 	if err := db.runClient("pg_restore", "--exit-on-error", "--dbname=restored", filepath.Join(folder, "dump")); err != nil {
 		return err
 	}
-	// Check only the last order. Counting all of them would add a table scan to the measured time.
+	// Check only the last order: if it is missing, the query divides by zero and psql fails.
+	// Counting all orders would add a table scan to the measured time.
 	return db.runClient("psql", "--dbname=restored", "--command", fmt.Sprintf("select 1 / count(*) from orders where id = 'orders/%d'", count))
 }

@@ -72,7 +72,7 @@ func TestPostgres_StoresAndFinds(t *testing.T) {
 		t.Errorf("Memory() = %d, %v, want 4 MiB to 1 GiB", bytes, ok)
 	}
 	if bytes, err := db.DiskUsage(); err != nil || bytes < 16<<20 {
-		t.Errorf("Disk() = %d, %v, want at least 16 MiB", bytes, err)
+		t.Errorf("DiskUsage() = %d, %v, want at least 16 MiB", bytes, err)
 	}
 }
 

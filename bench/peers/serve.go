@@ -19,10 +19,10 @@ const (
 // durableFlag makes PUTs durable.
 const durableFlag = "--durable"
 
-// serve runs the baseline that bounds every HTTP result: net/http with handlers that do no work. It
-// discards request bodies, and responds to every GET with 1 KB. With --durable, it first writes
-// each PUT to a file. It ignores other flags, so that it can be started like the real server, and
-// it runs until it is killed.
+// serve runs a baseline server, whose speed is an upper bound for any HTTP result: net/http with
+// handlers that do no work. It discards request bodies, and responds to every GET with 1 KB. With
+// --durable, it first writes each PUT to a file in the directory that --DataDir names. It ignores
+// other flags, so that it can be started like the real server, and it runs until it is killed.
 func serve(args []string) error {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

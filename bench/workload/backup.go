@@ -20,7 +20,8 @@ const (
 	SizeLogical     = "size/logical"  // size of a full logical backup, in megabytes
 	SizeSnapshot    = "size/snapshot" // size of a snapshot, in megabytes
 	SizeData        = "size/data"     // size of the data file, in megabytes
-	// p99 latency in microseconds at 1,000 requests per second, a fifth of them puts
+	// BackupP99Baseline is the p99 latency in microseconds while no backup runs. The clients send
+	// 1,000 requests per second, a fifth of them puts.
 	BackupP99Baseline = "p99/without"
 	BackupP99During   = "p99/backup"     // the same, during a full snapshot
 	BackupP99Log      = "p99/continuous" // the same, during log shipping

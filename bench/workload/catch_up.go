@@ -54,6 +54,8 @@ type catchUpRound struct {
 	steadyClients
 }
 
+// run adds the replica twice: first under client load, and then without clients. The baseline
+// latency is measured before the first catch-up, and again after that replica has been removed.
 func (r *catchUpRound) run(collected *results) error {
 	if err := r.load(); err != nil {
 		return err

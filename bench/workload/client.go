@@ -31,7 +31,7 @@ type client struct {
 	etag        []byte // from the last response that had an ETag header
 
 	extraHeader []byte // an additional request header line, without CRLF
-	position    []byte // Rookery-Position of the last retryable write
+	position    []byte // the Rookery-Position header of the last response that had one; retryable writes return it
 }
 
 // parseHost returns the host:port of an http URL.
@@ -64,7 +64,8 @@ func (c *client) startTLS(config *tls.Config) *tls.Conn {
 
 func (c *client) close() { c.conn.Close() }
 
-// do sends a request for base + path + id, and returns the response status.
+// do sends a request whose target is the concatenation of base, path and id in decimal. It returns
+// the response status.
 func (c *client) do(method, base, path string, id uint64, body []byte) (int, error) {
 	c.startRequest(method)
 	c.out = append(append(c.out, base...), path...)

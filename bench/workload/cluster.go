@@ -16,8 +16,9 @@ const (
 	PutMajority = "put/majority" // the same, each durable on two nodes
 
 	PutSlowMember = "put/slow" // put/majority while the third node is paused 90% of the time
-	// median microseconds from the response to an isolated write until another node has returned
-	// the order
+	// LagMedian is the median replication lag in microseconds: the time from the response to a
+	// write on one node until a read on another node has returned that order. No other writes run
+	// meanwhile.
 	LagMedian = "lag/p50"
 	LagP99    = "lag/p99" // the same, 99th percentile
 	// baseline for lag/p50: microseconds for a put and a get (two round trips and a flush) in an
@@ -28,8 +29,9 @@ const (
 	CatchUp           = "catch-up"    // orders per second that a restarted node receives
 	KillGap           = "kill/gap"    // longest load or save in milliseconds, while each node in turn is killed
 	KillErrors        = "kill/errors" // number of loads and saves that failed meanwhile
-	StopGap           = "stop/gap"    // like kill/gap, but each node in turn is paused, with its connections left open
-	StopErrors        = "stop/errors"
+	// like kill/gap, but each node in turn is paused, with its connections left open
+	StopGap    = "stop/gap"
+	StopErrors = "stop/errors"
 )
 
 func clusterWorkloads() []string {
@@ -44,9 +46,10 @@ const RaftValue = "users/0000000000000000000000000000000000000000000000000000000
 
 // Cluster is a replicated system of three processes on this machine.
 type Cluster interface {
-	// Writer returns a new client for the workload raft/32, raft/256, put/local or put/majority.
-	// The client writes the key or order with the given number, and connects to the leader if the
-	// system has one. Writer returns nil if the system does not support the workload.
+	// Writer returns the write function of a new client for the workload raft/32, raft/256,
+	// put/local or put/majority. The function writes the key or order with the given number. The
+	// client connects to the leader, if the system has one. Writer returns nil if the system does
+	// not support the workload.
 	Writer(workload string) (func(number uint64) error, error)
 	// Settle waits until all nodes have all writes, so that a workload does not slow down the next
 	// one.

@@ -69,7 +69,7 @@ func (r *clusterRound) measureLag(cluster *httpCluster) error {
 	if err := errors.Join(err1, err2, err3); err != nil {
 		return err
 	}
-	<-time.After(r.config.duration()) // wait until nothing is left to relay
+	<-time.After(r.config.duration()) // let the replication of earlier writes finish
 	var lags, baselines []time.Duration
 	for began := time.Now(); time.Since(began) < 2*r.config.duration(); <-time.After(idle) {
 		order := r.lastNumber.Add(1)
@@ -96,6 +96,9 @@ func (r *clusterRound) addPercentiles(median, p99 string, times []time.Duration)
 	r.results.add(p99, "µs", float64(times[len(times)*99/100].Microseconds()))
 }
 
+// measureCatchUp stops the third node, loads orders into the other two, and measures how fast the
+// third node receives them after its restart. The baseline is the same load into the unreplicated
+// database.
 func (r *clusterRound) measureCatchUp(cluster *httpCluster) error {
 	count := r.config.bulkCount() / 5
 	first := r.lastNumber.Add(count) - count + 1
@@ -172,7 +175,7 @@ func (r *clusterRound) measureFailover(
 		if err := errors.Join(err, recoverNode(node), cluster.Settle()); err != nil {
 			return err
 		}
-		<-time.After(outageDuration) // wait for the client's next health check to find the node
+		<-time.After(outageDuration) // wait for the client's next health check to see that the node is back
 	}
 	r.results.add(gapName, "ms", milliseconds(stats.longest))
 	r.results.add(errorsName, "", float64(stats.failed))

@@ -124,7 +124,9 @@ func (h *httpCluster) Writer(workload string) (func(uint64) error, error) {
 	}, nil
 }
 
-// save stores an order with a retryable write. Order numbers must increase on each connection.
+// putRetryable stores an order with a retryable write. query is the URL's query string with its
+// "?", or empty. The write ID consists of the connection's address in memory and the order number,
+// so order numbers must increase on each connection.
 func (c *httpConn) save(order uint64, query string) error {
 	c.extraHeader = fmt.Appendf(c.extraHeader[:0], "Rookery-Write-Id: %p/%d", c, order)
 	c.body = append(c.appendPut(append(c.body[:0], `{"Commands":[`...), order, false), `]}`...)

@@ -159,7 +159,8 @@ func (r *databaseRound) measureRequests() error {
 }
 
 // measureRate returns the throughput in orders per second of the given number of clients, each with
-// its own connection.
+// its own connection. newStep returns the step of client number g: a function that sends one
+// request, which handles ordersPerStep orders.
 func (r *databaseRound) measureRate(clients, ops int, newStep func(c Conn, g int) func() error) (rate float64, err error) {
 	err = r.withConns(clients, func(conns []Conn) (err error) {
 		rate, err = measure(r.config, clients, func(g int) (func() error, int) { return newStep(conns[g], g), ops }, nil)
@@ -239,12 +240,12 @@ func (r *databaseRound) newPutStep(c Conn, _ int) func() error {
 	return func() error { return c.Put(r.next.Add(1) - 1) }
 }
 
-// newBatchStep returns a step that stores batchCount new orders in one transaction.
+// newBatchStep returns a step that stores ordersPerBatch new orders in one transaction.
 func (r *databaseRound) newBatchStep(c Conn, _ int) func() error {
 	return func() error { return c.Batch(r.next.Add(batchCount)-batchCount, batchCount) }
 }
 
-// newPatchStep returns a step that patches batchCount stored orders in one transaction.
+// newPatchStep returns a step that patches ordersPerBatch stored orders in one transaction.
 func (r *databaseRound) newPatchStep(c Conn, g int) func() error {
 	rng := rand.New(rand.NewPCG(seed, uint64(g)))
 	orders := make([]uint64, batchCount)

@@ -73,6 +73,8 @@ func (c *memoryConn) Find(order uint64) error { return c.Get(order) }
 
 func (c *memoryConn) Group() error { return nil }
 
+// Patch changes nothing. It checks that the orders exist and are distinct, so the read methods use
+// it too.
 func (c *memoryConn) Patch(orders []uint64) error {
 	c.db.mu.Lock()
 	defer c.db.mu.Unlock()
@@ -177,7 +179,7 @@ func TestOpenLoop_MeasuresLatencyFromDueTime(t *testing.T) {
 		t.Errorf("ran %d steps, want all 200 that were due", got)
 	}
 	if got := times.percentile(75); got < stall/5 {
-		t.Errorf("a quarter of the steps became due early in the stall, so want a 75th percentile of at least 20ms, but 75 %% took less than %v", got)
+		t.Errorf("a quarter of the steps became due early in the stall, but 75 %% took at most %v; want a 75th percentile of at least 20ms", got)
 	}
 	if got := times.percentile(100); got < stall {
 		t.Errorf("maximum latency = %v, want at least %v", got, stall)

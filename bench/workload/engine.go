@@ -92,7 +92,7 @@ const (
 	Read8       = "read/8"         // the same with eight goroutines
 	Scan        = "scan"           // a scan of all rows in key order
 	Open1       = "open/1"         // nanoseconds to open and close a read transaction, in one goroutine
-	Open64      = "open/64"        // the same with 64 goroutines, per CPU
+	Open64      = "open/64"        // the same with 64 goroutines, as CPU time per transaction
 	OpenAllocs  = "open/allocs"    // allocations to open and close a read transaction
 	Check       = "check"          // megabytes of data file per second that one goroutine verifies
 	Recovery    = "recovery"       // megabytes of journal per second that are replayed after a crash

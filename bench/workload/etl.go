@@ -51,8 +51,9 @@ func RunETL(c *Config, subject string, s Server) ([]Result, error) {
 	if err != nil || !c.wants(ETLControl+ETLP99Running, ETLControl+ETLP99CatchUp, ETLControl+ETLP99Outage) {
 		return list, err
 	}
-	// Repeat the run without a task, as a control. The source's own flushes and syncs vary from
-	// phase to phase by more than a task costs.
+	// Repeat the run without a task, as a control. The source's own flushes and syncs change the
+	// latency from phase to phase by more than a task does. Each phase must therefore be compared
+	// with the same phase of the control, rather than with the first phase.
 	control, err := runETL(c, subject, s, RookeryETLWorkloads(), func(r *etlRound) error {
 		r.isControl = true
 		return r.measureRookeryETL()
@@ -219,8 +220,8 @@ func (r *etlRound) measureClientLatency(destination *process) error {
 	clients, duration := &steadyClients{orderCount: r.count, onlyPuts: true}, r.config.duration()
 	period := duration
 	if !r.config.Short {
-		// The data file is synced every 30 seconds, and a phase without a sync would look better
-		// than the others.
+		// The data file is synced every 30 seconds. Make each phase that long, because a phase
+		// without a sync would look better than the others.
 		period *= 10
 	}
 	for range steadyConns {

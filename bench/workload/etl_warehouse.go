@@ -60,7 +60,8 @@ func (r *etlRound) measureWarehouseETL(w Warehouse) error {
 			continue
 		}
 		_, err := w.Run(recreateOrdersTable)
-		// preload all rows but the last, whose arrival marks the end
+		// For the replace workload, preload all rows but the last. The task counts as finished when
+		// the last row appears.
 		if err == nil && m.name == ETLPostgresReplace {
 			err = copyAll()
 			_, runErr := w.Run(fmt.Sprintf("delete from orders where id = 'orders/%d'", r.count))

@@ -86,7 +86,8 @@ func (r *databaseRound) grow(sizes []uint64) error {
 				r.results.add(name+" kept", "x", rate/initialRates[name])
 			}
 		}
-		if err := db.CreateIndex("Company"); err != nil { // let the index catch up with the puts before the next load
+		// the index exists, so this only waits for it to catch up with the puts
+		if err := db.CreateIndex("Company"); err != nil {
 			return fmt.Errorf("index: %w", err)
 		}
 	}

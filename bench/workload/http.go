@@ -76,15 +76,16 @@ type httpDatabase struct {
 	tls        *tls.Config  // nil for plain HTTP
 	httpClient *http.Client // used by doJSON with TLS; created on first use
 
-	indexQueries []string // one query for each user-defined index
+	indexQueries []string // one query for each user-defined index, which WaitForIndexes runs to wait for that index
 }
 
+// createHTTPDatabase creates a database with a generated name on the running server at address.
 func newHTTPDatabase(address string, orders OrderGenerator) (*httpDatabase, error) {
 	return createDatabase(address, nil, orders)
 }
 
-// createDatabase is like newHTTPDatabase, but takes credentials for a secured server. They may be
-// nil.
+// createHTTPDatabaseWithTLS is like createHTTPDatabase, but takes credentials for a secured server.
+// They may be nil.
 func createDatabase(address string, credentials *tls.Config, orders OrderGenerator) (*httpDatabase, error) {
 	host, err := parseServerHost(address, credentials)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// groupRounds is the number of times that the group query is timed. The fastest run counts, because
-// the others include unrelated delays.
+// groupQueryRuns is the number of times that the group query is timed. The fastest run counts,
+// because the others include unrelated delays.
 const groupRounds = 9
 
 // ExtractCompany returns the value of the field Company in the JSON of an order, without quotes.
@@ -115,7 +115,8 @@ func (r *databaseRound) newFindStep(c Conn, g int) func() error {
 }
 
 // measureGroupQuery measures the latency of the group query. The first run is not timed, since it
-// may make the server build an index.
+// may make the server build an index. The query also runs if only put/indexed is selected, because
+// that workload needs this map-reduce index.
 func (r *databaseRound) measureGroupQuery(name string) error {
 	if !r.config.wants(name, HTTPPutIndexed) {
 		return nil

@@ -100,7 +100,8 @@ func (r *engineRound) measureScan() error {
 		var n, bytes uint64
 		err := r.engine.Scan(func(key, value []byte) {
 			n++
-			bytes += uint64(len(key)) + uint64(len(value)) + uint64(value[0]&1) // touches the value
+			// adding a bit of the value forces the engine's memory to be read
+			bytes += uint64(len(key)) + uint64(len(value)) + uint64(value[0]&1)
 		})
 		if err != nil {
 			return fmt.Errorf("scan: %w", err)

@@ -12,7 +12,8 @@ import (
 	"syscall"
 )
 
-// fileSystem returns the type of the file system that dir is on.
+// fileSystem returns the type of the file system that dir is on. It recognizes the type by its
+// magic number, as listed in statfs(2).
 func fileSystem(dir string) string {
 	var stat syscall.Statfs_t
 	if err := syscall.Statfs(dir, &stat); err != nil {

@@ -87,10 +87,11 @@ func (r *engineRound) groupCommitRate(next *atomic.Uint64, writers int, times *l
 	return rate, err
 }
 
-// groupCommitter implements group commit on top of an Engine. It collects puts while the previous
-// commit is being written, and never waits longer than that for more. The goroutine that runs a
-// group also waits for it to become durable, which saves a wakeup. If the engine is a
-// PipelinedEngine, the next goroutine to get commitMu runs the next group meanwhile.
+// groupCommitter implements group commit on top of an Engine. A group consists of the puts that
+// arrived while the previous commit was being written; the committer adds no delay of its own to
+// collect more. The goroutine that commits a group also waits for it to become durable, which saves
+// a wakeup. If the engine is a PipelinedEngine, the next goroutine to get commitMu commits the next
+// group meanwhile.
 type groupCommitter struct {
 	engine   Engine
 	commitMu sync.Mutex // held by the goroutine that runs a group
@@ -120,8 +121,8 @@ func newGroupCommitter(e Engine) *groupCommitter {
 	return gc
 }
 
-// runnerCount returns how many groups may be in flight, each with its own goroutine. Pebble is
-// fastest without a limit.
+// runnerCount returns how many groups may be in flight, each with its own goroutine. A pipelined
+// engine gets one per writer, which amounts to no limit, because Pebble is fastest that way.
 func (gc *groupCommitter) runnerCount(writers int) int {
 	if _, pipelined := gc.engine.(PipelinedEngine); pipelined {
 		return writers

@@ -57,7 +57,7 @@ const readsPerStep = 16
 //
 // newStep returns the step function for goroutine g, and the number of operations per call. A
 // goroutine stops at its first error, which measure returns. If latencies is not nil, it receives
-// the duration of each step.
+// the duration of each step after the warm-up.
 func measure(c *Config, goroutines int, newStep func(g int) (step func() error, ops int), latencies *latencies) (float64, error) {
 	var wg sync.WaitGroup
 	counts := make([]int, goroutines)

@@ -34,8 +34,9 @@ type Change struct {
 // Slower reports whether the rate has dropped by more than the noise.
 func (c Change) Slower() bool { return c.High < 1 && c.Ratio < 1-slowdownMin }
 
-// RunRegress measures s and base alternately, for about length in total. The order within a pair
-// changes from one pair to the next.
+// RunRegress measures the new build s and the base build alternately, for a total time of about
+// budget. A pair is one measurement of each build; the build that goes first changes from one pair
+// to the next.
 func RunRegress(c *Config, s, base Server, length time.Duration) ([]Change, error) {
 	singleRound := *c
 	singleRound.Rounds, singleRound.quiet = 1, true
@@ -54,8 +55,8 @@ func RunRegress(c *Config, s, base Server, length time.Duration) ([]Change, erro
 }
 
 // comparePairs calls run for the new build and for the base, pair after pair, and returns the
-// change of each workload. It runs at least pairsMin pairs, and after that stops before a pair that
-// would probably exceed length.
+// change of each workload. It runs at least pairsMin pairs. After that, it stops as soon as one
+// more pair of average duration would exceed budget.
 func comparePairs(length time.Duration, now func() time.Time, run func(isBase bool) ([]Result, error)) ([]Change, error) {
 	var ratios results
 	began := now()

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// The simulated machine doubles its speed during the run, and each result has 10% of noise.
+// The simulated machine doubles its speed during the run, and each result has 10% of noise. Of the
+// workloads "same", "slower" and "faster", only "slower" may be reported as a regression.
 func TestComparePairs_DistinguishesSlowdownFromNoiseAndDrift(t *testing.T) {
 	rng, clock, runs := rand.New(rand.NewPCG(seed, 1)), time.Unix(0, 0), 0
 	changes, err := comparePairs(5*time.Minute, func() time.Time { return clock }, func(isBase bool) ([]Result, error) {

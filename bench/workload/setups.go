@@ -13,7 +13,8 @@ import (
 // This file sets up a secured server and a server with followers. Running the same workloads on
 // them shows the cost of each setup.
 
-// securedArgs starts a server that accepts only TLS, and requests a certificate from each client.
+// securedArgs holds the arguments for a server that accepts only TLS, and requests a certificate
+// from each client.
 var securedArgs = []string{"--ServerUrl=https://127.0.0.1:0"}
 
 // loadAdminCredentials returns the TLS configuration of the first administrator of the secured
@@ -44,8 +45,9 @@ func startWithFollowers(s Server, dir string, orders OrderGenerator) (Database, 
 	return &replicatedDatabase{httpDatabase: cluster.database(0, replicatedName), cluster: cluster}, nil
 }
 
-// settlePause keeps the polling of Settle below 20 requests per second. From that rate on, a mentor
-// throttles the catch-up of a follower that is far behind, and any node may be the mentor.
+// settlePause keeps the polling of Settle below 20 requests per second. At that rate or above, a
+// mentor assumes that it is serving clients, and throttles the catch-up of a follower that is far
+// behind. Any of the polled nodes may be the mentor.
 const settlePause = 90 * time.Millisecond
 
 func (d *replicatedDatabase) Settle() error {
@@ -64,8 +66,9 @@ func (d *replicatedDatabase) Settle() error {
 	})
 }
 
-// fetchLastEtag returns the etag of the last write that a node has. All nodes reach the same value,
-// because no order is written twice between two calls of Settle.
+// fetchLastEtag returns the etag in the first entry of a node's database change vector. Only node A
+// accepts writes, so this is the etag on A of the last write that the node has. All nodes reach the
+// same value, because no order is written twice between two calls of Settle.
 func fetchLastEtag(d *httpDatabase) (string, error) {
 	var stats struct{ DatabaseChangeVector string }
 	err := d.doJSON("GET", "/stats", "", &stats)

@@ -10,7 +10,8 @@ import (
 const (
 	steadyConns       = 16
 	steadyRequestRate = 1000 // per second
-	steadyPutEvery    = 5
+	// steadyPutEvery makes every fifth request a put. The others are reads, unless onlyPuts is set.
+	steadyPutEvery = 5
 )
 
 // steadyClients reads and overwrites orders at a fixed rate.

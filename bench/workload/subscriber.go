@@ -14,8 +14,8 @@ import (
 	goclient "github.com/rookerydb/rookery/client"
 )
 
-// subscriber is a Feed that consists of a server with one database, and a Go client store for the
-// workers.
+// subscriber is the setup on which the subscription workloads run: a server with one database, and
+// a Go client store for the workers. It implements Feed.
 type subscriber struct {
 	config            *Config
 	results           *results
@@ -108,12 +108,13 @@ func readAll[T any](store *goclient.Store, name string, each func(*goclient.Item
 type workers struct {
 	running sync.WaitGroup
 	stop    context.CancelCauseFunc
-	failed  <-chan struct{} // closed when a worker has failed
+	failed  <-chan struct{} // closed when a worker has failed, or by finish
 	cause   func() error
 }
 
-// startWorkers starts one worker for each name, and waits until all are connected. If the same name
-// is repeated, the workers use the concurrent strategy.
+// startWorkers starts one worker for each subscription name, and waits until all are connected. The
+// names must be either all different or all the same; in the latter case, the workers share the
+// subscription with the concurrent strategy.
 func (s *subscriber) startWorkers(names []string, handle func([]rawOrder)) (*workers, error) {
 	ctx, stop := context.WithCancelCause(context.Background())
 	w := &workers{stop: stop, failed: ctx.Done(), cause: func() error { return context.Cause(ctx) }}

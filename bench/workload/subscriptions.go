@@ -12,8 +12,8 @@ import (
 
 // Names of the subscription workloads. See also ReadRaw, ReadDecoded and subscriptions_many.go.
 const (
-	// milliseconds from the response to a put until the worker's handler gets the order; 0 if it
-	// gets it earlier
+	// CommitMedian is the median time in milliseconds from the response to a put until the worker's
+	// handler gets the order. An order that reaches the handler before the response counts as 0.
 	CommitMedian = "commit/p50"
 	CommitP99    = "commit/p99"
 	WriteMedian  = "write/p50" // the same, measured from before the put is sent
@@ -30,7 +30,8 @@ const (
 
 const (
 	handlerDelay = 5 * time.Millisecond
-	// per second; far below one client's capacity, so that the worker is idle when most puts arrive
+	// latencyPutRate is the number of puts per second in measureLatency. It is far below one
+	// client's capacity, so that the worker is idle when most puts arrive.
 	latencyPutRate = 200
 )
 

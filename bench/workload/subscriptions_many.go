@@ -11,8 +11,8 @@ import (
 const (
 	PutBaseline = "put/0"   // new orders per second by 32 clients, without subscriptions
 	PutMany     = "put/200" // the same with 200 subscriptions that have no workers
-	// the same with one worker per subscription; every subscription filters each order, and two
-	// match it
+	// PutManyWorkers is the same with one worker per subscription. Each order is checked against
+	// all 200 filters, and matches two of them.
 	PutManyWorkers = "put/200-workers"
 	// milliseconds from the last of these puts until the workers have received all their orders
 	LagMany = "behind/200"
@@ -29,7 +29,7 @@ const (
 const (
 	manySubscriptions = 200
 	manyClients       = 32
-	employeeCount     = 100 // see newTemplate
+	employeeCount     = 100 // number of distinct employees that newTemplate generates
 )
 
 func (s *subscriber) measureBaseline() error {

@@ -114,7 +114,7 @@ func runTextRound(c *Config, collected *results, db TextDatabase, texts *Texts) 
 	}
 	queries := uint64(0)
 	rate, err := measure(c, 1, func(int) (func() error, int) {
-		return func() error { // each query is the first words of a text, so it always has a match
+		return func() error { // the words of a query are the first words of a stored text, so it has a match
 			queries++
 			return db.Search(strings.Join(texts.pickWords(queries%count, queryWords), " "))
 		}, 1

@@ -10,8 +10,8 @@ import (
 const base58Alphabet = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 
 // encodedLen returns the number of characters that encode n bytes. Every encoding of n bytes is
-// padded to this length with leading zeros, so its length reveals n and nothing else. Different n
-// have different lengths, because a byte takes 1.37 characters.
+// padded to this length with leading zeros, so its length reveals n and nothing else. Each n has
+// its own length, because every additional byte needs more than one character (1.37 on average).
 func encodedLen(n int) int { return int(math.Ceil(float64(n) * 8 / math.Log2(58))) }
 
 // encodeBase58 encodes data as one base 58 number, padded to encodedLen with leading zeros.

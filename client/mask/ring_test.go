@@ -119,8 +119,9 @@ func TestMask_HidesOrder(t *testing.T) {
 		previous = text
 	}
 	// In a random order, the number of ascents has mean n/2 and variance n/12, and each character
-	// matches with probability 1/58. The test allows six standard deviations, and is deterministic
-	// because the key is fixed.
+	// matches with probability 1/58. Only the last 42 of the 44 characters are compared, because
+	// the leading digits are not uniformly distributed. The test allows six standard deviations,
+	// and is deterministic because the key is fixed.
 	if d := math.Abs(float64(ascents) - n/2); d > 6*math.Sqrt(n/12.0) {
 		t.Errorf("%d of %d neighbors ascend, want about half", ascents, n)
 	}

@@ -32,9 +32,10 @@ func Property(names ...string) Expression {
 	}}
 }
 
-// alias is the query's alias for the document. RQL treats a quoted string as a single name, rather
-// than as a path, only after an alias. The server strips the alias from any path that starts with
-// it, so it must be an unlikely field name.
+// alias is the name that a query gives its document if it uses Property. RQL normally splits a
+// quoted field name at its dots; only in a path that starts with the alias is each quoted part
+// taken literally. The server strips the alias from any path that starts with it, so it must be an
+// unlikely field name.
 const alias = "@document"
 
 // rejectIDField fails the query if path is "id()". Indexes store the document ID under that name,

@@ -40,6 +40,7 @@ func (e *engine) Check() (int64, error) {
 	return int64(e.env.Stats().UsedPages) * pageBytes, err
 }
 
+// pageBytes is the size of a page of the storage engine.
 const pageBytes = 8192
 
 // Recover fills an environment without flushing to its data file, copies its files as a power cut

@@ -94,10 +94,13 @@ func (e *engine) Commit(rows []workload.Row) error {
 	return e.env.Update(func(tx *storage.WriteTx) error { return e.put(tx, rows) })
 }
 
-// CommitPipelined keeps taking rows while the previous commit is being written, since this commit
-// could not be written yet anyway. Once the previous commit is done, it continues only until it has
-// rowsMin rows and at least half of the waiting puts, or until the queue is empty. Package database
-// uses the same policy.
+// CommitPipelined writes queued puts in one transaction, starts its commit, and returns a function
+// that waits for the commit.
+//
+// It keeps taking rows while the previous commit is being written, since this commit could not be
+// written yet anyway. Once the previous commit is done, it continues only until it has rowsMin rows
+// and at least half of the waiting puts, or until the queue is empty. Package database uses the
+// same policy.
 func (e *engine) CommitPipelined(puts workload.PutQueue) (wait func() error, err error) {
 	const takeCount, rowsMin = 16, 32
 	tx, err := e.env.Write()

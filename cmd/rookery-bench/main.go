@@ -5,6 +5,8 @@
 //	rookery-bench http   [same flags] (-url http://host:port | -bin path/to/rookery)
 //	rookery-bench text   [same flags]
 //	rookery-bench tls    [same flags]
+//	rookery-bench cluster [same flags]
+//	rookery-bench catch-up [same flags]
 //	rookery-bench subscriptions [same flags]
 //	rookery-bench backups [same flags]
 //	rookery-bench etl    [same flags]
@@ -15,8 +17,8 @@
 // each rate remains at the end.
 //
 // The workloads are defined in package bench/workload. The command bench/peers runs them on other
-// engines and servers, and "make bench-peers" runs all subjects in turn. Results go to standard
-// output, and everything else to standard error.
+// engines and servers, and "make bench-peers" measures Rookery and those peers in turn. Results go
+// to standard output, and everything else to standard error.
 package main
 
 import (

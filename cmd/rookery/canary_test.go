@@ -108,6 +108,7 @@ func (s *securedFixture) run(stdin, want string, args ...string) {
 	s.assertNoCanary(fmt.Sprint("the output of ", args[:2]), out.Bytes())
 }
 
+// noError is the text that securedFixture.run appends to the output of a command that succeeds.
 const noError = "error: <nil>"
 
 // request sends a request, and searches the response and the error message for the canary.
@@ -115,7 +116,7 @@ func (s *securedFixture) request(ctx context.Context, wantSuccess bool, method, 
 	s.t.Helper()
 	response, err := cli.Call(ctx, method, s.URL+path, body)
 	if (err == nil) != wantSuccess {
-		s.t.Errorf("%s %s: error = %v, want the opposite outcome", method, path, err)
+		s.t.Errorf("%s %s: error = %v, but the request was expected to do the opposite (fail or succeed)", method, path, err)
 	}
 	s.assertNoCanary("the response to "+method+" "+path, response)
 	s.assertNoCanary("the error of "+method+" "+path, fmt.Append(nil, err))

@@ -70,7 +70,8 @@ func TestOperation_CancelsAndKills(t *testing.T) {
 	expect := program.ExpectAt(t, url)
 	expect(0, "saved", "index put", clitest.TempFile(t, "map('Herons', h => ({ Name: h.Name }))"), "--name", "Names")
 	expect(0, "paused", "index pause", "Names")
-	// From here on, everything that needs the paused index blocks.
+	// This patch leaves the paused index stale, so every later command that waits for the index
+	// blocks.
 	expect(0, "patched", "document patch", "herons/1", "this.Name = 'Elm'")
 
 	_, id := program.RunCombined(t, "", "document", "delete-by-query", url, "from index Names", "--yes", "--no-wait")

@@ -64,7 +64,8 @@ func validateInvocation(args []string) (*cobra.Command, error) {
 
 // This test only validates the examples. TestExamples_AllHelpExamplesSucceed in test/e2e runs them.
 func TestExamples_AreValidInvocations(t *testing.T) {
-	// This map avoids checking a line twice: groups share example lines with their subcommands.
+	// commandsByLine maps each example line to the commands that it invokes. It avoids checking a
+	// line twice, since groups share example lines with their subcommands.
 	commandsByLine := map[string][]string{}
 	for _, cmd := range allCommands(newRootCommand()) {
 		hasExample := cli.IsGroup(cmd) && cmd.Example != ""

@@ -5,8 +5,9 @@ import (
 	"runtime"
 )
 
-// extraProcs is the number of goroutines that can block in a synchronous write without delaying
-// other goroutines. Usually there is one such goroutine for each database that is committing.
+// extraProcs is the number of Ps (scheduler slots) added to GOMAXPROCS, and so the number of
+// goroutines that can block in a synchronous write without delaying other goroutines. Usually there
+// is one such goroutine for each database that is committing.
 const extraProcs = 4
 
 // raiseGOMAXPROCS raises GOMAXPROCS by extraProcs, unless the operator has set the environment

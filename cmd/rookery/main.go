@@ -27,7 +27,7 @@ func main() {
 }
 
 // defaultToServe prepends "serve" to args if they start with a setting instead of a command. The
-// test drivers of the clients start the binary with settings only.
+// test drivers of the official RavenDB clients start the binary with settings only.
 func defaultToServe(args []string) []string {
 	if len(args) == 0 || !strings.HasPrefix(args[0], "-") {
 		return args

@@ -88,7 +88,7 @@ func serve(cmd *cobra.Command, args []string) error {
 	return n.Stop()
 }
 
-// expandShortFlags rewrites the flags "--secure", "--join URL" and "--token TOKEN" as the
+// expandFlagAliases rewrites the flags "--secure", "--join URL" and "--token TOKEN" as the
 // equivalent settings.
 func expandShortFlags(args []string) []string {
 	settings := map[string]string{"--join": "--Cluster.Join=", "--token": launch.TokenSetting}

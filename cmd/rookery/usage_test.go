@@ -43,7 +43,8 @@ func TestUsage_SuggestsCorrections(t *testing.T) {
 		t.Helper()
 		program.Expect(t, cli.ExitUsage, text, args...)
 	}
-	// Released versions exit with 1 here.
+	// An unknown top-level command is the exception: it exits with 1, as it does in released
+	// versions.
 	program.Expect(t, cli.ExitFailure, `did you mean "database"?`, "databse", "list", "-o", "json")
 	wantUsageError(`did you mean "delete"?`, "database", "drop")
 	wantUsageError("needs a command before the URL", "logs", "127.0.0.1:1")

@@ -16,7 +16,7 @@ type Payment struct {
 	Home     string // the customer's home country
 	At       time.Time
 
-	Stolen bool `json:"-"` // ground truth for tests; not stored in the database
+	Stolen bool `json:"-"` // whether the payment is fraudulent; for tests only, and not stored in the database
 }
 
 // countries lists where payments are made. The first four are home countries.

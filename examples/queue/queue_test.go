@@ -29,7 +29,9 @@ var errKilled = errors.New("killed")
 // server receives the save or before the worker receives the response.
 type killingTransport struct {
 	next      http.RoundTripper
-	savesLeft int // until the kill
+	savesLeft int // saves until the kill
+	// afterSave makes the kill happen after the server has applied the save, instead of before the
+	// request is sent.
 	afterSave bool
 	// killedOn holds the payments on which a worker has been killed. A payment causes at most one
 	// kill, because repeated failures would make it a dead letter.
@@ -257,6 +259,7 @@ func TestQueue_KeepsTheOrderAcrossARetry(t *testing.T) {
 	})
 }
 
+// runWorker runs one worker for the duration d.
 func runWorker(t *testing.T, q queue.Queue, d time.Duration) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), d)

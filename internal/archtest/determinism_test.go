@@ -41,8 +41,8 @@ var seededRandNames = []string{
 // determinismViolations returns a message for each place where a deterministic package directly
 // uses the operating system, the network, the clock, global randomness or a forbidden module.
 //
-// Background flushes and syncs are driven by time, so the storage packages may create timers. They
-// may not use the clock in any other way.
+// Background flushes and syncs are driven by time, so the storage packages, except for
+// storage/table, may create timers. They may not use the clock in any other way.
 func determinismViolations(files []sourceFile) []string {
 	var violations []string
 	for _, f := range files {
@@ -156,7 +156,7 @@ func TestStorage_DetectsDeterminismViolations(t *testing.T) {
 	// Using a function as a value counts like calling it.
 	wantViolations("internal/documents/docstore/d.go", "package docstore\nimport \"time\"\nvar now = time.Now\n",
 		"internal/documents/docstore/d.go:3: time.Now: take the time from the clock in Options")
-	// Only the background loops of storage may create timers.
+	// The storage packages may create timers for their background loops, except for storage/table.
 	wantViolations("internal/storage/loop.go", "package storage\nimport \"time\"\nvar t = time.NewTimer(time.Second)\n")
 	wantViolations("internal/storage/table/loop.go", "package table\nimport \"time\"\nvar t = time.NewTimer(time.Second)\n",
 		"internal/storage/table/loop.go:3: time.NewTimer: take the time from the clock in Options")

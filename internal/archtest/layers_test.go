@@ -147,8 +147,8 @@ func transitiveImports(imports map[string][]string, from string) map[string][]st
 	return chains
 }
 
-// allows reports whether package from may import package to. Test files may import more; see
-// allowsTest.
+// allows reports whether package from may import package to. If fromTestFile is set, the import is
+// in a test file, which may import more; see allowsTest.
 func (r importRules) allows(from, to string, test bool) bool {
 	if slices.Contains(alwaysAllowed, to) || from == to || test && allowsTest(from, to) {
 		return true
@@ -307,7 +307,8 @@ func TestLayers_DetectsViolations(t *testing.T) {
 		"internal/server/api/a_test.go": "package api_test\nimport _ \"" + module + "/internal/dbtest\"",
 		"internal/dbtest/d.go":          "package dbtest\n" + importServerAPI,
 	}, "internal/server/api/a.go imports internal/dbtest: if that is right, add it to the line of internal/server/api in layers.txt")
-	// The same holds for in-memory file systems and a package's own subpackages.
+	// In-memory file systems and a package's own subpackages may also be imported only by tests,
+	// unless layers.txt lists them.
 	wantViolations("internal/server/api:\ninternal/server/api/part:\ninternal/base/vfs:\ninternal/base/vfs/memfs:", map[string]string{
 		"internal/server/api/a.go": "package api\nimport _ \"" + module + "/internal/base/vfs/memfs\"",
 		"internal/server/api/a_test.go": "package api_test\nimport (\n_ \"" + module +

@@ -36,7 +36,7 @@ func checkLog(env *storage.Env) error {
 	if err != nil {
 		return err
 	}
-	next, _ := store.FirstIndex() // These two never fail.
+	next, _ := store.FirstIndex() // FirstIndex and LastIndex never fail.
 	last, _ := store.LastIndex()
 	for next <= last {
 		entries, err := store.Entries(next, last+1, checkBatchBytes)

@@ -63,7 +63,7 @@ type Options struct {
 	OnApplied func(AppliedCommand)
 
 	NodeTag string // tag of a node that has no log yet (default A); afterwards the stored tag is used
-	NodeURL string // URL of such a node; may be empty until a SetNodeURL command
+	NodeURL string // URL of a node that has no log yet; may be empty until a SetNodeURL command
 
 	Encryption values.Encryption // seals the values of encrypted databases
 
@@ -104,7 +104,8 @@ type Cluster struct {
 	elections       electionTracker
 	machine         *stateMachine // owned by the Raft loop
 	log             *raft.Log     // owned by the Raft loop
-	// owned by the Raft loop; makes the loop stop running the current log and open the next one
+	// endEpoch makes the Raft loop stop running the current log and open the next one, when this
+	// node joins or leaves a cluster (see log_epoch.go). It is owned by the Raft loop.
 	endEpoch         context.CancelFunc
 	proposals        chan *raft.Proposal // to the Raft loop; if full, Propose blocks until its ctx ends
 	calls            chan func()         // functions for the Raft loop to run; see runOnLoop
@@ -462,7 +463,7 @@ func (c *Cluster) awaitResult(ctx context.Context, p Proposal, pp *pendingPropos
 // or else an *UncertainError.
 func abandonProposal(p Proposal, pp *pendingProposal, err error) (Result, error) {
 	if pp.claim() {
-		// withdrawn: the log will skip it
+		// The proposer has withdrawn the proposal, so the log will skip it.
 		return Result{}, &notQueuedError{fmt.Errorf("propose %s: %w", p.Command.Type(), err)}
 	}
 	select {
@@ -474,7 +475,8 @@ func abandonProposal(p Proposal, pp *pendingProposal, err error) (Result, error)
 }
 
 // withCommandType adds p's command type to an *UncertainError from the state machine, which does
-// not know the type. It matches only the state machine's own error, not one that a command wraps.
+// not know the type. It does not use errors.As, because an *UncertainError that is wrapped inside a
+// command's error must stay as it is.
 func withCommandType(r Result, p Proposal) Result {
 	if uncertain, ok := r.Err.(*UncertainError); ok { //nolint:errorlint // the machine's own, not one that a command wraps
 		r.Err = &UncertainError{Command: p.Command.Type(), Cause: uncertain.Cause}
@@ -537,7 +539,9 @@ func (c *Cluster) seal(ctx context.Context, p *Proposal) (*values.Sealer, error)
 		return nil, nil
 	}
 	db, err := c.State().Find(values.DatabaseName(cmd))
-	if err != nil && len(c.State().Nodes) > 1 { // this node may not know the database yet, and it may be encrypted
+	// This node may not have applied the creation of the database yet. Catch up with the leader to
+	// learn whether the database exists and is encrypted.
+	if err != nil && len(c.State().Nodes) > 1 {
 		if err := c.Barrier(ctx); err != nil {
 			return nil, err
 		}

@@ -323,8 +323,9 @@ func TestOpen_RefusesNewerSnapshots(t *testing.T) {
 	}
 }
 
-// After a power cut at any operation, every acknowledged command is present, the State is the last
-// published one or its successor, and the node becomes the leader again.
+// After a power cut at any operation, every acknowledged command is present, the State is the one
+// after the last acknowledged command or after the next command, and the node becomes the leader
+// again.
 func TestCluster_SurvivesPowerCuts(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	const commandCount = 8
@@ -334,8 +335,8 @@ func TestCluster_SurvivesPowerCuts(t *testing.T) {
 		}
 		return state.CreateDatabase{Name: fmt.Sprint("db", i)}
 	}
-	// runWorkload returns the database names after each acknowledged command. The last element must
-	// survive the power cut.
+	// runWorkload returns a list whose element i holds the database names after i acknowledged
+	// commands. It stops at the first error.
 	runWorkload := func(fs vfs.FS) []string {
 		acked := []string{""}
 		o := testOptions(fs)

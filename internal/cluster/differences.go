@@ -49,7 +49,8 @@ func (c *Cluster) Differences() (list []Difference) {
 		if len(counts) < 2 {
 			continue
 		}
-		// the first node wins a tie, so all nodes report the same one
+		// If several values are equally common, MaxFunc returns the first node, so every node
+		// reports the same differences.
 		common := slices.MaxFunc(nodes, func(a, b nodeSettings) int { return counts[a.settings[key]] - counts[b.settings[key]] })
 		for _, n := range nodes {
 			if value, ok := n.settings[key]; ok && value != common.settings[key] {

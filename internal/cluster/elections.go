@@ -96,12 +96,14 @@ func (c *Cluster) LeaderChanges(after uint64) []LeaderChange {
 // whose loop is blocked on the disk cannot learn that it has been replaced, so a timer makes the
 // node stop reporting itself as the leader.
 type electionTracker struct {
-	mu               sync.Mutex // guards the fields below, and serializes stores to Cluster.leadership
-	changes          []LeaderChange
-	seq              uint64
-	raftStatus       raft.Status // the last status that the Raft loop reported
-	stallTimer       *time.Timer // fires when a leader's loop is blocked; nil until this node first leads
-	stalledTicksLeft int         // ticks after a stall until raftStatus is trusted again
+	mu         sync.Mutex // guards the fields below, and serializes stores to Cluster.leadership
+	changes    []LeaderChange
+	seq        uint64
+	raftStatus raft.Status // the last status that the Raft loop reported
+	stallTimer *time.Timer // fires when a leader's loop is blocked; nil until this node first leads
+	// ticks left, after a stall, until raftStatus is published again; 0 if there was no recent
+	// stall
+	stalledTicksLeft int
 }
 
 // onLeadershipChange publishes a new Raft status. The Raft loop calls it.
@@ -111,7 +113,8 @@ func (c *Cluster) onLeadershipChange(status raft.Status) {
 	defer t.mu.Unlock()
 	if reported := c.leadership.Load(); reported.Leader == 0 && reported.Reason == raft.Stalled &&
 		(status.Reason == raft.NewerTerm || status.Reason == raft.NoMajority) {
-		// report the stall as the cause, because the Raft loop sees only its consequence
+		// This node has already reported that it stalled. The Raft loop sees only the consequence,
+		// a newer term or a lost majority, so keep the stall as the reason.
 		status.Reason = raft.Stalled
 	}
 	t.raftStatus, t.stalledTicksLeft = status, 0
@@ -149,8 +152,8 @@ func (c *Cluster) resetStallTimerLocked() {
 	}
 }
 
-// onStall runs when the stall timer fires. It reports a leader whose loop is blocked as a follower,
-// unless it is the only voter.
+// onStall runs when the stall timer fires, which means that the Raft loop is blocked. If this node
+// is the leader and not the only voter, onStall publishes it as a follower that knows of no leader.
 func (c *Cluster) onStall() {
 	t := &c.elections
 	t.mu.Lock()

@@ -55,7 +55,10 @@ func (c *Cluster) Excluded() error {
 }
 
 // decisiveRefusal returns the refusal that excludes the node with the Raft ID self, if there is
-// one.
+// one. Refusals that were recorded under another Raft ID, or before the latest recovery, no longer
+// count. A notice of removal counts from any node, other refusals with proof count from any node
+// that is still in the cluster, and refusals without proof count only from a majority of the
+// voters.
 func decisiveRefusal(refusals *raftstore.Refusals, st *state.State, self uint64) (raftstore.Refusal, bool) {
 	if refusals.RaftID != self || refusals.Recoveries != len(st.Recoveries) {
 		return raftstore.Refusal{}, false
@@ -89,7 +92,8 @@ type refusalTracker struct {
 
 // load starts with the refusals that were stored before the last shutdown.
 func (t *refusalTracker) load(stored raftstore.Refusals) {
-	// the node now runs a different build, so refusals of an outdated build no longer apply
+	// The node now runs a different build, so refusals that called its build outdated no longer
+	// apply.
 	if stored.NewestVersion != state.NewestVersion {
 		stored.Peers = slices.DeleteFunc(stored.Peers, func(r raftstore.Refusal) bool {
 			return r.Cause == raftstore.RefusedOutdated
@@ -108,7 +112,7 @@ func (c *Cluster) recordHandshake(self, peer uint64, refused *transport.RefusedE
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if self != c.RaftID() {
-		return // the response is for an earlier membership
+		return // the handshake used a Raft ID that this node no longer has
 	}
 	before := t.current.Load()
 	next := raftstore.Refusals{RaftID: self, Recoveries: len(c.State().Recoveries), NewestVersion: state.NewestVersion}
@@ -120,7 +124,9 @@ func (c *Cluster) recordHandshake(self, peer uint64, refused *transport.RefusedE
 	case i >= 0 && next.Peers[i].Cause == raftstore.RefusedRemoved:
 		return // a removed Raft ID never becomes a member again
 	case i >= 0 && next.Peers[i].Cause == raftstore.RefusedCopy && refused == nil && c.Failed() != nil:
-		return // a copy has stopped its Raft loop, and applies no entries until it restarts
+		// This node has stopped its Raft loop because it is a copy. It applies no entries until it
+		// restarts, so it stays excluded even if the peer now admits it.
+		return
 	case refused == nil:
 		delete(t.refusingSince, peer)
 		if i < 0 {
@@ -190,7 +196,8 @@ func removedRefusal(tag string) *transport.RefusedError {
 }
 
 // saveRefusals stores the refusals whenever they change, so that an excluded node is still excluded
-// after a restart, and logs when the exclusion begins and ends. It returns when ctx ends.
+// after a restart, and logs when the exclusion begins and ends. saved holds the refusals that are
+// already stored. saveRefusals returns when ctx ends.
 func (c *Cluster) saveRefusals(ctx context.Context, saved *raftstore.Refusals) {
 	wasExcluded := false
 	for {

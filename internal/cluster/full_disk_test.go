@@ -45,7 +45,8 @@ func TestPropose_CommandRejectedOnFullDiskNeverApplies(t *testing.T) {
 		return err
 	}
 	created := 1
-	for size := 300_000; size > 30_000; size /= 2 { // until the preallocated space is used up
+	// create ever smaller databases until the preallocated space is used up
+	for size := 300_000; size > 30_000; size /= 2 {
 		for tryPropose(state.CreateDatabase{Name: fmt.Sprint("db", created), Record: []byte(`{"X":"` + randomLetters(random, size) + `"}`)}) == nil {
 			created++
 		}

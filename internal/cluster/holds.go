@@ -22,7 +22,8 @@ func (c *Cluster) HoldTransactions(databaseID string) (release func()) {
 
 // HoldsTransactions reports whether a hold currently forbids this node to confirm the transactions
 // of a database. The caller must read the index that it wants to confirm before calling
-// HoldsTransactions.
+// HoldsTransactions. A hold that is taken after the call then protects only transactions after that
+// index.
 func (c *Cluster) HoldsTransactions(databaseID string) bool {
 	c.holds.mu.Lock()
 	defer c.holds.mu.Unlock()

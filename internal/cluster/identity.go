@@ -50,7 +50,8 @@ func joiningState(id raftstore.Identity, url string) (*state.State, error) {
 }
 
 // bootstrapBatch returns the initial contents of the log for a new cluster whose only node is this
-// one. A raftID of 0 means the ID that is derived from the tag.
+// one. A raftID of 0 means the ID that is derived from the tag. If the tag is invalid, saving the
+// batch fails with the error of state.New.
 func (c *Cluster) bootstrapBatch(tag string, raftID uint64, url string) raftstore.Batch {
 	c.randMu.Lock()
 	defer c.randMu.Unlock()
@@ -60,7 +61,9 @@ func (c *Cluster) bootstrapBatch(tag string, raftID uint64, url string) raftstor
 		return raftstore.Batch{InTx: func(*storage.WriteTx) error { return err }}
 	}
 	if raftID != 0 {
-		initial.LastTag = tag // raises the snapshot's format version, since older servers would ignore the Raft ID
+		// Setting LastTag raises the snapshot's format version, so older servers refuse the
+		// snapshot instead of ignoring the Raft ID in it.
+		initial.LastTag = tag
 	}
 	return raftstore.Batch{
 		Identity: &id,

@@ -21,17 +21,18 @@ import (
 // not the votes and acknowledgments that the member has given since. Letting it take part would
 // break Raft's safety, so peers detect it by its incarnations.
 //
-// Each start of a node is an incarnation, with a sequence number and a random number, which are
-// stored next to the log. A node lists its latest random numbers in each handshake, and every peer
-// remembers the last incarnation that it saw. A later incarnation of the same node must list that
-// one. A copy cannot, because its history forked earlier and it has drawn different numbers since.
+// Each start of a node is an incarnation, with a sequence number (Identity.Starts) and a random
+// number (the last element of Identity.Runs), which are stored next to the log. A node lists its
+// latest random numbers in each handshake, and every peer remembers the last incarnation that it
+// saw. A later incarnation of the same node must list the one that the peer remembers. A copy
+// cannot, because its history forked earlier and it has drawn different numbers since.
 
 // startIncarnation records this start as a new incarnation, if the node can have peers. truncated
 // reports whether the end of the log was discarded.
 func (c *Cluster) startIncarnation(truncated bool) error {
 	id, hasIdentity := c.store.Identity()
-	// an existing endpoint means a later log epoch, which keeps the connections and therefore the
-	// incarnation
+	// If the endpoint exists already, this call starts a later log epoch of the same process. The
+	// connections stay open, so the incarnation must stay the same.
 	if c.options.Network == nil || !hasIdentity || c.endpoint != nil {
 		return nil
 	}
@@ -78,9 +79,9 @@ func (c *Cluster) checkIncarnation(from transport.Identity) error {
 	case ok && last == current:
 		return nil
 	case ok && !descendsFrom(from, last):
-		// From DurabilityVersion on, the copy has made its writes in an epoch of its own (ADR
-		// 0106), so it may hand them over. That is not allowed while the original is connected,
-		// because the two would share one replication position.
+		// From DurabilityVersion on, the copy has made its database writes in an epoch of its own
+		// (ADR 0106), so it may still replicate them to the other nodes. That is not allowed while
+		// the original is connected, because the two would share one replication position.
 		refused := copyRefusal(from)
 		refused.MayHandOver = c.State().ClusterVersion() >= state.DurabilityVersion && !c.endpoint.IsConnected(from.RaftID, last.Number)
 		return refused
@@ -107,9 +108,10 @@ func (c *Cluster) checkIncarnation(from transport.Identity) error {
 	})
 }
 
-// refuseOverlap refuses a node while an earlier incarnation of it is still connected. If the
-// overlap lasts, the old connection is not a leftover of a dead process, so the new node is refused
-// as a copy.
+// refuseOverlap refuses a node while an earlier incarnation of it is still connected. The old
+// connection may be a leftover of a dead process, so at first the refusal is temporary. If the
+// overlap outlasts the time in which such a connection would have been closed, both processes are
+// alive, and the later one is refused as a copy.
 func (c *Cluster) refuseOverlap(from transport.Identity, incarnation raftstore.Incarnation) error {
 	overlap := &c.incarnations.overlap
 	if overlap.incarnation != incarnation {

@@ -109,7 +109,8 @@ func TestCluster_DetectsLostLogTail(t *testing.T) {
 }
 
 // corruptJournal returns a copy of image whose log opens only if the end of its journal is
-// discarded.
+// discarded. It flips one bit at each tenth of the used part of the journals in turn, until Open
+// reports an invalid journal.
 func corruptJournal(t *testing.T, image *memfs.FS) *memfs.FS {
 	t.Helper()
 	for part := range 10 {
@@ -195,7 +196,8 @@ func TestCluster_ClosesConnectionsOfOlderIncarnations(t *testing.T) {
 	})
 }
 
-// A dial that hangs because the other node was partitioned is retried when that node makes contact.
+// A dial that hangs because the other node is partitioned is retried when that node makes contact
+// again.
 func TestDial_RetriesWhenTheNodeIsBack(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		first, last := tc.nodes[0], tc.nodes[2]

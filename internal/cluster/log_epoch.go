@@ -116,8 +116,8 @@ func (c *Cluster) replaceLog(b raftstore.Batch) error {
 	if err := c.store.Replace(b); err != nil {
 		return err
 	}
-	// the outcome of pending proposals is uncertain, because the cluster that this node is leaving
-	// may still commit them
+	// The outcome of pending proposals is uncertain, because the cluster that this node is leaving
+	// may still commit them.
 	c.machine.failAll(&UncertainError{Cause: &MovedError{}})
 	c.endEpoch()
 	return nil

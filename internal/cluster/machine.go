@@ -131,7 +131,8 @@ func (m *stateMachine) onAccepted(p *pendingProposal, term uint64, err error) {
 }
 
 // deliver passes a result to its proposer, if the proposal was made on this node since it started.
-// That is the first pending proposal, unless a new leader has superseded earlier ones.
+// The matching proposal is usually the first pending one. It is a later one if a new leader has
+// overwritten the entries of earlier proposals.
 func (m *stateMachine) deliver(applied ticketResult) {
 	i := slices.IndexFunc(m.pending, func(p *pendingProposal) bool { return p.ticket == applied.ticket })
 	if i < 0 {
@@ -153,7 +154,7 @@ func (m *stateMachine) failSuperseded(term uint64) {
 	})
 }
 
-// ticketResult is the result of the proposal with a ticket.
+// ticketResult pairs the result of a proposal with the proposal's ticket.
 type ticketResult struct {
 	ticket uint64
 	result Result

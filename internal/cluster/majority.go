@@ -32,8 +32,8 @@ func (c *Cluster) missingMajority() *NoMajorityError {
 }
 
 // withMajorityCheck returns a context that is canceled early, with a *NoMajorityError as its cause,
-// if majorityTimeout has passed and this node has neither a leader nor connections to a majority. If
-// ctx has no deadline, it is returned unchanged, so that background work keeps waiting.
+// if majorityTimeout has passed and this node has neither a leader nor connections to a majority.
+// If ctx has no deadline, it is returned unchanged, so that background work keeps waiting.
 func (c *Cluster) withMajorityCheck(ctx context.Context) (_ context.Context, stop func()) {
 	if _, bounded := ctx.Deadline(); !bounded || c.endpoint == nil || c.IsAlone() {
 		return ctx, func() {}

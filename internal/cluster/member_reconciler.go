@@ -11,8 +11,10 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// reconcileMembers maintains the membership until ctx ends. The leader adopts and promotes new
-// nodes. A node that has no leader, or is missing from the State, tries to contact the other nodes.
+// reconcileMembers maintains the membership until ctx ends. The leader adopts new nodes, which
+// means that it instructs them to join (see Cluster.adopt), and promotes them to voters. A node
+// that has no leader, or is missing from the State, tries to contact the other nodes. A node that
+// has always been alone has nothing to do.
 func (c *Cluster) reconcileMembers(ctx context.Context) {
 	ticker := time.NewTicker(reconcileInterval)
 	defer ticker.Stop()
@@ -111,8 +113,10 @@ func (r *memberReconciler) reconcileAsLeader(ctx context.Context) {
 }
 
 // removeIfRefusing removes a node that was added but refuses to join, because it has gained
-// databases or other members in the meantime. If two nodes have added each other, the node with the
-// lower instance ID waits for the other node to give up.
+// databases or other members in the meantime. cause is the error of the attempt to adopt it.
+//
+// If two nodes have added each other, each refuses the other. To break the tie, only the node with
+// the higher instance ID removes its peer. It is then alone again, and the other node can adopt it.
 func (r *memberReconciler) removeIfRefusing(ctx context.Context, n state.Node, cause error) {
 	c := r.c
 	refused, ok := errors.AsType[*RemoteError](cause)
@@ -129,8 +133,9 @@ func (r *memberReconciler) removeIfRefusing(ctx context.Context, n state.Node, c
 	}
 }
 
-// IsForming reports whether this node is the first node of a cluster whose other nodes have not
-// arrived yet. Until they do, it may still join another cluster.
+// IsForming reports whether this node is the only voter of a cluster whose other nodes have been
+// added but not promoted yet. Until one of them is promoted, this node may still remove them and
+// join another cluster.
 func (c *Cluster) IsForming() bool {
 	st := c.State()
 	self, _ := st.Node(c.Tag())
@@ -148,8 +153,8 @@ func (r *memberReconciler) findPeers(ctx context.Context) {
 			continue
 		}
 		err := r.withShortTimeout(ctx, func(ctx context.Context) error { return c.endpoint.Handshake(ctx, n.ID()) })
-		// Only a refusal by the peer counts. The handshake also fails if this node refuses a
-		// removed peer.
+		// Leave only if the peer has refused this node, in which case By is set. The handshake
+		// fails with the same type of error if this node refuses a peer that was removed.
 		if refused, ok := errors.AsType[*transport.RefusedError](err); ok && refused.Removed && refused.By != "" {
 			leave := func() error {
 				if c.identity.Load().RaftID != selfID {

@@ -159,7 +159,9 @@ func (c *Cluster) changeExistingMember(ctx context.Context, p Proposal, change n
 		if err := quorum.wait(ctx); err != nil {
 			return MemberResult{}, err
 		}
-		if err := c.HandOver(ctx); err != nil { // a leader does not remove itself; the next leader does that
+		// A leader does not remove itself. The *raft.NoLeaderError below makes the caller send the
+		// request to the next leader.
+		if err := c.HandOver(ctx); err != nil {
 			return MemberResult{}, err
 		}
 		return MemberResult{}, &raft.NoLeaderError{}
@@ -178,7 +180,8 @@ func (c *Cluster) changeExistingMember(ctx context.Context, p Proposal, change n
 
 // awaitFollower waits briefly for node to acknowledge some of this leader's log, and rejects the
 // promotion if it does not. Such a node may never have learned that it was added, and the
-// reconciler does not adopt voters. The cluster would count on a vote that never comes.
+// reconciler repeats the adoption only for nodes that are not voters. After a promotion, the
+// cluster would count on a vote that never comes.
 func (c *Cluster) awaitFollower(ctx context.Context, node state.Node) error {
 	ticker := time.NewTicker(reconcileInterval)
 	defer ticker.Stop()
@@ -259,11 +262,13 @@ func (c *Cluster) addNode(ctx context.Context, proposal Proposal, newNode NewNod
 		return MemberResult{}, err
 	}
 	st := c.State()
-	// match by Raft ID, because the State has no instance ID for the first node
+	// The node may be a member already. Match it by Raft ID, because the State has no instance ID
+	// for the cluster's first node.
 	if node, ok := st.NodeByID(peer.RaftID); ok && peer.ClusterID == st.ClusterID {
 		return MemberResult{Index: st.Index, Tag: node.Tag}, nil
 	}
-	// a new cluster starts at the highest version that both nodes support
+	// If this node is still alone, first raise the cluster to the highest version that both nodes
+	// support.
 	if err := c.raiseIfAlone(ctx, newNodeBuild(peer).SupportedVersion()); err != nil {
 		return MemberResult{}, err
 	}
@@ -288,8 +293,8 @@ func (c *Cluster) addNode(ctx context.Context, proposal Proposal, newNode NewNod
 		return MemberResult{}, err
 	}
 	tag := result.Outcomes[0].Name
-	// Check again: the cluster version may have been raised just before the commit. The node is not
-	// adopted yet, so it can simply be removed.
+	// Check again: the cluster version may have been raised just before AddNode was committed. The
+	// node is not adopted yet, so it can simply be removed.
 	if refused := c.checkJoiningNodeVersion(peer, newNode.Address); refused != nil {
 		_, err := c.proposeChange(ctx, Proposal{Command: state.RemoveNode{Tag: tag}}, raft.Remove, raftID)
 		return MemberResult{}, errors.Join(refused, err)
@@ -298,8 +303,9 @@ func (c *Cluster) addNode(ctx context.Context, proposal Proposal, newNode NewNod
 	return MemberResult{Index: result.Index, Tag: tag}, c.adoptWithRetry(ctx, node)
 }
 
-// adoptAgain is addNode for a node that was added earlier but not adopted. It may have restarted at
-// another address, which it cannot announce before it knows its cluster.
+// adoptAgain is addNode for a node that was added earlier but not adopted. The node may have
+// restarted at another address, which it cannot announce before it knows its cluster, so adoptAgain
+// first updates the address in the State.
 func (c *Cluster) adoptAgain(ctx context.Context, tag, url, address string) (MemberResult, error) {
 	if node, _ := c.State().Node(tag); node.URL != url || node.Address != address {
 		if _, err := c.SetAddress(ctx, "", tag, url, address); err != nil {

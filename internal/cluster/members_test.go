@@ -17,7 +17,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// changeMembers calls ChangeMembers on n with the timeout of an operator's request.
+// changeMembers calls ChangeMembers on n with the timeout of an operator's request. The extra 7 ms
+// keep the deadline from coinciding with a tick or another timer in virtual time.
 func (tc *testCluster) changeMembers(n *node, change cluster.MemberChange) error {
 	ctx, cancel := context.WithTimeout(tc.t.Context(), 15*time.Second+7*time.Millisecond)
 	defer cancel()
@@ -130,7 +131,8 @@ func TestChangeMembers_KeepsTheLastVoter(t *testing.T) {
 // timeout.
 func TestHandOver_ElectsSuccessorWithoutTimeout(t *testing.T) {
 	tiertest.MediumUnderRace(t)
-	// some phases fall right after a quorum check, when no follower counts as active
+	// Start the transfer after each number of ticks up to two election timeouts. Some of those
+	// times fall right after Raft's periodic quorum check, when no follower counts as active.
 	for phase := range time.Duration(20) {
 		runThreeNodes(t, func(tc *testCluster) {
 			t := tc.t

@@ -30,6 +30,7 @@ type testCluster struct {
 	nodes   []*node
 }
 
+// node is one node of a testCluster. It outlives restarts; each start sets a new Cluster.
 type node struct {
 	*cluster.Cluster
 	address              string
@@ -38,7 +39,8 @@ type node struct {
 	disk                 *memfs.FS
 	ticks                *time.Ticker
 	port                 clustertest.Port
-	served               chan struct{}
+	// served is closed when the node's Raft loop has exited and its port has been closed.
+	served chan struct{}
 }
 
 // tick is the Raft tick interval. Ten ticks without a message from the leader start an election.
@@ -168,7 +170,8 @@ func TestCluster_SurvivesLossOfLeader(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		t := tc.t
 		nextIdentity := values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}
-		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"}) // works whether or not this node is the leader
+		// works whether or not this node is the leader
+		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
 		tc.mustPropose(tc.nodes[1], nextIdentity)
 		tc.wantConverged()
 

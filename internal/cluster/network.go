@@ -283,7 +283,7 @@ func (c *Cluster) Peers(ctx context.Context) (list []Peer) {
 // none.
 func (c *Cluster) NodeAddress() string { return *c.address.Load() }
 
-// StepDown hands leadership to another voter, if this node is the leader.
+// StepDown is the same as HandOver.
 func (c *Cluster) StepDown(ctx context.Context) error { return c.HandOver(ctx) }
 
 // Campaign starts an election.

@@ -33,9 +33,10 @@ type Proposal struct {
 const (
 	plainVersion  = 1
 	sealedVersion = 2
-	// commandVersion is the highest version. A RaiseVersion to cluster version 3 or later uses that
-	// number as its format version, so that an older build stops at the entry. Otherwise that build
-	// would reject the command, and continue with a diverged State.
+	// commandVersion is the highest format version that this build reads. The entry of a
+	// RaiseVersion to cluster version 3 or later has the new cluster version as its format version,
+	// so that an older build stops at the entry. Otherwise that build would reject the command, and
+	// continue with a diverged State.
 	commandVersion = 6
 )
 
@@ -76,8 +77,9 @@ func AppendProposal(dst []byte, p Proposal) ([]byte, error) {
 // DecodeProposal decodes the output of AppendProposal. Errors: *state.DecodeError,
 // *state.NewerVersionError.
 func DecodeProposal(data []byte) (Proposal, error) {
-	// Every node decodes every entry. AppendProposal writes the type first, so one pass usually
-	// suffices; any other layout takes the slow path below.
+	// Every node decodes every entry, so avoid parsing it twice. AppendProposal writes the type
+	// first, so the type name can be cut from the start of data. If that guess turns out wrong, the
+	// header is decoded separately below.
 	name, _, _ := bytes.Cut(bytes.TrimPrefix(data, []byte(`{"Type":"`)), []byte(`"`))
 	header, cmd, err := decodeAs(string(name), data)
 	if err != nil || header.Type != string(name) {

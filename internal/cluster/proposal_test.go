@@ -46,7 +46,8 @@ var fullOngoingTask = state.OngoingTask{
 	History: []state.PastDefinition{{Etag: 7, At: noon, Name: "d", ConnectionString: "dw", Definition: json.RawMessage(`{}`)}},
 }
 
-// allCommands has an example of each command, with its fields set to nonzero values.
+// exampleCommands has examples of many commands, with most fields set to nonzero values.
+// TestProposal_EncodingIsStable refers to one of them by its index.
 var allCommands = []state.Command{
 	state.CreateDatabase{
 		Name: "a", Record: json.RawMessage(`{"x":"<"}`), ReplicationFactor: 1, Encrypted: true, DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3,

@@ -51,7 +51,9 @@ func (c *Cluster) CheckRemoval(ctx context.Context, tag string) error {
 	}
 	_, err := c.ChangeMembers(ctx, MemberChange{CheckRemoval: tag})
 	if fault.Of(err) == fault.NotFound {
-		return nil // a leader of an older build reads the request as the removal of a node without a tag
+		// A leader with an older build does not know the CheckRemoval field. It reads the request
+		// as the removal of a node with an empty tag, which it does not find.
+		return nil
 	}
 	return err
 }
@@ -72,7 +74,8 @@ func (c *Cluster) newQuorumCheck(kind raft.ChangeType, tag string) *quorumCheck 
 	return &quorumCheck{c: c, kind: kind, tag: tag, initialCounts: c.contacts.counts()}
 }
 
-// check returns an *UnsafeChangeError unless enough nodes have responded so far.
+// check returns an *UnsafeChangeError unless a majority of the future voters has responded since
+// the check began. A node that is being promoted must have responded itself.
 func (q *quorumCheck) check() error {
 	if q == nil {
 		return nil
@@ -108,7 +111,8 @@ func (q *quorumCheck) check() error {
 }
 
 // wait returns nil as soon as check does, which takes one heartbeat in a healthy cluster. It
-// returns the error of check if the nodes have not responded within several election timeouts.
+// returns the error of check if the nodes have not responded within several election timeouts, or
+// before ctx ends. It returns a *raft.NoLeaderError if this node loses leadership.
 func (q *quorumCheck) wait(ctx context.Context) error {
 	if q.check() == nil {
 		return nil

@@ -58,7 +58,9 @@ func TestChangeMembers_KeepsAReachableMajority(t *testing.T) {
 	})
 }
 
-// With four of five voters up, one demotion is safe, and so is a second one; a third is not.
+// Four of five voters are up, and three of those four are demoted concurrently. Each demotion is
+// safe alone, and so are any two. All three would leave two voters of which one is down, so one
+// demotion must be refused.
 func TestChangeMembers_ChecksConcurrentChangesSerially(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		t := tc.t

@@ -25,7 +25,9 @@ type Recovery struct {
 	Unconfirmed uint64       // entries at the end of the log that are not known to be committed; they are kept
 	Lost        []state.Node // the other nodes
 	Gone        []string     // databases without a replica on this node
-	Shared      []string     // databases that also had replicas on lost nodes, and may lack their documents
+	// databases that also had replicas on lost nodes, and may lack documents that only those
+	// replicas had
+	Shared []string
 }
 
 // Recover makes the node whose log is in options.Dir the only node of its cluster, in one

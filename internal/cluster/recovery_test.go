@@ -103,7 +103,9 @@ func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 	})
 }
 
-// A power cut during a recovery leaves the node either unchanged or fully recovered.
+// A power cut during a recovery leaves the node either unchanged or fully recovered. A dry run
+// after the power cut shows which: it returns the original plan for an unchanged node, and a
+// *RecoveryError for a recovered node, which has no peers left.
 func TestRecover_IsAtomic(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	runThreeNodes(t, func(tc *testCluster) {

@@ -216,8 +216,9 @@ func TestSealed_AcceptsLongestNames(t *testing.T) {
 	}
 }
 
-// A sealed value opens only in its own role and under its own name, so an attacker who can write
-// the log's files cannot swap values.
+// A sealed value can be opened only under the key that it was sealed for, and a sealed document
+// cannot be opened as a compare-exchange value. An attacker who can write the log's files therefore
+// cannot swap values.
 func TestSealed_ValueIsBoundToItsKey(t *testing.T) {
 	c := openWithEncryptedDatabase(t, memfs.New())
 	d := mustDatabase(t, c, "db")

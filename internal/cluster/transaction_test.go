@@ -155,11 +155,11 @@ func TestTransaction_IsPurgedWhenConfirmed(t *testing.T) {
 	confirm(d.ID, "B", last, 5)
 	confirm(d.ID, "A", last-2, 2)
 	if oldest, err := c.DatabasesWithTransactions(); err != nil || len(oldest) != 1 || oldest[d.ID] != last-1 {
-		t.Errorf("DatabasesWithTransactions() = %v, %v, want the oldest unconfirmed index, or nothing once all are confirmed", oldest, err)
+		t.Errorf("DatabasesWithTransactions() = %v, %v, want the oldest unconfirmed index of the database, or an empty map if all its transactions are confirmed", oldest, err)
 	}
 	confirm(d.ID, "A", last, 0)
 	if oldest, err := c.DatabasesWithTransactions(); err != nil || len(oldest) != 0 {
-		t.Errorf("DatabasesWithTransactions() = %v, %v, want the oldest unconfirmed index, or nothing once all are confirmed", oldest, err)
+		t.Errorf("DatabasesWithTransactions() = %v, %v, want the oldest unconfirmed index of the database, or an empty map if all its transactions are confirmed", oldest, err)
 	}
 }
 

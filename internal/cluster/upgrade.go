@@ -18,7 +18,7 @@ type Upgrade struct {
 	Text           string // a summary for the operator
 	Nodes          []NodeBuild
 
-	commonVersion int // the highest version that all nodes can switch to
+	commonVersion int // the highest version that all nodes can switch to; 0 if a node was not reached
 }
 
 // UpgradeState indicates what an operator has to do about an upgrade.

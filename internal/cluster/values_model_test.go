@@ -184,7 +184,10 @@ func TestValues_MatchMaps(t *testing.T) {
 				}
 				r := submit(id, cmd)
 				if _, repeated := m.results[id]; repeated && id != "" {
-					return // the ID may belong to another command; the model only checks that nothing changed
+					// A repeated request ID has no effect, even if it first came with another
+					// command. The model stays as it is, and the invariant check verifies that the
+					// store does too.
+					return
 				}
 				if got, want := resultText(r), m.apply(cmd, r.Index, clock()); got != want {
 					t.Fatalf("%+v: got %s, want %s", cmd, got, want)

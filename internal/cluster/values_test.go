@@ -109,7 +109,7 @@ func TestCompareExchange_PutAndDeleteNeedTheIndex(t *testing.T) {
 	}
 	wantOutcome(remove(first.Index), false, second.Index, `{"Object":2}`)
 	if got := formatValues(t, c, "db"); got != fmt.Sprintf("Emails/A %d {\"Object\":2}\n", second.Index) {
-		t.Errorf("values = %s, want them unchanged by the rejected or retried commands", got)
+		t.Errorf("values = %s, want no effect from commands that were rejected or were retries", got)
 	}
 	wantOutcome(remove(second.Index), true, c.State().Index, `{"Object":2}`)
 	wantOutcome(remove(second.Index), false, c.State().Index, "")
@@ -262,7 +262,7 @@ func TestValues_RetriedRequestAppliesOnce(t *testing.T) {
 		deleteResult.Exchange.Value = nil // the deleted value is not stored with the result
 		wantSameResult("delete", remove, deleteResult)
 		if got := formatValues(t, c, "db"); got != "users| 1\n" {
-			t.Errorf("values = %s, want them unchanged by the rejected or retried commands", got)
+			t.Errorf("values = %s, want no effect from commands that were rejected or were retries", got)
 		}
 	}
 }

@@ -13,6 +13,9 @@ import (
 // checkVersion rejects a command that needs a higher cluster version, since nodes with older builds
 // would stop at it. A single-node cluster has no other nodes to wait for, so it raises the version
 // instead. It raises it only as far as needed, to keep a downgrade possible.
+//
+// For a command that starts replication, a single-node cluster also moves to
+// state.DurabilityVersion if its settings allow that. The command does not require that version.
 func (c *Cluster) checkVersion(ctx context.Context, cmd state.Command) error {
 	if state.StartsReplication(cmd) {
 		if err := c.PreferVersion(ctx, state.DurabilityVersion); err != nil {

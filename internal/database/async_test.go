@@ -93,11 +93,13 @@ func TestDo_FailedWriteFailsNextBatch(t *testing.T) {
 			must(t, err)
 			must(t, db.Do(t.Context(), newPut("a", `{"v":0}`)))
 			conflict := newPut("a", `{}`)
-			// matches before the first command, and again after it fails
+			// This precondition holds in the durable state, but not after the first command. The
+			// put is therefore rejected on the basis of a state that never becomes durable.
 			conflict.In.Expected = docstore.At(changeVectorAt(1))
 			others := []database.Command{
 				newPut("b", `{}`), conflict, &database.Delete{ID: "a"},
-				&writeThenFail{id: "c", fail: func() error { return errors.New("injected command failure") }}, // forces a rollback
+				// forces a rollback
+				&writeThenFail{id: "c", fail: func() error { return errors.New("injected command failure") }},
 			}
 			release := runPipelined(t, db, disk, newPut("a", `{"v":1}`), others...)
 			for i, err := range release(cause) {
@@ -134,7 +136,7 @@ func TestDo_FullDiskFailsNextBatch(t *testing.T) {
 	gate := disk.BlockNext(func(op errorfs.Op) bool { return op.HasKind(errorfs.Allocate, errorfs.Rename) })
 	var first, second, third error
 	var wg sync.WaitGroup
-	// needs a new journal
+	// This document is too large for the current journal, so its commit has to create a new one.
 	wg.Go(func() { first = db.Do(context.Background(), newPut("a", `{"s":"`+randomText(60_000)+`"}`)) })
 	<-gate.Reached
 	ran := make(chan struct{}, 1)

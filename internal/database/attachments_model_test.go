@@ -241,7 +241,7 @@ func (m *attachmentMachine) wantDocument(t *rapid.T, tx *storage.ReadTx, id stri
 	doc, ok, err := m.db.Store().Get(tx, id)
 	mustRapid(t, err)
 	if ok != modelDoc.exists {
-		t.Fatalf("document %s exists = %v, want the opposite", id, ok)
+		t.Fatalf("document %s: exists = %v, but the model says the opposite", id, ok)
 	}
 	current := modelDocument{attachments: modelDoc.attachments}
 	current.addRevision()
@@ -298,6 +298,7 @@ func (m *attachmentMachine) wantNothingLeft(t *rapid.T) {
 	}))
 }
 
+// The put action is listed three times, so that it is drawn more often than the others.
 func TestAttachments_MatchModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {

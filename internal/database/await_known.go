@@ -15,7 +15,8 @@ import (
 // attempt.
 func (db *DB) BatchPosition(b *Batch) changevector.Entry {
 	if b.Idempotency != nil {
-		v, _ := changevector.Parse(b.Idempotency.Out.Position) // a receipt has exactly one entry
+		// the position in a receipt is a change vector with exactly one entry
+		v, _ := changevector.Parse(b.Idempotency.Out.Position)
 		return v[0]
 	}
 	tag, id := db.store.LastWriter()

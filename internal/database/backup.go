@@ -108,5 +108,5 @@ func CopyTo(ctx context.Context, from, to Options, report func(storage.CopyProgr
 // together with its documents. The database must not be open. An unusable index is removed, so that
 // it is rebuilt.
 func AdoptIndexes(o Options) error {
-	return index.Adopt(o.indexOptions(&DB{})) // Adopt reads no documents
+	return index.Adopt(o.indexOptions(&DB{})) // index.Adopt reads no documents, so an empty DB is enough
 }

@@ -55,7 +55,9 @@ func runWithUsersIndex(t *testing.T, o database.Options, commands ...database.Co
 		must(t, db.Do(t.Context(), c))
 	}
 	must(t, idx.Wait(t.Context()))
-	for tombstones := int64(1); tombstones > 0; { // an indexing batch in progress holds tombstones back
+	// Repeat the purge, because an indexing batch that is still in progress keeps tombstones from
+	// being purged.
+	for tombstones := int64(1); tombstones > 0; {
 		_, err = db.CleanTombstones(t.Context(), 1000)
 		must(t, errors.Join(err, db.View(func(tx *storage.ReadTx) (err error) {
 			tombstones, err = db.Store().CountTombstones(tx, 0)

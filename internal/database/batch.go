@@ -15,7 +15,7 @@ type batch struct {
 	db            *DB
 	commands      []*pending
 	sizeBytes     int // the total size of the commands' documents
-	queuedAtStart int // the length of the queue when the batch started
+	queuedAtStart int // the length of the write queue when the batch started
 	// base is the commit that the batch started on. The outcomes are valid only if it becomes
 	// durable.
 	base *storage.Pending
@@ -77,7 +77,9 @@ func (b *batch) begin() (*storage.WriteTx, error) {
 	if b.base == nil {
 		b.base = tx.Base()
 	}
-	if b.base != tx.Base() { // the base commit has finished
+	// The transaction no longer starts on the original base, so that commit has finished. Check
+	// that it succeeded.
+	if b.base != tx.Base() {
 		if err := b.base.Wait(); err != nil {
 			tx.Rollback()
 			return nil, b.wrapError(err)
@@ -176,8 +178,8 @@ func (b *batch) setOutcomes(err error) {
 	}
 }
 
-// addToRecording adds the commands to the recording. It must run before the callers are woken, because they
-// may then reuse the commands' memory.
+// addToRecording adds the commands to the recording. It must run before the callers are woken,
+// because they may then reuse the commands' memory.
 func (b *batch) addToRecording() {
 	if b.recorder == nil {
 		return
@@ -198,7 +200,9 @@ func isHousekeeping(cmd Command) bool {
 	switch c := cmd.(type) {
 	case *writeUploadPart, *cleanContent, *expireReceipts:
 		return true
-	case *Batch: // a batch that will be resubmitted, a retry that wrote nothing, or a flush of uploads
+	case *Batch:
+		// These batches are one that will be resubmitted, a retry that wrote nothing, and a flush
+		// of uploads.
 		return c.outOfOrder || c.Idempotency != nil && c.Idempotency.Replayed || len(c.Commands) > 0 && isHousekeeping(c.Commands[0])
 	}
 	return false
@@ -259,10 +263,10 @@ func (db *DB) returnBatch(b *batch) {
 	db.batchPool.Put(b)
 }
 
-// configureEventRecording turns the recording of change events on or off for the next command, depending on
-// whether there are subscribers. It returns the number of events so far. It runs before each
-// command, because a watch that was confirmed before a command arrived must see that command, even
-// if the batch had already started.
+// configureEventRecording turns the recording of change events on or off for the next command,
+// depending on whether there are subscribers. It returns the number of events so far. It runs
+// before each command, because a watch that was confirmed before a command arrived must see that
+// command, even if the batch had already started.
 func (b *batch) configureEventRecording() int {
 	if b.db.changes.HasSubscribers() {
 		b.db.store.RecordChangesTo(&b.events)

@@ -18,7 +18,9 @@ func TestBatches_CountsMergedCommands(t *testing.T) {
 	db := openDB(t, memfs.New())
 	runQueued(t, db, []database.Command{newPut("a", `{}`), &writeThenFail{id: "bad", fail: func() error { return errors.New("injected command failure") }}, newPut("b", `{}`)})
 	stats := db.Batches()
-	if len(stats.Recent) != 2 { // the blocking command's batch, and the batch of the commands queued behind it
+	// The first batch holds the command with which runQueued blocks the committer. The second holds
+	// the commands that were queued behind it.
+	if len(stats.Recent) != 2 {
 		t.Fatalf("unexpected result: %+v", stats)
 	}
 	last := stats.Recent[1]
@@ -67,7 +69,7 @@ func TestEnvironments_ReportIO(t *testing.T) {
 		t.Fatal(err)
 	}
 	events, _ := envs[0].IO.Since(last, 10, nil)
-	// the next journal may be created at the same time
+	// Other events are allowed, because the next journal may be created at the same time.
 	if !slices.ContainsFunc(events, func(e iometrics.Event) bool { return e.Kind == iometrics.JournalWrite }) {
 		t.Errorf("unexpected result: %+v", events)
 	}

@@ -61,15 +61,16 @@ func TestBegin_AppliesInOrderUntilFirstRejection(t *testing.T) {
 	}
 }
 
-// The first batch runs without an error, and only its commit fails. The disk would have space for
-// the second.
+// The first batch runs without an error, and only its commit fails. The second batch must fail too,
+// although the disk has space again by then.
 func TestBegin_AppliesNothingAfterFailedCommit(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := errorfs.New(memfs.New())
 	db := openSmall(t, disk)
 	must(t, db.Do(t.Context(), newPut("a", `{}`)))
 	disk.Fail(errorfs.From(0, vfs.ErrNoSpace, errorfs.Allocate, errorfs.Rename))
-	first := db.Begin(t.Context(), newBatch(newPut("a", `{"s":"`+randomText(60_000)+`"}`)), nil) // needs a new journal
+	// needs a new journal
+	first := db.Begin(t.Context(), newBatch(newPut("a", `{"s":"`+randomText(60_000)+`"}`)), nil)
 	<-first.Done()
 	disk.Fail(nil)
 	err := db.Begin(t.Context(), newBatch(newPut("b", `{}`)), first).Wait()

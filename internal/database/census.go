@@ -7,9 +7,9 @@ import (
 )
 
 // ApplyCensus deletes the documents that were deleted on other replicas while this replica was
-// disconnected. It compares with one part of a census, which is another replica's list of its
-// documents. After the last part, it advances the settled vector (the writes that every replica
-// has).
+// disconnected. It compares the local documents with one part of a census, which is another
+// replica's list of its documents. After the last part, whose Upto is empty, it advances the
+// settled vector (the writes that every replica has).
 type ApplyCensus struct {
 	Part    bundle.Census
 	Settled changevector.Vector

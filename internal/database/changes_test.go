@@ -145,7 +145,8 @@ func TestChanges_ArePublishedInCommitOrder(t *testing.T) {
 func TestChanges_WatchStartsDuringBatch(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	db := openDB(t, disk)
-	release := runPipelined(t, db, disk, newPut("a", `{}`), newPut("b", `{}`)) // b is in a batch that is still growing
+	// b is in a batch that is still growing
+	release := runPipelined(t, db, disk, newPut("a", `{}`), newPut("b", `{}`))
 	sub := watchAll(t, db)
 	lateErr := make(chan error, 1)
 	ran := make(chan struct{})

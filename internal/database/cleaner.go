@@ -142,8 +142,9 @@ func (c *cleaner) isClosed() bool {
 	return c.closed
 }
 
-// beginUpload records that u owns the stream number n. The writer calls it. If the transaction is
-// rolled back, the number may be assigned to another upload, which then becomes its owner.
+// beginUpload records that u owns the stream number n. The committer calls it inside the
+// transaction that allocates n. If that transaction is rolled back, the number may be assigned to
+// another upload, which then becomes its owner.
 func (c *cleaner) beginUpload(u *Uploads, n blob.Number) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -151,7 +152,8 @@ func (c *cleaner) beginUpload(u *Uploads, n blob.Number) {
 	u.numbers = append(u.numbers, n)
 }
 
-// endUploads releases the streams of u, which writes no more.
+// endUploads releases the streams of u, which has finished writing, so that the cleaner may remove
+// the ones that no attachment references.
 func (c *cleaner) endUploads(u *Uploads) {
 	c.mu.Lock()
 	delete(c.published, u)

@@ -65,8 +65,9 @@ func (c *ApplyClusterTx) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return store.SetLastClusterTx(tx, clusterTx)
 }
 
-// run writes the document. If an ordinary write has meanwhile put it into another collection, run
-// deletes that document first.
+// run puts or deletes the document. A put must not fail, because the cluster has already committed
+// it. If an ordinary write has meanwhile stored a document with that ID in another collection, run
+// therefore deletes that document first.
 func (w *ClusterTxWrite) run(tx *storage.WriteTx, store *bundle.Store, clusterTx docstore.ClusterTx) error {
 	clusterTx.Base = w.Base
 	if w.Data == nil {

@@ -68,13 +68,16 @@ func TestApplyClusterTx_IsIdempotentAndDeterministic(t *testing.T) {
 			t.Errorf("got\n%swant\n%s", got, wantDocuments)
 		}
 	}
-	mustDo(newClusterTx(t, 7, `a={"n":1}`, `b/={"n":2}`)) // in an ordinary put, the ID "b/" would be completed
+	// An ordinary put would append a generated number to the ID "b/". A cluster-wide transaction
+	// does not.
+	mustDo(newClusterTx(t, 7, `a={"n":1}`, `b/={"n":2}`))
 	wantDocuments("a [FromClusterTransaction] [RAFT:7-c] {\"n\":1}\nb/ [FromClusterTransaction] [RAFT:7-c, TRXN:458753-c] {\"n\":2}\n")
 	mustDo(newClusterTx(t, 7, `a={"n":3}`))
 	mustDo(newClusterTx(t, 6, `a={"n":4}`))
 	wantDocuments("a [FromClusterTransaction] [RAFT:7-c] {\"n\":1}\nb/ [FromClusterTransaction] [RAFT:7-c, TRXN:458753-c] {\"n\":2}\n")
 
-	// An ordinary write keeps the entry that orders it after the transaction.
+	// An ordinary write keeps the RAFT entry of the change vector, which orders it after the
+	// transaction.
 	data, err := jsondoc.Parse([]byte(`{"n":5,"@metadata":{"@collection":"Users"}}`))
 	must(t, err)
 	mustDo(&database.Delete{ID: "a"})

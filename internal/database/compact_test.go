@@ -208,7 +208,8 @@ func compactionState(disk *memfs.FS) string {
 	return "neither"
 }
 
-// crashDuringOpen cuts the power while the database is being opened, and returns the resulting disk image.
+// crashDuringOpen cuts the power while the database is being opened, and returns the resulting disk
+// image.
 func crashDuringOpen(t *testing.T, name string, image *memfs.FS, random *rand.Rand) *memfs.FS {
 	t.Helper()
 	referenceDisk := image.AfterCrash(memfs.AllWritten, 0)
@@ -273,7 +274,8 @@ func TestCompact_SurvivesAnySingleFailedOperation(t *testing.T) {
 	}
 }
 
-// If the removal of a swap marker is lost, the marker must not undo later writes.
+// A swap marker and its copy may reappear if their removal is lost. The next Open must then drop
+// them, and not replace later writes with the outdated copy.
 func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
@@ -292,7 +294,9 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	}
 	image := disk.CrashAt(stale, memfs.SyncedOnly, 0)
 	hidden := []string{"swap", "compact"}
-	for _, name := range hidden { // hide the files, as if the next open had removed them
+	// Hide the files, as if an Open had removed them. They are put back after a write, as if that
+	// removal had been lost.
+	for _, name := range hidden {
 		must(t, image.Rename("db1/"+name, name))
 	}
 	db, err := database.Open(smallOptions(image))

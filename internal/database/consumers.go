@@ -34,8 +34,8 @@ type runningConsumers struct {
 
 // OpenConsumer starts the consumer with the given name. The name indicates its purpose, such as
 // "replication/…" or "subscriptions/…". A consumer that is not registered yet is registered at etag
-// 0, so it sees all existing data. It keeps its position across restarts, and stays registered
-// until RemoveConsumer.
+// 0, so it sees all existing data. A consumer keeps its position across restarts, and stays
+// registered until RemoveConsumer.
 //
 // The error has kind fault.Invalid for an invalid name, and fault.Conflict if the consumer is
 // already running. Other errors come from Do.
@@ -221,7 +221,8 @@ func (db *DB) Consumers() (list []ConsumerState, err error) {
 	return list, err
 }
 
-// listConsumers returns the consumers, without setting HeldBack.
+// listConsumers returns the consumers, without setting HeldBack. Until the indexes have started,
+// their positions are unknown, so a placeholder at position 0 keeps all deletion markers for them.
 func (db *DB) listConsumers(tx *storage.ReadTx) (list []ConsumerState, err error) {
 	followers, started, err := db.indexes.Followers(tx)
 	if err != nil {

@@ -155,7 +155,8 @@ func TestCrash_KeepsPositions(t *testing.T) {
 	disk := memfs.New(memfs.Record())
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
-	// the operation counts at which each position started to be written, and was acknowledged
+	// For each position, startedAt holds the number of disk operations before its write began, and
+	// acked the number when it was acknowledged.
 	var startedAt, acked []int
 	step := func(fn func() error) {
 		t.Helper()
@@ -181,7 +182,9 @@ func TestCrash_KeepsPositions(t *testing.T) {
 		must(t, err)
 		list, err := db.Consumers()
 		must(t, err)
-		position := -1 // the consumer is not registered
+		// -1 means that the consumer is not registered. Otherwise it is the second element of list,
+		// after the placeholder for the indexes.
+		position := -1
 		if len(list) == 2 {
 			position = int(list[1].Position)
 		}
@@ -256,8 +259,8 @@ func TestAwait_FailsWhenDatabaseCloses(t *testing.T) {
 	}
 }
 
-// TestConsumer_ConcurrentConsumersMissNothing runs consumers alongside writers, tombstone cleanup and status queries.
-// Each consumer must see the last version of every document, or its tombstone.
+// TestConsumer_ConcurrentConsumersMissNothing runs consumers alongside writers, tombstone cleanup
+// and status queries. Each consumer must see the last version of every document, or its tombstone.
 func TestConsumer_ConcurrentConsumersMissNothing(t *testing.T) {
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
@@ -367,7 +370,7 @@ func TestConsumers_ListsIndexes(t *testing.T) {
 	db.MustDo(&database.Delete{ID: "users/1"})
 	wantConsumers(
 		t, db, database.ConsumerState{Name: "indexes/A", Position: 1, HeldBack: 1, Status: "Paused"},
-		// this index never had the document
+		// The disabled index never had the document, so it needs no tombstone for it.
 		database.ConsumerState{Name: "indexes/B", Position: 2, Status: "Disabled"},
 		database.ConsumerState{Name: "a", HeldBack: 1, Status: "Running"},
 	)

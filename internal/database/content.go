@@ -24,8 +24,8 @@ type ContentReader struct {
 // OpenContent returns a reader for a content. The caller must close it. OpenContent returns a
 // *blob.MissingError if the content does not exist.
 func (db *DB) OpenContent(h blob.Hash) (*ContentReader, error) {
-	// Check the staged uploads first. One that is attached meanwhile is stored as a blob before its
-	// upload ends, so it cannot be missed.
+	// Check the staged uploads before the stored blobs. An upload that is attached in the meantime
+	// becomes a stored blob before it stops being staged, so one of the two checks finds it.
 	if b, ok := db.cleaner.beginReadUpload(h); ok {
 		return &ContentReader{db: db, view: db.View, blob: b, chunkIndex: -1}, nil
 	}
@@ -38,7 +38,9 @@ func (db *DB) OpenContent(h blob.Hash) (*ContentReader, error) {
 		if current, err := db.lookUpContent(h, db.View); err == nil && current.Number == b.Number {
 			return &ContentReader{db: db, view: db.View, blob: b, chunkIndex: -1}, nil
 		}
-		db.cleaner.endRead(b.Number) // the content was just removed, and may have been stored again
+		// The content was removed between the first lookup and beginRead. It may have been stored
+		// again under another number, so start over.
+		db.cleaner.endRead(b.Number)
 	}
 }
 

@@ -47,8 +47,8 @@ func smallOptions(fsys vfs.FS) database.Options {
 	}
 }
 
-// recordHistory runs commands, singly and in batches, with flushes, syncs and restarts between them. The
-// seed determines the whole run.
+// recordHistory runs commands, singly and in batches, with flushes, syncs and restarts between
+// them. The seed determines the whole run.
 func recordHistory(t *testing.T, seed uint64, commands int) *history {
 	t.Helper()
 	h := &history{disk: memfs.New(memfs.Record()), states: []*model{newModel()}}
@@ -167,15 +167,15 @@ func (h *history) addStats(db *database.DB) {
 	h.stats.CommitsAhead += s.CommitsAhead
 }
 
-// allowedStates returns the valid states after a power cut at operation op. They include all acknowledged
-// commands, and possibly later ones that had started.
+// allowedStates returns the valid states after a power cut at operation op. They include all
+// acknowledged commands, and possibly later ones that had started.
 func (h *history) allowedStates(op int) []*model {
 	ackedCount, startedCount := ackedAndStarted(h.ackedAt, h.startedAt, op)
 	return h.states[ackedCount : startedCount+1]
 }
 
-// countAckedAndStarted returns how many commands were acknowledged before disk operation op, and
-// how many had started.
+// ackedAndStarted returns how many commands were acknowledged before disk operation op, and how
+// many had started.
 func ackedAndStarted(ackedAt, startedAt []int, op int) (ackedCount, startedCount int) {
 	for i := range ackedAt {
 		if ackedAt[i] <= op {
@@ -209,8 +209,8 @@ func (c *crashCoverage) checkAllCovered(t *testing.T) {
 }
 
 // TestDo_SurvivesPowerCut cuts the power at disk operations of seeded runs. ROOKERY_CRASH_IMAGES is
-// the number of images that the storage layer tests. This test uses a tenth of them, because it
-// reads each image completely. ROOKERY_CRASH_SEED reproduces a run.
+// the number of crash images that the storage layer tests. This test uses a tenth of that number,
+// because it reads each image completely. ROOKERY_CRASH_SEED reproduces a run.
 func TestDo_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	images := 600
@@ -246,8 +246,8 @@ func envNumber(variable string, fallback uint64) uint64 {
 	return fallback
 }
 
-// checkCrashImages recovers from the given number of images, spread evenly over the operations and crash
-// modes.
+// checkCrashImages recovers from the given number of images, spread evenly over the operations and
+// crash modes.
 func (h *history) checkCrashImages(t *testing.T, seed uint64, images int, coverage *crashCoverage) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 2))
@@ -264,8 +264,8 @@ func (h *history) checkCrashImages(t *testing.T, seed uint64, images int, covera
 	}
 }
 
-// checkRecovery opens a crash image. The database must be in an allowed state, be consistent, and accept
-// new writes that survive a second power cut.
+// checkRecovery opens a crash image. The database must be in an allowed state, be consistent, and
+// accept new writes that survive a second power cut.
 func (h *history) checkRecovery(t *testing.T, name string, image *memfs.FS, op int, coverage *crashCoverage) {
 	t.Helper()
 	db, err := database.Open(smallOptions(image))
@@ -289,8 +289,8 @@ func (h *history) checkRecovery(t *testing.T, name string, image *memfs.FS, op i
 		s.check(t, db.Do(t.Context(), s.cmd))
 		found = s.after
 	}
-	// Cut the power before Close. Close is still needed, or thousands of databases would stay in
-	// memory.
+	// Every other image gets a second power cut, before Close can write anything. The database is
+	// still closed, or thousands of them would stay in memory.
 	if op%2 == 0 {
 		image = image.AfterCrash(memfs.SyncedOnly, 0)
 		coverage.secondCrashes++

@@ -38,7 +38,9 @@ func TestDo_DeletesOnAFullDisk(t *testing.T) {
 		for refused := 0; refused < 2; {
 			err := db.Do(t.Context(), newPut(fmt.Sprint("doc/", stored), text))
 			switch _, full := errors.AsType[*storage.DiskFullError](err); {
-			case full: // out of pages, or of journals, which a sync frees
+			case full:
+				// The database may have run out of journals only, which a sync frees. A second
+				// refusal in a row means that it is out of pages.
 				flushAndSync()
 				refused++
 			case err != nil:

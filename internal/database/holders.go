@@ -21,9 +21,9 @@ type SnapshotHolder struct {
 	HeldBytes int64        // the size of the journals retained for it
 }
 
-// SnapshotHold tracks the snapshot of one reader. The request that reads owns it, and registers it
-// only when it starts to wait for its client, because until then the hold is brief. The zero value
-// is ready to use.
+// SnapshotHold tracks the snapshot of one reader. It belongs to the request that reads. The request
+// calls Register only when it starts to wait for its client, because until then it holds the
+// snapshot only briefly. The zero value is ready to use.
 type SnapshotHold struct {
 	db            *DB
 	tx            *storage.ReadTx // nil outside ViewHeld
@@ -134,8 +134,8 @@ func (db *DB) Holders() []SnapshotHolder {
 	return list
 }
 
-// retainedBytesMax returns the journal bytes that one reader may retain. The limit is lower if the disk
-// is nearly full.
+// retainedBytesMax returns the journal bytes that one reader may retain. The limit is lower if the
+// disk is nearly full.
 func (db *DB) retainedBytesMax() int64 {
 	if db.env.JournalSpaceLow() {
 		return db.options.Storage.HeldBackBytesMax / lowSpaceHeldBackDivisor

@@ -20,8 +20,8 @@ import (
 type Idempotency struct {
 	ID    receipt.ID
 	Tried []string // the tags of the nodes that may already have run the batch
-	// Respond builds the response to store from the results of the commands. It runs in the writer.
-	// An error rolls the batch back.
+	// Respond builds the response to store from the results of the commands. It runs in the
+	// committer's goroutine, inside the transaction. An error rolls the batch back.
 	Respond func() ([]byte, error)
 
 	Out      receipt.Receipt
@@ -29,8 +29,8 @@ type Idempotency struct {
 }
 
 // run runs batch, unless a receipt shows that it has already run. In addition to the errors of the
-// batch, it returns an error of kind fault.Invalid if the same writer has a later receipt, and an
-// *UnsafeRetryError if the batch could take effect twice.
+// batch, it returns an error of kind fault.Invalid if the same client (receipt.ID.Writer) has a
+// later receipt, and an *UnsafeRetryError if the batch could take effect twice.
 func (i *Idempotency) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch) error {
 	last, ok, err := store.Receipts().Get(tx, i.ID.Writer)
 	if err != nil {
@@ -49,7 +49,8 @@ func (i *Idempotency) run(tx *storage.WriteTx, store *bundle.Store, batch *Batch
 	if err := batch.runCommands(tx, store); err != nil {
 		return err
 	}
-	// the writes of scripts are known only after the commands have run
+	// The check comes after the commands, because only then are the writes of scripts known. An
+	// error rolls the commands back.
 	if err := i.checkRetry(tx, store, batch); err != nil {
 		return err
 	}
@@ -127,8 +128,8 @@ func isOwnDocument(w *patch.Write, id string) bool {
 }
 
 // overtakenHazard returns a reason if the document's change vector includes a change by one of the
-// other nodes that arrived through a third node, and "" otherwise. That change may be this very
-// write, which has overtaken its receipt.
+// other nodes that arrived through a third node, and "" otherwise. That change may be the first
+// attempt of this very write, which has then arrived here before its receipt.
 func (r *retryCheck) overtakenHazard(vector string) string {
 	v, err := changevector.Parse(vector)
 	if err != nil || slices.ContainsFunc(v, r.isUnknownChange) {
@@ -146,8 +147,9 @@ func (r *retryCheck) isUnknownChange(e changevector.Entry) bool {
 	if r.known.Latest(e.Tag, e.DatabaseID).Etag > 0 {
 		return !r.known.Includes(e)
 	}
-	// If the node is known under another ID, the entry belongs to the database that the document
-	// was imported from.
+	// This replica knows no writes under the entry's database ID. If it knows the node's tag under
+	// another ID, the entry belongs to the database that the document was imported from, and is not
+	// a recent write of that node.
 	return !slices.ContainsFunc(r.known, func(k changevector.Entry) bool { return k.Tag == e.Tag })
 }
 

@@ -22,9 +22,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// definitionSteps returns three successive sets of index definitions: an auto-index, then a wider
-// one together with a static index that loads other documents, and then a changed version of that
-// static index.
+// definitionSteps returns three functions that apply successive sets of index definitions. The
+// first has one auto-index. The second adds a wider auto-index, a grouping one, and a static index
+// that loads other documents. The third drops the first auto-index and changes the static index.
 func definitionSteps(t testing.TB) []func(*index.Set) error {
 	t.Helper()
 	empty := openDB(t, memfs.New()).Indexes()
@@ -85,7 +85,7 @@ func isCollectionMismatch(err error) bool {
 	return err != nil && strings.Contains(err.Error(), "collection")
 }
 
-// wantIndexed compares all indexes with the documents.
+// wantIndexed waits for each index, and compares it with the documents.
 func wantIndexed(t testing.TB, name string, db *database.DB) {
 	t.Helper()
 	for _, idx := range db.Indexes().All() {

@@ -25,7 +25,9 @@ func TestIndexes_NonStaleIndexHasAcknowledgedWrites(t *testing.T) {
 	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
 	idx, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
 	const writers = 4
-	var acked [writers]atomic.Int64 // the lowest value that each writer's document can have
+	// The last acknowledged step of each writer. Odd steps put the writer's document with the value
+	// step*writers+w, and even steps delete it.
+	var acked [writers]atomic.Int64
 	var done atomic.Bool
 	var running sync.WaitGroup
 	for w := range writers {
@@ -119,7 +121,8 @@ func TestIndexes_StaleAfterEachChange(t *testing.T) {
 	wantStale(false)
 }
 
-// indexedValues returns the indexed value of each writer.
+// indexedValues returns, for each writer, the step whose value is in the index, or 0 if its
+// document is not indexed.
 func indexedValues(t testing.TB, idx *index.Index, writers int64) []int64 {
 	t.Helper()
 	snapshot, err := idx.OpenSnapshot()

@@ -46,7 +46,8 @@ func openWithClock(t testing.TB, now *time.Time, configure func(*database.Option
 	return db
 }
 
-// The next write releases an expired lease.
+// A lease expires by the database's clock, after at most LeaseMax. Its snapshot is released by the
+// next write.
 func TestLease_ExpiresByDatabaseClock(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	db := openWithClock(t, &now, nil)

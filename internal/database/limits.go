@@ -8,11 +8,11 @@ import (
 
 // Limits on the scripts of one command. Options.ScriptLimits limits each single script.
 const (
-	// scriptsTimeMax limits the total time for planning before the writer's turn. No legitimate
-	// batch takes this long.
+	// scriptsTimeMax limits the total time for running the scripts in advance, on a snapshot,
+	// before the command is queued. No legitimate batch takes this long.
 	scriptsTimeMax = 30 * time.Second
-	// writerScriptsTimeMax limits the total time in the writer, which blocks all other writes. It
-	// is enough for a thousand typical patches.
+	// writerScriptsTimeMax limits the total time for running scripts inside the write transaction,
+	// which blocks all other writes. It is enough for a thousand typical patches.
 	writerScriptsTimeMax = 50 * time.Millisecond
 	planAttemptsMax      = 4 // attempts to plan one command before a slow script is rejected
 )
@@ -28,8 +28,8 @@ const (
 	// more commands than that remain queued.
 	largeBatchCount = 32
 	largeBatchBytes = 1 << 20 // bytes of documents that justify a journal write of their own
-	// A batch of mergeBytesMax takes no more commands, because merging would save nothing, add
-	// latency, and outgrow the pooled buffers.
+	// mergeBytesMax is the size at which a batch takes no more commands, because a larger batch
+	// would save nothing, add latency, and outgrow the pooled buffers.
 	mergeBytesMax    = 4 << 20
 	rollbackCountMax = 8 // rollbacks in one batch before its commands run one by one
 

@@ -46,7 +46,9 @@ func (l *LongRead) OpenContent(h blob.Hash) (*ContentReader, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.db.cleaner.beginRead(b.Number) // this usually preserves the content if the read must move to a newer snapshot
+	// Register as a reader, in case the read must move to a newer snapshot. That keeps the content
+	// unless the cleaner has already started to remove it.
+	l.db.cleaner.beginRead(b.Number)
 	return &ContentReader{db: l.db, view: l.View, blob: b, chunkIndex: -1}, nil
 }
 

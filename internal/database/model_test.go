@@ -159,7 +159,8 @@ func (m *model) drawExpected(id string, random *rand.Rand) docstore.Expected {
 	if random.IntN(2) == 0 {
 		return docstore.Any()
 	}
-	return docstore.At(m.documents[strings.ToLower(id)].vector) // an empty vector means missing
+	// for a missing document the vector is empty, which requires that the document does not exist
+	return docstore.At(m.documents[strings.ToLower(id)].vector)
 }
 
 func (m *model) nextPut(after *model, random *rand.Rand) step {

@@ -27,8 +27,9 @@ type Patch struct {
 
 // planner is a command that has work to do before the writer's turn.
 type planner interface {
-	// makePlan does that work on the newest snapshots. advanceBudget is the command's time budget
-	// for that work, and writerBudget is the budget that the command will have in the writer.
+	// makePlan does that work on the newest snapshots. planningBudget is the command's time budget
+	// for that work, and also collects the writes of the commands planned so far. writerBudget is
+	// the budget that the command will have in the writer.
 	makePlan(ctx context.Context, db *DB, advanceBudget, urgent *patch.PlanState) error
 }
 
@@ -110,7 +111,9 @@ func (c *Patch) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return err
 }
 
-// replan runs the script on the current state in the writer, which blocks all other writes.
+// replan runs the script on the current state in the writer, which blocks all other writes. If the
+// writer's budget runs out, replan returns the error from planning in advance if there was one, and
+// otherwise a *SlowPatchError, which makes doPlanned try again.
 func (c *Patch) replan(tx *storage.WriteTx) error {
 	plan, err := c.runner.Plan(context.Background(), tx, &c.In, c.writerBudget)
 	if err != nil && c.writerBudget.TimeLeft <= 0 {
@@ -143,9 +146,10 @@ func (b *Batch) hasPlanners() bool {
 	return false
 }
 
-// makePlan plans each command in turn, taking the known writes of earlier commands into account.
-// The writer handles the rest. Most planning errors are also left to the writer, because an earlier
-// command may change what the script reads, or be rejected first.
+// makePlan plans each patch of the batch in turn, taking into account the documents that earlier
+// puts, deletes and patches write. A plan that other kinds of commands make invalid is redone in
+// the writer. Most planning errors are also left to the writer, because an earlier command may
+// change what the script reads, or be rejected first.
 func (b *Batch) makePlan(ctx context.Context, db *DB, advanceBudget, writerBudget *patch.PlanState) error {
 	for _, cmd := range b.Commands {
 		switch cmd := cmd.(type) {

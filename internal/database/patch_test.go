@@ -40,6 +40,8 @@ func openScripted(t testing.TB, disk vfs.FS, limits script.Limits) *database.DB 
 	return db
 }
 
+// newPatch returns a patch that runs the script source on a document. The optional args is one JSON
+// object with the script's arguments.
 func newPatch(id, source string, args ...string) *database.Patch {
 	c := &database.Patch{In: patch.Request{ID: id, Change: patch.Change{Script: source}}}
 	if len(args) > 0 {
@@ -89,7 +91,8 @@ func TestPatch_LosesNoUpdate(t *testing.T) {
 	}
 }
 
-// slowScript runs for far longer than the writer allows, but takes few steps.
+// slowScript runs for far longer than the writer allows, but takes few steps, because it spends its
+// time backtracking in one regular expression match.
 const slowScript = `/(a*)*\1b/.test('a'.repeat(29)); this.v++`
 
 func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
@@ -97,7 +100,8 @@ func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
 	if err := db.Do(t.Context(), newPut("a", `{"v":0}`)); err != nil {
 		t.Fatal(err)
 	}
-	// Before the writer's turn, a script is subject only to its own limit.
+	// A script that runs during planning, outside the writer, is subject only to the time limit for
+	// scripts.
 	var limitErr *script.LimitError
 	if err := db.Do(t.Context(), newPatch("a", slowScript)); !errors.As(err, &limitErr) || limitErr.Limit != script.Time {
 		t.Errorf("alone: %v, want a *script.LimitError for the time limit", err)
@@ -106,7 +110,8 @@ func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
 	if err := db.Do(t.Context(), batch); !errors.As(err, &limitErr) || limitErr.Limit != script.Time {
 		t.Errorf("after a put: %v, want a *script.LimitError for the time limit", err)
 	}
-	// Here only the writer finds out that the document will not exist.
+	// Planning does not foresee that the DeletePrefix removes the document, so the slow IfMissing
+	// script first runs in the writer.
 	var slowErr *database.SlowPatchError
 	patched := newPatch("a", `this.v++`)
 	patched.In.IfMissing.Script = slowScript
@@ -122,8 +127,8 @@ func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
 	}
 }
 
-// In a batch, the state that a script sees during planning may differ by its turn in the writer.
-// Only a failure in the writer rejects it.
+// The earlier commands of a batch may change the state that a script saw during planning. A failure
+// during planning therefore does not reject the batch: only a failure in the writer does.
 func TestPatch_FailsOnlyOnTheStateInTheWriter(t *testing.T) {
 	db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
 	must(t, db.Do(t.Context(), newPut("a", `{"v":0}`)))

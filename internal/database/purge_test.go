@@ -79,7 +79,7 @@ func TestCleanTombstones_IgnoresIndexesOfOtherCollections(t *testing.T) {
 	wantPurged(1)
 	db.MustDo(&database.Delete{ID: "users/1"})
 	putAndDelete("sessions/3")
-	wantPurged(0) // purging stops at one etag, and the user was deleted first
+	wantPurged(0) // tombstones are purged in etag order, and the index still needs the earlier tombstone of users/1
 	defineIndex("Normal")
 	idx, err = db.Indexes().Index("A")
 	must(t, err)

@@ -82,7 +82,8 @@ func (r *ReadSet) check(tx storage.Tx, store *docstore.Store) error {
 	if err != nil {
 		return err
 	}
-	// the database was replaced by an older copy, which never had the state that was read
+	// If Since is in the future, the database was replaced by an older copy, which never had the
+	// state that was read.
 	rolledBack := r.Since > last
 	for _, prefix := range r.Prefixes {
 		changed, err := store.ChangeFeed().PrefixChanged(tx, prefix, r.Since, prefixChangesMax)

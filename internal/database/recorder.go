@@ -99,15 +99,17 @@ func (db *DB) stopRecordingOnClose() {
 	}
 }
 
-// recorder writes one recording to its file. A batch calls enter while it is the committer, so
-// batches enter in transaction order. It calls leave before its callers are woken, which may happen
-// in any order.
+// recorder writes one recording to its file. Each batch calls enter while its goroutine is the
+// committer, so batches get their sequence numbers in transaction order. It calls leave with its
+// entries before its callers are woken. Batches may leave in any order, and the recorder restores
+// the order of the sequence numbers.
 type recorder struct {
 	db   *DB
 	path string
 	file vfs.File
 
-	// guards the fields below; held while the file is written, which blocks only other batches
+	// mu guards the fields below. It is held while the file is written, which blocks only other
+	// batches.
 	mu       sync.Mutex
 	idle     sync.Cond // signaled when a batch leaves; uses mu
 	entered  uint64    // the number of batches that have entered

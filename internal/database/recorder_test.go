@@ -111,7 +111,9 @@ func TestReplay_ReusesGeneratedIDs(t *testing.T) {
 	}
 }
 
-// A recording lists every command with its outcome, in transaction order.
+// A recording lists every command with its outcome, in transaction order. Each expected line has
+// the entry's Kind, Committed, Fault and Fields. A committed entry has the zero Fault, which prints
+// as "internal".
 func TestRecording_ListsCommandsAndOutcomes(t *testing.T) {
 	disk := memfs.New()
 	db := openSmall(t, disk)
@@ -124,7 +126,8 @@ func TestRecording_ListsCommandsAndOutcomes(t *testing.T) {
 		t.Fatal("a put with a wrong precondition succeeded")
 	}
 	must(t, db.Do(t.Context(), &database.Delete{ID: "A"}))
-	must(t, db.Do(t.Context(), &countingCommand{Command: newPut("c", `{}`)})) // a command type that cannot be recorded
+	// a command type that cannot be recorded
+	must(t, db.Do(t.Context(), &countingCommand{Command: newPut("c", `{}`)}))
 	must(t, db.StopRecording())
 
 	r, err := recording.NewReader(bytes.NewReader(readRecording(t, disk)))
@@ -283,7 +286,8 @@ func TestStopRecording_WaitsForRunningBatch(t *testing.T) {
 	go func() { blockerErr <- db.Do(context.Background(), b) }()
 	<-b.started
 	go func() { stopErr <- db.StopRecording() }()
-	// wait until StopRecording has detached the first recording
+	// StartRecording fails while a recording is active, so its success shows that StopRecording has
+	// detached the first recording.
 	for i := 0; db.StartRecording(fmt.Sprint("next", i)) != nil; i++ {
 		runtime.Gosched()
 	}

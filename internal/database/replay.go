@@ -61,7 +61,8 @@ type replayer struct {
 	result ReplayResult
 }
 
-// addEntry adds the command of e. If e starts a new transaction, it first runs the collected commands.
+// addEntry adds the command of e. If e starts a new transaction, it first runs the collected
+// commands.
 func (r *replayer) addEntry(ctx context.Context, e recording.Entry) error {
 	if e.Tx != r.tx {
 		if err := r.flush(ctx); err != nil {
@@ -118,7 +119,7 @@ func (r *replayer) decodeCommand(kind recording.Kind, fields [][]byte, at time.T
 		return r.decodeBatch(fields, at)
 	case recording.NextHiLo:
 		c := &NextHiLo{In: docstore.HiLoRequest{Tag: string(f.next()), LastSize: f.number()}}
-		// preserve the age of the last range, which determines the size of the next
+		// Preserve the age of the client's last range, which determines the size of the next range.
 		if last := f.next(); len(last) == 8 {
 			age := at.Sub(time.Unix(0, int64(binary.BigEndian.Uint64(last))))
 			c.In.LastRangeAt = r.db.options.Now().Add(-age)

@@ -37,9 +37,11 @@ type Writes struct {
 	// Etag is the last etag of this replica when the last command had run.
 	Etag int64
 	// HasNoOp is set if a command succeeded without changing anything, as a delete of a deleted
-	// document does. Its result may then depend on a write of another replica.
+	// document does. Such a result may rest on a write that came from another replica, so that
+	// write needs a majority too.
 	HasNoOp bool
-	// Replayed has the positions of earlier attempts whose receipts answered a retried write.
+	// Replayed is set if a retried write was answered from the receipt of an earlier attempt. It
+	// holds the positions of those attempts (see DB.BatchPosition).
 	Replayed changevector.Vector
 }
 
@@ -152,8 +154,8 @@ func (db *DB) describeWrites(p *pending) Writes {
 	return w
 }
 
-// withoutTracker returns a context whose commands are neither tracked nor throttled. It is for commands
-// that are not replicated, such as the parts of an upload.
+// withoutTracker returns a context whose commands are neither tracked nor throttled. It is for
+// commands that are not replicated, such as the parts of an upload.
 func (db *DB) withoutTracker(ctx context.Context) context.Context {
 	if db.trackerFromContext(ctx) == nil {
 		return ctx

@@ -68,8 +68,8 @@ func (c *Restore) DryRun(tx storage.Tx, store *bundle.Store) error {
 	return err
 }
 
-// findExisting sets Found, assuming that any existing document differs from the imported one. It returns
-// the existing document, unless that is in conflict.
+// findExisting sets Found, assuming that any existing document differs from the imported one. It
+// returns the existing document, unless that is in conflict.
 func (c *Restore) findExisting(tx storage.Tx, store *bundle.Store) (docstore.Document, error) {
 	if c.Found = FoundNothing; !c.Compare {
 		return docstore.Document{}, nil
@@ -84,7 +84,8 @@ func (c *Restore) findExisting(tx storage.Tx, store *bundle.Store) (docstore.Doc
 	}
 	importedCollection, _ := c.In.Put.Data.Root().Path("@metadata.@collection")
 	switch collection := cmp.Or(importedCollection.Str(), docstore.EmptyCollection); {
-	case c.KeepOthers && existing.ID != c.In.Put.ID: // in the source of the import, these are two different keys
+	case c.KeepOthers && existing.ID != c.In.Put.ID:
+		// The IDs differ only in case. In the source of the import, they may be two different keys.
 		return existing, &docstore.InvalidIDError{
 			ID: c.In.Put.ID, Reason: "IDs are case-insensitive, and " + strconv.Quote(existing.ID) +
 				" already exists; take the IDs from another field",

@@ -70,7 +70,8 @@ func encodeChangeSeries(in *bundle.SeriesChange) [][]byte {
 	return [][]byte{[]byte(in.ID), []byte(in.Name), deletes, appendEntries(nil, in.Appends), appendEntries(nil, in.Increments)}
 }
 
-// appendEntries appends each entry as its timestamp, number of values, values, tag length and tag.
+// appendEntries appends each entry as its timestamp (8 bytes), the number of values (1 byte), the
+// values (8 bytes each), the length of the tag (1 byte) and the tag. Numbers are big endian.
 func appendEntries(dst []byte, entries []timeseries.Entry) []byte {
 	for _, e := range entries {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(e.At))

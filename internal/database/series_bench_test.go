@@ -53,6 +53,7 @@ func BenchmarkSeries(b *testing.B) {
 	})
 }
 
+// heartRate returns entry i of a series that has one entry per second.
 func heartRate(i int) timeseries.Entry {
 	return timeseries.Entry{At: timeseries.Instant(i) * 1000, Values: []float64{float64(60 + i*i%17)}}
 }

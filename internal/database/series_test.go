@@ -85,7 +85,8 @@ func dumpSeries(t *testing.T, name string, db *database.DB) string {
 }
 
 // After a power cut at any operation, all acknowledged commands are present, and possibly the one
-// in progress.
+// in progress. states[i] is the dump after i commands, and acked[i] is the number of disk
+// operations at that time.
 func TestSeries_SurvivePowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())

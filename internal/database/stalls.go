@@ -21,7 +21,7 @@ type Stall struct {
 // it.
 type Cause string
 
-// The causes. The first five mean that a journal write had to wait for the disk.
+// The causes. The first five usually mean that a journal write had to wait for the disk.
 const (
 	CauseFlush      Cause = "Flush"      // pages were being flushed to the data file
 	CauseSync       Cause = "Sync"       // the data file was being synced
@@ -83,6 +83,9 @@ type stallTrace struct {
 	indexBusy          time.Duration
 }
 
+// inferCause returns the most likely cause of the stall. A kind of I/O counts as the cause if it
+// took at least half of the batch's time. If that I/O was the journal write, the blame goes to the
+// busiest competing activity, provided that it took at least a quarter of the time.
 func (t *stallTrace) inferCause(run BatchRun) Cause {
 	half := run.Duration / 2
 	waitedForDisk := t.documentsIO[iometrics.JournalWrite] >= half
@@ -139,8 +142,8 @@ func (l *stallLog) isAmongLongest(run BatchRun) bool {
 	return last < 0 || l.longest[last].Duration < run.Duration
 }
 
-// nthLongestInMinute returns the index of the nth longest stall that began in the same minute as at, or -1
-// if there are fewer.
+// nthLongestInMinute returns the index of the nth longest stall that began in the same minute as
+// at, or -1 if there are fewer.
 func (l *stallLog) nthLongestInMinute(n int, at time.Time) int {
 	for i := range l.longest {
 		if l.longest[i].Start.Unix()/60 == at.Unix()/60 {

@@ -12,9 +12,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
+// Each stall that wantStall causes is longer than the one before it, so it comes first in Stalls.
+// To keep a background flush or sync busy during the whole stall, its first access to the data file
+// is delayed by one second more than the stall.
 func TestStalls_ReportTheirCause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var journalLatency, dataLatency atomic.Int64 // the latency of a write or sync
+		// journalLatency delays every write or sync of a journal, and dataLatency only the next one
+		// of the data file
+		var journalLatency, dataLatency atomic.Int64
 		o := smallOptions(&storagetest.SlowFS{FS: memfs.New(memfs.WithoutCrashes()), Delay: func(name string, _ int) error {
 			switch {
 			case strings.HasSuffix(name, ".journal"):

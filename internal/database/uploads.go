@@ -71,7 +71,7 @@ func (u *Upload) Finish(ctx context.Context) (bundle.Content, error) {
 }
 
 // Flush writes the buffered parts of the given contents in one transaction, so that many short
-// contents cost only one write.
+// contents cost only one write. It updates the contents in place.
 func (u *Uploads) Flush(ctx context.Context, contents []*bundle.Content) error {
 	var batch Batch
 	for _, c := range contents {
@@ -127,8 +127,8 @@ func (u *Uploads) Read(ctx context.Context, from io.Reader) (bundle.Content, err
 	}
 }
 
-// fill reads until p is full or from reaches EOF. Unlike io.ReadFull, it distinguishes a normal end
-// from a truncated stream.
+// fill reads until p is full or the reader returns io.EOF. Unlike io.ReadFull, it distinguishes a
+// normal end from a truncated stream, which the reader reports as io.ErrUnexpectedEOF.
 func fill(p []byte, from io.Reader) (n int, eof bool, err error) {
 	for n < len(p) {
 		read, err := from.Read(p[n:])

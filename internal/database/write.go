@@ -63,7 +63,9 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 	}
 	if isCommitter {
 		db.commitBatch()
-		<-p.wake // receive the signal that commitBatch has sent for this command
+		// commitBatch signals every command of its batch, including the committer's own. Consume
+		// that signal, so that p can be reused.
+		<-p.wake
 	}
 	if err == nil {
 		err = p.err

@@ -22,7 +22,7 @@ type pending struct {
 	cmd  Command
 	err  error
 	tx   storage.TxID // the transaction that the command last ran in
-	wake chan signal  // capacity 1; each turn sends once, so the sender never blocks
+	wake chan signal  // capacity 1; each signal is received before the next one is sent, so the sender never blocks
 
 	// If tracked is set, the writer records the last etag before and after the command.
 	tracked               bool
@@ -146,16 +146,17 @@ func (q *writeQueue) handOver() {
 	q.hasCommitter = false
 }
 
-// finishWrite records that an earlier committer's batch has been written or has failed, so a batch
-// that has been growing meanwhile must close. It yields the CPU, so that this next batch starts its
-// write before any caller is woken.
+// finishWrite records that an earlier committer's batch has been written or has failed. If the next
+// batch has been taking in commands meanwhile, it must now stop and commit. finishWrite then yields
+// the CPU, so that the next batch starts its write before any caller is woken.
 func (q *writeQueue) finishWrite() {
 	if q.endGrowing() {
 		runtime.Gosched()
 	}
 }
 
-// endGrowing wakes the committer, and reports whether its batch was waiting for more commands.
+// endGrowing counts one batch as written and wakes the current committer. It reports whether that
+// committer was waiting for more commands.
 func (q *writeQueue) endGrowing() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()

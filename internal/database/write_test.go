@@ -231,8 +231,8 @@ func TestDo_FailingCommandDoesNotAffectOthers(t *testing.T) {
 	})
 }
 
-// If more commands fail than a batch allows rollbacks, the rest run one by one, and each still gets
-// its own outcome.
+// A batch is rolled back only a limited number of times. If more commands than that fail, the rest
+// run one by one, and each still gets its own outcome.
 func TestDo_RunsOneByOneAfterTooManyRollbacks(t *testing.T) {
 	db := openDB(t, memfs.New())
 	errFailed := errors.New("injected command failure")

@@ -102,7 +102,8 @@ func BenchmarkProject(b *testing.B) {
 	}
 }
 
-// The cost of an index query depends on the size of the page, not on the number of matches.
+// BenchmarkRun_OnIndex measures queries on an index. Their cost should depend on the size of the
+// page, not on the number of matches.
 func BenchmarkRun_OnIndex(b *testing.B) {
 	x := newIndexedDatabase(b)
 	for i := range 10_000 {

@@ -18,7 +18,7 @@ type sourceState struct {
 	replica   string // each replica has its own etags, which are not comparable across replicas
 	documents int64
 	lastEtag  int64
-	values    uint64 // version of the compare-exchange values, if the result depends on them
+	values    uint64 // compare-exchange version plus current time, each if it affects the result
 }
 
 // readsRelated reports whether the result contains data other than the documents of the source.

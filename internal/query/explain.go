@@ -21,7 +21,7 @@ func (r *Result) scoreClauses(matches *inverted.Result, q inverted.Query) (claus
 		terms = q.Terms
 	case inverted.Or:
 		for _, term := range q.Terms {
-			// a conjunction inside a disjunction scores as a whole or not at all
+			// wrap a conjunction, so that it is not split: it scores as a whole or not at all
 			if _, ok := term.(inverted.And); ok {
 				term = inverted.Or{Terms: []inverted.Query{term}}
 			}

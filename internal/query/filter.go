@@ -14,7 +14,7 @@ import (
 type filter struct {
 	cond  rql.Condition // nil if there is only a filter_limit
 	scope condition.Scope
-	tests []*program // programs for the conditions that call declared functions; parallel to calls
+	tests []*program // the compiled script of each element of calls
 	calls []*rql.Test
 	limit int // maximum number of matches to scan
 }

@@ -90,8 +90,8 @@ type seriesInclude struct {
 	name     string
 	kind     rql.RangeKind
 	from, to timeseries.Instant
-	count    int      // for first and last: the number of entries, if length is zero
-	length   rql.Span // for first and last: a duration
+	count    int      // for first and last: the number of entries, if duration is zero
+	length   rql.Span // for first and last: the length of the range
 }
 
 // IncludedSeries is a range of a time series that is included in a result. An open end is

@@ -58,7 +58,7 @@ func TestIncludes_Documents(t *testing.T) {
 	wantIncluded("from Orders include Company, 'Lines[].Product'", "companies/1", "products/1", "products/2", "companies/2")
 	wantIncluded("from Orders as o load o.Company as c include c", "companies/1", "companies/2")
 	wantIncluded("from Orders include 'Refs.$Values', 'Refs.$Keys', 'Number(products/)'", "products/2", "companies/2", "products/1")
-	// A path that the document does not have refers to the projected row.
+	// An include path that the document does not have is looked up in the projected row.
 	wantIncluded("from Orders as o select { who: o.Company } include who", "companies/1", "companies/2")
 	wantIncluded("from Orders as o select o.Company as who include who limit 1", "companies/1")
 	wantIncluded("declare function f(o) { include(o.Company); return { a: 1 } } from Orders as o select f(o)", "companies/1", "companies/2")

@@ -88,7 +88,6 @@ func (t *translator) operandField(v rql.Value) string {
 	return ""
 }
 
-// comparisonKind returns the kind of field that a comparison uses.
 func (t *translator) comparisonKind() index.FieldKind {
 	if t.exact {
 		return index.Exact

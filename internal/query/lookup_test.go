@@ -128,7 +128,7 @@ func TestNewPlan_OrderBy(t *testing.T) {
 }
 
 func TestNewPlan_BindsNowAndToday(t *testing.T) {
-	check := newPlanChecker(t) // the clock is at its zero value
+	check := newPlanChecker(t) // NewPlan leaves PlanEnv.Now at the zero time
 	check("from Orders where A = today() and B = now().Year", "", `an index for Orders by A and B: (A = "0001-01-01T00:00:00.0000000Z" and B = 1)`)
 }
 

@@ -141,7 +141,7 @@ func (p *luceneParser) parseQuoted() string {
 }
 
 // parseNumberSuffix parses sign followed by a number. It returns fallback if the text does not
-// start with sign.
+// start with sign, and 0 if no number follows the sign.
 func (p *luceneParser) parseNumberSuffix(sign byte, fallback float64) float64 {
 	if p.text == "" || p.text[0] != sign {
 		return fallback
@@ -226,7 +226,6 @@ func (p *luceneParser) parseTerm() inverted.Query {
 	return inverted.Equal{Field: p.field, Value: stringValue(literal.String())}
 }
 
-// quoteRegexByte escapes c for use in a regular expression.
 func quoteRegexByte(c byte) string {
 	if strings.IndexByte(`\.+*?()|[]{}^$`, c) >= 0 {
 		return `\` + string(rune(c))

@@ -126,7 +126,7 @@ func (b *MatchBatch) appendRow(dst []byte) (item []byte, ok bool, err error) {
 	if item, err = r.AppendRow(dst, &b.row); err != nil || r.projector.returnedNull {
 		return dst, false, err
 	}
-	if included > includedMax { // workers load the missing documents themselves
+	if included > includedMax { // too many; workers load the rest themselves
 		return item, true, nil
 	}
 	if err = r.collectIncludes(&b.row); err == nil && r.plan.selection != nil {

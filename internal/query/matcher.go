@@ -20,8 +20,8 @@ import (
 // select and include work as in queries.
 type Matcher struct {
 	plan Plan
-	cond *condition.Condition // the where clause, if it has no JavaScript; shared by all batches
-	key  *field               // the ordering key; nil if there is none
+	cond *condition.Condition // the where clause, if it has no JavaScript; shared by batches
+	key  *field               // nil if there is none
 }
 
 // MatcherOptions configures a Matcher.
@@ -79,7 +79,7 @@ func (m *Matcher) checkScripts(db *Database, called []rql.Script) error {
 	return checkCalledFunctions(db.Scripts, called)
 }
 
-// planKey parses the path of the ordering key, which may start with the alias.
+// planOrderingKey parses the path of the ordering key, which may start with the alias.
 func (pl *planner) planKey(text string) (*field, error) {
 	if text == "" {
 		return nil, nil

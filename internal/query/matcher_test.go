@@ -20,6 +20,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
+// subscribedIDs lists the documents that testDatabase.match passes to a Matcher, in order. The HiLo
+// document must be last.
 var subscribedIDs = []string{"users/1", "users/2", "users/3", "orders/1", "orders/2", "orders/3", "people/1", "people/2", "Raven/Hilo/users"}
 
 func newSubscriptionDatabase(t testing.TB) *testDatabase {
@@ -38,6 +40,8 @@ type batchOutput struct {
 	includes               query.BatchIncludes
 }
 
+// add validates and records the result of one call of Append or AppendRevision. The call must have
+// appended to a buffer that held "before".
 func (b *batchOutput) add(t testing.TB, id string, item []byte, m query.Match) {
 	t.Helper()
 	text, ok := strings.CutPrefix(string(item), "before")
@@ -75,7 +79,8 @@ func (d *testDatabase) view(t testing.TB, fn func(tx *storage.ReadTx) error) {
 	}
 }
 
-// match passes each document to m, each in its own snapshot.
+// match passes each document of subscribedIDs to m, in one batch that is resumed in a new snapshot
+// for each document.
 func (d *testDatabase) match(t testing.TB, m *query.Matcher) (b batchOutput) {
 	t.Helper()
 	var matches *query.MatchBatch
@@ -102,7 +107,7 @@ func (d *testDatabase) match(t testing.TB, m *query.Matcher) (b batchOutput) {
 	return b
 }
 
-// conditionCases pairs queries with the numbers of the users that they match.
+// conditionCases pairs queries with the documents that they match: "13" means users/1 and users/3.
 var conditionCases = [][2]string{
 	{"from 'Users' as doc", "123"},
 	{"from users", "123"},
@@ -154,7 +159,7 @@ func TestMatcher_Conditions(t *testing.T) {
 		b := d.match(t, d.newMatcher(t, c[0]))
 		got := strings.ReplaceAll(strings.Join(b.ids, ""), "users/", "")
 		if exceptions := strings.Join(b.exceptions, ""); got != c[1] || exceptions != "" {
-			t.Errorf("%s: matches %q, want %q %s", c[0], got, c[1], exceptions)
+			t.Errorf("%s: matched users %q, want %q; exceptions: %s", c[0], got, c[1], exceptions)
 		}
 	}
 }
@@ -217,7 +222,8 @@ func TestMatcher_ScriptErrorAffectsOneDocument(t *testing.T) {
 		}
 	}
 	wantException("throw new Error('boom')", "line 2, column 36: Error: boom")
-	wantException("for (let i = 0; i < 6000; i++);", "10000 steps") // steps left over by other documents do not carry over
+	// the limit is per document; unused steps do not carry over
+	wantException("for (let i = 0; i < 6000; i++);", "10000 steps")
 	wantException("put('a', {})", "put() is not offered")
 }
 
@@ -235,6 +241,8 @@ func TestMatcher_CanceledContextIsNotADocumentError(t *testing.T) {
 	})
 }
 
+// includedIDs returns the keys of a JSON object from BatchIncludes. It fails the test if text is
+// not valid JSON.
 func includedIDs(t testing.TB, text []byte) (ids []string) {
 	t.Helper()
 	if text == nil {
@@ -317,6 +325,8 @@ func TestMatcher_OmitsOversizedIncludes(t *testing.T) {
 	}
 }
 
+// newRevision returns revision n of users/1. fields holds its JSON properties, each followed by a
+// comma.
 func newRevision(t testing.TB, n int, fields string, flags docstore.Flags) *docstore.Document {
 	t.Helper()
 	data, err := jsondoc.Parse([]byte(`{` + fields + `"@metadata":{"@collection":"Users"}}`))

@@ -59,9 +59,8 @@ func equalOrMissing(left *rql.Path, right rql.Value) rql.Condition {
 	return equal
 }
 
-// planScriptTest returns the program for a JavaScript condition. As in the surrounding RQL
-// conditions, a field needs no alias prefix: any name that is not a JavaScript global refers to a
-// field.
+// planScriptCondition returns the program for a JavaScript condition. As in RQL conditions, a field
+// needs no alias prefix: any name that is not a JavaScript global refers to a field.
 func (pl *planner) planScriptTest(s *rql.Script) *program {
 	fields := pl.freeNames(s)
 	return pl.buildProgram(func(t *scriptText, tolerant bool) {
@@ -74,9 +73,9 @@ func (pl *planner) planScriptTest(s *rql.Script) *program {
 	})
 }
 
-// freeNames returns the identifiers in s that the query does not define. Identifiers that s calls
-// are recorded in pl.calledNames instead. The result may contain names that s binds itself; its own
-// bindings shadow the generated ones.
+// freeNames returns the identifiers in s that the query does not define. Those that s calls go to
+// pl.calledNames instead, for checkCalledFunctions, unless s may define them itself. The result may
+// contain names that s binds itself; its own bindings shadow the generated ones.
 func (pl *planner) freeNames(s *rql.Script) (names []string) {
 	tokens := javascript.Tokens(s.Text)
 	seen := map[string]bool{}
@@ -112,8 +111,9 @@ func (pl *planner) isDeclaredName(name string) bool {
 		slices.ContainsFunc(pl.declarations, func(d rql.Declaration) bool { return d.Name == name })
 }
 
-// bindRevisions makes id() and getMetadata() accept Previous and Current, which the script engine
-// sees as ordinary nested objects.
+// wrapBuiltinsForRevisions makes id() and getMetadata() accept Previous and Current, the two
+// versions of a document in each item of a subscription on revisions. The script engine sees them
+// as ordinary nested objects.
 func (pl *planner) bindRevisions(t *scriptText) {
 	if !pl.isDeclaredName("id") {
 		t.add(`const id=d=>globalThis.id(d)??d?.["@metadata"]?.["@id"]??null;`)

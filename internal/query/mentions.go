@@ -14,8 +14,8 @@ import (
 // documents or names an index.
 func (p *Plan) Collection() string { return p.collection }
 
-// fieldMention is a document field that a query refers to, in one of the forms that a plan uses.
-// Converting it to a path string allocates and is rarely needed.
+// fieldMention is a document field that a query refers to. Exactly one member is set, in the form
+// that the plan uses, because converting it to a path string allocates and is rarely needed.
 type fieldMention struct {
 	indexed string
 	field   *field
@@ -116,7 +116,7 @@ func forEachFilterMention(c rql.Condition, fn func(fieldMention)) {
 var namesSeed = maphash.MakeSeed()
 
 // NamesHash returns a hash of the collection and the mentioned fields, for schema.QueryFields. It
-// does not allocate.
+// does not allocate. The multiplier is the 64-bit FNV prime.
 func (p *Plan) NamesHash() uint64 {
 	sum := uint64(0)
 	add := func(name string) { sum = sum*1099511628211 + maphash.String(namesSeed, name) }

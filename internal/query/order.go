@@ -35,6 +35,7 @@ func (t *translator) translateOrder(items []rql.OrderItem) []inverted.Order {
 	return orders
 }
 
+// orderTypes is indexed by rql.OrderType.
 var orderTypes = [...]inverted.SortType{inverted.ByValue, inverted.ByText, inverted.ByLong, inverted.ByDouble, inverted.ByAlphaNumeric}
 
 // orderByCall translates an ordering by a function. Counts and sums are sorted as numbers unless

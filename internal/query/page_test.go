@@ -33,7 +33,8 @@ func TestRun_CombinesRequestPageAndLimitClause(t *testing.T) {
 	// The request and the clause describe the same page.
 	wantIDs("from Letters limit $p0, $p1", `{"p0":2,"p1":3}`, 2, 3, "c", "d", "e")
 	wantIDs("from Letters limit $p0, $p1", `{"p0":null,"p1":3}`, 0, 3, "a", "b", "c")
-	// Clients send a size of zero only in the limit clause.
+	// Clients request zero rows through the limit clause alone, and leave the size in the request
+	// at its maximum.
 	wantIDs("from Letters limit $p0, $p1", `{"p0":null,"p1":0}`, 0, math.MaxInt32)
 	wantIDs("from Letters limit 1", "", 0, 1, "a")
 	wantIDs("from Letters limit 4", "", 3, 2, "a", "b")

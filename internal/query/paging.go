@@ -48,8 +48,7 @@ func (pl *planner) planLimit(l *rql.Limit) limitClause {
 	return clause
 }
 
-// evalCount returns v as a non-negative integer, or fallback if v is null or absent. Numbers above
-// the largest int are clamped to it.
+// evalCount returns v as a non-negative integer, or fallback if v is null or absent.
 func (pl *planner) evalCount(v rql.Value, fallback int) int {
 	switch v := v.(type) {
 	case *rql.NumberLit:

@@ -15,7 +15,7 @@ type Plan struct {
 	allDocs              bool    // from @all_docs
 	collection           string  // as written in the query; case-insensitive
 	index                string  // the name in "from index"; otherwise empty
-	lookup               *lookup // the index query; nil if the document store finds the rows by access and order
+	lookup               *lookup // the index query; nil if the document store finds the rows
 	access               accessPath
 	order                rowOrder
 	limit                limitClause

@@ -136,7 +136,8 @@ func (source wholeDocument) append(dst []byte, p *projector) ([]byte, bool, erro
 	return p.row.Document.AppendJSON(dst), true, nil
 }
 
-// appendFromDocument appends the value of the field in doc.
+// appendFromDocument appends the value of the field in doc. The whole @metadata object, and keys of
+// it that are not stored, come from appendServerMetadata.
 func (f *field) appendFromDocument(dst []byte, doc *docstore.Document) ([]byte, bool) {
 	if dst, ok := f.appendFromValue(dst, doc.Data.Root()); ok && (!f.isMetadata() || len(f.steps) > 1) || doc.ID == "" {
 		return dst, ok

@@ -79,7 +79,7 @@ func (h *scriptHost) forEachString(args []script.Value, fn func(string)) {
 // load(o.Company) needs no check.
 func (h *scriptHost) load(id string) (script.Value, error) {
 	read := h.document
-	if id != "" && h.p.r.plan.revisions { // the row has a document's ID, but is a pair of revisions
+	if id != "" && h.p.r.plan.revisions { // the row is a pair of revisions, not the document
 		read = h.p.r.loadRelated
 	}
 	doc, err := read(id)

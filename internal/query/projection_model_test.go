@@ -8,7 +8,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// drawJSON draws a JSON value with the field names that the test's paths use.
+// drawJSON draws a JSON value with the field names that the test's paths use. Kinds 0 to 6 are
+// scalars, 7 and 9 are objects, and 8 is an array.
 func drawJSON(t *rapid.T, depth int) string {
 	kinds := 9
 	if depth == 0 {

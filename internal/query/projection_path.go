@@ -106,7 +106,8 @@ func appendField(dst []byte, v jsondoc.Value, steps []step) ([]byte, bool) {
 	return v.AppendJSON(dst), true
 }
 
-// appendEntries appends an array of the values at steps in each entry of a dictionary.
+// appendEntries appends an array of the values at steps in each key (if name is $Keys) or each
+// value ($Values) of the object v. For any other name, it appends nothing and returns false.
 func appendEntries(dst []byte, v jsondoc.Value, name string, steps []step) ([]byte, bool) {
 	start := len(dst)
 	for entry := range v.Entries(name) {
@@ -179,8 +180,8 @@ func (f *field) appendFromValue(dst []byte, v jsondoc.Value) ([]byte, bool) {
 
 func quote(name string) string { return fmt.Sprintf("%q", name) }
 
-// find returns the first value of the field in the current row, flattening arrays. It returns false
-// if there is none.
+// firstValue returns the first value of the field in the current row, flattening arrays. It returns
+// false if there is none.
 func (p *projector) find(f *field) (found jsondoc.Value, ok bool) {
 	p.forEachValue(f, func(v jsondoc.Value) bool {
 		found, ok = v, true

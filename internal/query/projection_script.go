@@ -19,8 +19,8 @@ func (e *ScriptsMissingError) Error() string {
 	return "the query has JavaScript in it, and this database runs no scripts"
 }
 
-// compile compiles the program of the select clause, so that an invalid script fails before the
-// first row is sent.
+// compileSelection compiles the program of the select clause, so that an invalid script fails
+// before the first row is sent.
 func (r *Result) compile() (err error) {
 	if sel := r.plan.selection; sel != nil && sel.program != nil {
 		if r.program, err = r.db.compile(sel.program); err != nil {

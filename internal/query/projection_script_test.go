@@ -6,6 +6,8 @@ import (
 	"testing"
 )
 
+// In the queries given to wantRow, a bare "from" after the declarations marks where the from clause
+// for orders/1 is inserted.
 func TestSelect_JavaScript(t *testing.T) {
 	d := newShopDatabase(t)
 	wantRow := func(text, want string) {
@@ -93,7 +95,7 @@ func TestSelect_ScriptsShareStepBudget(t *testing.T) {
 			"declare function count(o) { const most = "+rounds+"; let n = 0; while (n < most) n++; return n } from Orders as o select { n: count(o) }",
 			"")
 		if got := fmt.Sprint(len(rows), " rows, ", err); !strings.HasPrefix(got, want) {
-			t.Errorf("%s rounds: got %s, want %s", rounds, got, want)
+			t.Errorf("%s iterations: got %s, want %s", rounds, got, want)
 		}
 	}
 	wantResult("(id(o) === 'orders/2' ? 200000 : 1)", "3 rows, <nil>")

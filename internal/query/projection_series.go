@@ -19,7 +19,6 @@ type seriesReader struct {
 	keys       map[string]string     // cached group keys, by tag
 }
 
-// seriesTooLong returns the error for a time series with too many entries for one row.
 func seriesTooLong(document, name string, limit int) error {
 	return fault.Errorf(fault.TooLarge,
 		"time series %q of %s has more than %d entries for one row: use a shorter range, or group by a time interval",
@@ -70,7 +69,7 @@ func shiftTimes(entries iter.Seq2[timeseries.Entry, error], offset timeseries.In
 	}
 }
 
-// seriesRange opens the series and resolves the range to read. The last and first ranges are
+// openSeriesRange opens the series and resolves the range to read. The last and first ranges are
 // relative to the ends of the series.
 func (p *projector) seriesRange(id string, s *seriesPlan, args []jsondoc.Doc) (view timeseries.View, from, to timeseries.Instant, ok bool, err error) {
 	view, record, ok, err := p.r.db.Store.Series(p.r.tx, id, s.name)

@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// newHeartRateDatabase returns a database with two patients. The first has eight measurements, one
-// every 20 minutes from 09:50, taken alternately by two watches.
+// newHeartRateDatabase returns the shop database with two people and two watches added. people/1
+// has a HeartRate series of eight entries, one every 20 minutes from 09:50 UTC on 2024-03-01. Entry
+// i has the values 60+i and i, and the tags alternate between watches/a and watches/b.
 func newHeartRateDatabase(t testing.TB) *testDatabase {
 	t.Helper()
 	d := newShopDatabase(t)
@@ -63,7 +64,8 @@ func TestSelect_TimeSeries(t *testing.T) {
 	wantSeries("from HeartRate group by 1 day select sum() offset '-10:00'", `{"Results":[`+
 		`{"From":"2024-02-29T00:00:00.0000000Z","To":"2024-03-01T00:00:00.0000000Z","Key":null,"Count":[1,1],"Sum":[60,0]},`+
 		`{"From":"2024-03-01T00:00:00.0000000Z","To":"2024-03-02T00:00:00.0000000Z","Key":null,"Count":[7,7],"Sum":[448,28]}],"Count":8}`)
-	// There are no entries between 10:10 and 11:10.
+	// The where clause leaves only the entries at 10:10 and 11:10, so the bucket between them is
+	// interpolated.
 	wantSeries("from HeartRate where Value in (61, 64) group by 30 min with interpolation(linear) select first()", `{"Results":[`+
 		bucket("10:00", "10:30", "null", `[1,1],"First":[61,1]`)+`,`+bucket("10:30", "11:00", "null", `[0,0],"First":[62.5,2.5]`)+`,`+
 		bucket("11:00", "11:30", "null", `[1,1],"First":[64,4]`)+`],"Count":2}`)

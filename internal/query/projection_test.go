@@ -85,7 +85,8 @@ func (d *testDatabase) queryJSON(t testing.TB, text, params string) (rows []stri
 func (d *testDatabase) queryDatabase() query.Database {
 	return query.Database{
 		Store: d.store, Scripts: d.scripts, Values: d.values, Now: time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC).Add(d.clockOffset),
-		Limits: script.Limits{Time: time.Minute}, // the step limit stops scripts, even on slow machines
+		// generous, so that only the step limit stops scripts, even on slow machines
+		Limits: script.Limits{Time: time.Minute},
 	}
 }
 
@@ -169,12 +170,13 @@ func TestSelect_ProjectsFieldsAndRelatedDocuments(t *testing.T) {
 	wantOrderRow("load Company as c, Lines[].Product as p select c.Name, p.Name", `{"Name":"Around the Horn","p.Name":"Chai"}`)
 	wantRows("from Orders as o load o.Company as c select c.Name as n, id(c) as i", "",
 		`{"n":"Around the Horn","i":"companies/1"}`, `{"n":"Bólido","i":"companies/2"}`, `{"n":null,"i":null}`)
-	// With distinct, equal rows appear once, whichever page is requested.
+	// With distinct, equal rows appear once, whichever page is requested. 11.5 and 1.150e1 are
+	// equal.
 	wantRows("from Orders select Freight as f", "", `{"f":32.380}`, `{"f":11.5}`, `{"f":1.150e1}`)
 	wantRows("from Orders select distinct Freight as f", "", `{"f":32.380}`, `{"f":11.5}`)
 	wantRows("from Orders select distinct Freight as f limit 1, 5", "", `{"f":11.5}`)
 	wantRows("from Orders select distinct Freight as f limit 2, 5", "")
-	// filter tests the documents in order.
+	// filter tests the documents in order, and filter_limit limits how many it tests.
 	wantRows("from Orders as o filter o.Freight < 20 select id() as i", "", `{"i":"orders/2"}`, `{"i":"orders/3"}`)
 	wantRows("from Orders filter Freight < $max select id() as i limit 1", `{"max":20}`, `{"i":"orders/2"}`)
 	wantRows("from Orders filter Freight < 20 filter_limit 2 select id() as i", "", `{"i":"orders/2"}`)
@@ -229,7 +231,7 @@ func TestRun_TotalCountsFilteredRows(t *testing.T) {
 		err = d.env.View(func(tx *storage.ReadTx) error {
 			r, err := p.Run(context.Background(), tx, d.queryDatabase(), unlimitedPage)
 			if err == nil && (r.Total != total || r.Scanned != scanned) {
-				t.Errorf("%s: %d rows of %d, want %d of %d", text, r.Total, r.Scanned, total, scanned)
+				t.Errorf("%s: Total = %d, Scanned = %d, want %d and %d", text, r.Total, r.Scanned, total, scanned)
 			}
 			return err
 		})

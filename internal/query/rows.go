@@ -12,8 +12,8 @@ import (
 //
 // Without an index, documents come in etag order, or in ID order for an ID prefix; order by id()
 // overrides both. With an index, they come in the order of the index search. Document.Data points
-// into pages and is valid until the transaction ends. Every yielded row adds to the documents that
-// Includes returns.
+// into storage pages and is valid until the transaction ends. Every yielded row adds to the
+// documents that Includes returns.
 func (r *Result) Rows() iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		if r.page.Size <= 0 {

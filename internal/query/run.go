@@ -51,8 +51,8 @@ type Result struct {
 	scriptRuns, scriptSteps int64 // number of script runs so far, and the steps that they used
 	// for a subscription: scripts run at low priority, each with its own step budget
 	background bool
-	// relatedBytes is the total size of the documents in related. They may occupy heap memory: a
-	// compressed document does.
+	// relatedBytes is the total size of the documents in related. It is limited because they may
+	// occupy heap memory, as a decompressed document does.
 	relatedBytes int
 }
 

@@ -38,7 +38,7 @@ type testDatabase struct {
 // modelDoc is a document in the naive model.
 type modelDoc struct {
 	id, collection string
-	refs           []string // the array of IDs in the refs field
+	refs           []string // IDs of other documents; see testDatabase.put
 }
 
 func newDatabase(t rapid.TB) *testDatabase {
@@ -57,7 +57,8 @@ func (d *testDatabase) close(t rapid.TB) {
 	}
 }
 
-// put creates or overwrites the document.
+// put creates or overwrites the document, in the store and in the model. The stored JSON is
+// {"refs":[{"to":ID,"n":position},…],"one":first ID or null}.
 func (d *testDatabase) put(t rapid.TB, doc modelDoc) {
 	var text strings.Builder
 	text.WriteString(`{"refs":[`)
@@ -179,8 +180,8 @@ type querySpec struct {
 	source        string // empty means @all_docs
 	ids           []string
 	prefix        string
-	kind          string // "", "ids", "prefix", "true"
-	order         string // "", "up", "down"
+	kind          string // the kind of where clause: "" (none), "ids", "prefix" or "true"
+	order         string // order by id(): "" (none), "up" or "down"
 	offset, limit int    // -1 means absent from the query
 	include       string // "", or a path
 	page          query.Page
@@ -375,7 +376,7 @@ func TestRun_EtagChangesWithResult(t *testing.T) {
 		d := newDatabase(rt)
 		defer d.close(rt)
 		queries := []querySpec{drawQuerySpec(rt), drawQuerySpec(rt), drawQuerySpec(rt)}
-		results := make([]map[int64]string, len(queries)) // by etag
+		results := make([]map[int64]string, len(queries)) // one map for each query
 		for range rapid.IntRange(1, 15).Draw(rt, "writes") {
 			d.randomWrite(rt)
 			for i, q := range queries {

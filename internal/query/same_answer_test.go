@@ -32,7 +32,9 @@ func TestSameAnswer_IndexAndScan(t *testing.T) {
 		fi := newIndexFixture(t)
 		defer fi.close(t)
 		if rapid.IntRange(0, 299).Draw(t, "many") == 299 {
-			fi.copies = 400 // posting lists become bitmaps with several blocks, which use other code paths
+			// with this many, posting lists become bitmaps of several blocks, which use other code
+			// paths
+			fi.copies = 400
 		}
 		for range rapid.IntRange(1, 3).Draw(t, "rounds") {
 			fi.changeDocuments(t)
@@ -53,7 +55,7 @@ const queriesPerRound = 25
 // indexFixture holds documents and one index with every field that a generated query can need.
 type indexFixture struct {
 	docs   querytest.Model
-	copies int // number of documents that share the same content
+	copies int // number of documents that each change writes with the same content
 	disk   *memfs.FS
 	env    *storage.Env
 	w      *inverted.Writer
@@ -115,7 +117,8 @@ func (fi *indexFixture) view(t rapid.TB, fn func(storage.Tx) error) {
 	}
 }
 
-// changeDocuments writes and deletes some documents, in one batch.
+// changeDocuments writes and deletes some documents, in one batch. Each change picks one of 12 base
+// IDs, and applies to all of its copies, whose IDs are 12 apart.
 func (fi *indexFixture) changeDocuments(t *rapid.T) {
 	t.Helper()
 	for range rapid.IntRange(1, 8).Draw(t, "changes") {

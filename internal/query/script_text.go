@@ -21,9 +21,9 @@ type scriptText struct {
 
 // sourceSpan is a part of the program that was copied from the query.
 type sourceSpan struct {
-	off    int // offset in the program
+	off    int
 	script *rql.Script
-	from   int // offset in the script
+	from   int
 }
 
 func (t *scriptText) add(parts ...string) {
@@ -127,8 +127,8 @@ func isIdentifier(s string) bool {
 	return s != ""
 }
 
-// expression returns an RQL operand as a JavaScript expression over the variables that bind
-// declares.
+// expression returns an RQL operand as a JavaScript expression over the variables that
+// bindVariables declares.
 func (pl *planner) expression(v rql.Value) string {
 	switch v := v.(type) {
 	case *rql.Path:

@@ -27,8 +27,8 @@ type Index struct {
 	// document. Queries return those entries; see stored_rows.go.
 	OnExtensions bool
 
-	// Group returns the reduce result with the name that a hit gives as its ID. It is nil if the
-	// entries refer to documents.
+	// Group returns the reduce result whose name is the ID of a hit. It is nil if the entries refer
+	// to documents rather than to reduce results.
 	Group func(name string) (jsondoc.Doc, bool, error)
 }
 

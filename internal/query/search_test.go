@@ -21,8 +21,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// indexedDatabase is a database with an index that has one entry for each item in a document's
-// lines.
+// indexedDatabase is a database with one index. A document with a "lines" array has one index entry
+// for each item, and any other document has a single entry.
 type indexedDatabase struct {
 	*testDatabase
 	indexEnv *storage.Env
@@ -44,8 +44,8 @@ func newIndexedDatabase(t testing.TB) *indexedDatabase {
 	return d
 }
 
-// write stores and indexes a document. Each item of lines becomes an entry with the item and the
-// document's other fields.
+// write stores and indexes a document. Each item of "lines" becomes an entry with the item, in the
+// field "line", and the document's other fields.
 func (d *indexedDatabase) write(t testing.TB, id, text string) {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(text))
@@ -226,7 +226,8 @@ func TestRun_PagingWithFilterAndDistinct(t *testing.T) {
 	check("from index X where line > 2 order by line as long select distinct line", "bacddda")
 }
 
-// The clauses of an explanation add up to the score.
+// The first text of an explanation starts with the row's score, and each further text with the
+// score of one clause. The scores of the clauses add up to that of the row.
 func TestRun_ExplainsScores(t *testing.T) {
 	d := newIndexedDatabase(t)
 	d.write(t, "a", `{"body":"cats and dogs chase cats","city":"Ulm"}`)
@@ -276,7 +277,8 @@ func TestRun_EtagFollowsIndexAndDocuments(t *testing.T) {
 		t.Errorf("got the etags %d, %d and %d, want three different ones", first, deleted, written)
 	}
 	stored := etag()
-	if d.index(t, "b", jsondoc.Doc{}); etag() == stored { // the index catches up with an earlier write
+	// only the index changes, as when it catches up with an earlier write
+	if d.index(t, "b", jsondoc.Doc{}); etag() == stored {
 		t.Errorf("the etag is still %d after the index changed", stored)
 	}
 }

@@ -63,7 +63,7 @@ func (pl *planner) addColumn(sel *selection, item *rql.SelectItem) {
 	if item.Alias != "" {
 		name = item.Alias
 	}
-	if sel.has(name) && item.Alias == "" { // in c.Name, e.Name the second column keeps its alias prefix
+	if sel.has(name) && item.Alias == "" { // "select c.Name, e.Name" yields Name and e.Name
 		if path, ok := item.Value.(*rql.Path); ok {
 			name = path.Text()
 		}

@@ -7,7 +7,6 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// appendNumber appends f as a JSON number.
 func appendNumber(dst []byte, f float64) []byte { return strconv.AppendFloat(dst, f, 'g', -1, 64) }
 
 // documentID is the column id(), for the row (0) or a loaded document, numbered like field.source.

@@ -40,9 +40,9 @@ func (pl *planner) buildProgram(addBody func(t *scriptText, tolerant bool)) *pro
 	return p
 }
 
-// bind declares the aliases and parameters of the query as variables. It omits parameters that no
-// script mentions, because compiled programs are cached by their text and parameter lists can be
-// long.
+// bindVariables declares the aliases and parameters of the query as variables. It omits parameters
+// that no script mentions, because compiled programs are cached by their text and parameter lists
+// can be long.
 func (pl *planner) bind(t *scriptText) {
 	if isIdentifier(pl.alias) {
 		t.add("const ", pl.alias, "=this;")
@@ -118,8 +118,8 @@ func (pl *planner) findDeclaration(c *rql.Call) *rql.Declaration {
 	return nil
 }
 
-// scriptColumn is a column that a declared function computes. Its value is its position among such
-// columns.
+// scriptColumn is a column that a declared function computes. The integer is the index of its value
+// in the array that the program returns.
 type scriptColumn int
 
 func (i scriptColumn) append(dst []byte, p *projector) ([]byte, bool, error) {

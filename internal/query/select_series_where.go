@@ -191,7 +191,7 @@ func (pl *planner) timePredicate(c rql.Condition) seriesPredicate {
 	return func(_ *seriesReader, e *timeseries.Entry) (bool, error) { return matches(float64(e.At)), nil }
 }
 
-// comparisonPredicate converts c to a predicate on numbers. number evaluates the operands of c.
+// comparisonPredicate converts c to a predicate on numbers, using evalOperand for its operands.
 func (pl *planner) comparisonPredicate(c rql.Condition, number func(rql.Value) float64) func(float64) bool {
 	switch c := c.(type) {
 	case *rql.Compare:

@@ -20,7 +20,7 @@ import (
 )
 
 // sorter is a named, user-defined JavaScript function that maps a field value to a sort key, such
-// as size => ['s', 'm', 'l'].dataPageIndex(size). A query uses it with order by custom(field, 'name').
+// as size => ['s', 'm', 'l'].indexOf(size). A query uses it with order by custom(field, 'name').
 type sorter struct{ name, code string }
 
 // SorterCodeError reports a sorter that is invalid or that failed at run time.

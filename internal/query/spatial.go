@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
+// spatialRelations is indexed by the Func of an rql.Spatial.
 var spatialRelations = [...]inverted.Relation{inverted.Within, inverted.Contains, inverted.Intersects, inverted.Disjoint}
 
 // translateSpatial translates spatial.within(field, shape) and the related functions. The error
@@ -62,7 +63,7 @@ func (t *translator) distanceUnit(args []rql.Value) inverted.Unit {
 	return inverted.UnitOfField
 }
 
-// wkt reads a shape in WKT. A rectangle may also be written as its four bounds: 2 2 4 4.
+// wkt reads a shape in WKT. A rectangle may also be written as "minX minY maxX maxY".
 func (t *translator) wkt(v rql.Value) string {
 	text, _ := t.evalText(v)
 	if sides := strings.Fields(text); len(sides) == 4 && isNumber(sides[0]) {

@@ -8,6 +8,9 @@ import (
 
 // TestSelect_CommonArrayAndDateTasks runs the cases in testdata/tasks.txt: common operations on
 // arrays and dates, for which other query languages have dedicated functions.
+//
+// The file starts with an introductory paragraph and the document to query. Each case consists of a
+// "# title" line, a query, a line "----" and the expected row.
 func TestSelect_CommonArrayAndDateTasks(t *testing.T) {
 	text, err := os.ReadFile("testdata/tasks.txt")
 	if err != nil {

@@ -93,7 +93,6 @@ func (pl *planner) numberValue(v *rql.NumberLit) jsondoc.Value {
 	return mustParse(digits)
 }
 
-// stringValue returns s as a JSON value.
 func stringValue(s string) jsondoc.Value { return mustParse(string(jsondoc.AppendString(nil, s))) }
 
 // mustParse parses JSON text that this package generated.

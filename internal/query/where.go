@@ -46,7 +46,7 @@ func (t *translator) translateCondition(c rql.Condition) inverted.Query {
 	return t.translateSearchCondition(c)
 }
 
-// translateSearchCondition translates the conditions that involve scoring, fuzzy matching or
+// translateAdvancedCondition translates the conditions that involve scoring, fuzzy matching or
 // locations.
 func (t *translator) translateSearchCondition(c rql.Condition) inverted.Query {
 	switch c := c.(type) {
@@ -188,7 +188,7 @@ func (pl *planner) matchText(c *rql.Match) string {
 	return text.Str()
 }
 
-// pattern validates a regular expression and makes it case-insensitive outside exact(…).
+// regexPattern validates a regular expression and makes it case-insensitive outside exact(…).
 func (t *translator) pattern(text string, at rql.Pos) string {
 	if len(text) > condition.PatternBytesMax {
 		t.reject(at, fmt.Sprintf("the pattern has more than %d bytes", condition.PatternBytesMax), "")

@@ -29,8 +29,9 @@ func (s *Server) Audit(e audit.Entry) {
 // name a directory for the log. The caller must not close it.
 func (s *Server) AuditLog() *audit.Log { return s.audit }
 
-// openAudit opens the audit log, if the node has one. Only a secured node stores anchors in the
-// cluster state, because an anchor would mark the state of an unsecured cluster as secured.
+// openAudit opens the audit log, if the node has one. Only a secured node stores anchors of the log
+// (see audit.Anchor) in the cluster state, because an anchor would mark the state of an unsecured
+// cluster as secured.
 func (s *Server) openAudit(ctx context.Context, o Options) (err error) {
 	c := s.config.Audit
 	options := audit.Options{

@@ -152,8 +152,12 @@ func TestSettings_MismatchAtJoin(t *testing.T) {
 			}
 		})
 	}
-	// Settings that concern only one node, or whose mismatch shows up as errors anyway, are not
-	// compared. Different spellings of one value count as equal.
+	// The arguments are the settings of the joining node, the expected reason for refusing it, and
+	// the expected warning.
+	//
+	// In the first case nothing is reported: settings that concern only one node, or whose mismatch
+	// shows up as errors anyway, are not compared, and different spellings of one value count as
+	// equal.
 	checkJoin("--Storage.SlowIoInMs=7 --Logs.Mode=None --PublicServerUrl=http://b:9 --Security.AllowedHosts=b --License=secret --Cluster.OperationTimeoutInSec=015",
 		"", "")
 	checkJoin("--Cluster.ElectionTimeoutInMs=60000", "Cluster.ElectionTimeoutInMs is 300 on node A (http://a) and 60000 on the joining node (http://b)", "")
@@ -231,7 +235,7 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 		if upgrade := b.Cluster().Upgrade(); upgrade.State != cluster.UpgradeReady || !b.hasEvent(upgrade.Text) || !b.hasLogged(upgrade.Text) {
 			t.Errorf("upgrade is not ready, or its event or log line is missing: %+v", upgrade)
 		}
-		c.stop() // the version that C last reported is not enough
+		c.stop() // C has reported the new version, but must also be reachable
 		wantRefused("Node C is unreachable")
 		_, err = a.Propose(t.Context(), "", state.RaiseVersion{To: state.NewestVersion, Asked: []uint64{a.Cluster().RaftID(), b.Cluster().RaftID()}})
 		wantError[*state.UpgradeError](t, err, fault.Conflict)

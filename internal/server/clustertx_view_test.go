@@ -55,8 +55,10 @@ func replicateX(s *server.Server, db *database.DB, tx *storage.WriteTx, index ui
 	return err
 }
 
-// withReplicationAhead runs request. After the request has read its guards, another transaction
-// writes body to x and y, and only x reaches the database.
+// withReplicationAhead runs request while the database has only part of a cluster-wide transaction.
+// It holds the database's write queue until the request has read its atomic guards and is waiting
+// to apply an earlier transaction. It then commits another transaction that writes body to x and y,
+// and writes only x to the database, as replication might.
 func withReplicationAhead(t *testing.T, body json.RawMessage, request func(s *server.Server)) {
 	t.Helper()
 	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
@@ -69,7 +71,8 @@ func withReplicationAhead(t *testing.T, body json.RawMessage, request func(s *se
 	err := db.Do(t.Context(), newWriteCommand(db.Store(), func(tx *storage.WriteTx) error {
 		commitXY(t, s, json.RawMessage(`{"v":2}`))
 		running.Go(func() { request(s) })
-		for db.WritesQueued() == 0 && !t.Failed() { // wait until the request is queued to apply that transaction
+		// wait until the request is queued to apply the transaction above
+		for db.WritesQueued() == 0 && !t.Failed() {
 			runtime.Gosched()
 		}
 		return replicateX(s, db, tx, commitXY(t, s, body), body)

@@ -70,7 +70,9 @@ func (s *Server) CreateDatabase(ctx context.Context, requestID string, cmd state
 func (s *Server) checkDiskSpace(name string) error {
 	st := s.cluster.State()
 	if _, exists := st.DatabaseID(name); exists || len(st.Nodes) > 1 {
-		return nil // The request is a retry or a duplicate, or the database may be placed on another node.
+		// If the name exists, the request is a retry or a duplicate. With several nodes, the
+		// database may be placed on another node.
+		return nil
 	}
 	if err := s.probeDiskSpace(s.layout.spaceCheck()); errors.Is(err, vfs.ErrNoSpace) {
 		return &storage.DiskFullError{Err: fmt.Errorf("create database %q: %w", name, err)}

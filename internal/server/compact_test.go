@@ -126,8 +126,8 @@ func TestCompact_IsCanceledByDeleteDisableOrClose(t *testing.T) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
 			s := mustOpen(t, testOptions(memfs.New()))
-			// No writes here: the write queue keeps channels, which must not leave the synctest
-			// bubble.
+			// Do not write to the database here: the write queue reuses channels, and a channel
+			// must not leave the synctest bubble.
 			mustCreate(t, s, "Shop")
 			c := startCompaction(t.Context(), s, "Shop")
 			interrupted := make(chan error, 1)

@@ -88,9 +88,9 @@ func (r *localReplica) applyRecord(s *Server) {
 	r.Jobs.Reconcile(record)
 }
 
-// parseRevisionPolicies parses the revisions configuration of a record. While the tasks of a
-// restored database are disabled, the returned policies create revisions as configured, but never
-// purge any.
+// parseRevisionPolicies parses the revisions configuration of a record. While a restored database
+// keeps its expired data (see state.Database.KeepsExpired), the returned policies create revisions
+// as configured, but never purge any.
 func parseRevisionPolicies(record *state.Database) (*docstore.RevisionPolicies, error) {
 	policies, err := docstore.ParseRevisionPolicies(record.Field("Revisions"))
 	if err != nil || policies == nil || !record.KeepsExpired() {

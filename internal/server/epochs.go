@@ -10,7 +10,7 @@ import (
 )
 
 // epochOptions returns the options with which the replica protects itself against a rollback of its
-// files.
+// files, that is, their replacement by an older copy. See ADR 0106.
 func (r *localReplica) epochOptions(s *Server) *replication.EpochOptions {
 	return &replication.EpochOptions{
 		Allowed: func() bool { return s.supportsClusterVersion(state.DurabilityVersion) },
@@ -38,8 +38,9 @@ func (r *localReplica) loadConsumedEtag(s *Server) {
 	}
 }
 
-// supportsClusterVersion reports whether the cluster version is at least version, or this is a
-// single node that may raise it that far by itself.
+// supportsClusterVersion reports whether features of the given cluster version may be used. That is
+// the case if the cluster has reached the version, or if this is a single node whose settings allow
+// it to raise the version that far on demand.
 func (s *Server) supportsClusterVersion(version int) bool {
 	limit := s.config.Cluster.VersionMax
 	return s.cluster.State().ClusterVersion() >= version || s.cluster.IsAlone() && (limit == 0 || limit >= version)

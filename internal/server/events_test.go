@@ -11,6 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/eventlog"
 )
 
+// The server starts three times: on an empty disk, after a clean stop, and after a crash. The test
+// also checks that repeats of an event are counted, shown here as one + each, and that passwords
+// and control characters are removed from its text.
 func TestEvents_DistinguishCrashFromCleanStop(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

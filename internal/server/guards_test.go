@@ -83,7 +83,7 @@ func TestApplyPending_KeepsTransactionsWhileABackupHoldsThem(t *testing.T) {
 	for _, want := range []int{1, 0} {
 		s.ClusterTx().ApplyPending(t.Context())
 		if got, err := s.Cluster().DatabasesWithTransactions(); err != nil || len(got) != want {
-			t.Errorf("got %v, %v, want rows of %d databases", got, err, want)
+			t.Errorf("got %v, %v, want stored transactions of %d databases", got, err, want)
 		}
 		release()
 	}

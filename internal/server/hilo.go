@@ -90,8 +90,9 @@ func (s *initialSync) wait(ctx context.Context, peers []string) bool {
 	}
 }
 
-// check reports whether the replica has caught up. If the caller should wait for that, it also
-// returns a channel that is closed at the next change.
+// check reports whether the replica has caught up with at least half of its peers, which form a
+// majority together with the replica itself. If it has not, and no caller has timed out yet, check
+// also returns a channel that is closed when another peer is added.
 func (s *initialSync) check(peers []string) (done bool, added <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -138,8 +138,8 @@ func (s *Server) loadEncryption(ctx context.Context, record *state.Database) (*s
 // databaseKey returns the key of an encrypted database, with which the cluster encrypts the data
 // that it stores for the database. It uses the key of the open database if possible, and otherwise,
 // for example while the database is being opened, loads the key from its file. If the database is
-// just being created, it waits for that. The caller must not destroy the key; the garbage collector
-// does.
+// being created and has no key yet, databaseKey waits until the creation has finished. The caller
+// must not destroy the key; the garbage collector does.
 func (s *Server) databaseKey(d *state.Database) (*secret.Sealed, error) {
 	if r, ok := s.replicas.Load().find(d.Name); ok && r.Record.ID == d.ID {
 		select {

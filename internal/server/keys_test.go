@@ -305,7 +305,8 @@ func TestLockKeyring_RequiresExistingUnusedDataDirectory(t *testing.T) {
 }
 
 // Wherever the power is cut, a database whose creation was acknowledged exists after the restart,
-// and no database loses its key.
+// and no database loses its key. The cuts begin after the file operations that a plain start and
+// stop take, and move later until the creation succeeds.
 func TestEncrypted_SurvivesPowerCut(t *testing.T) {
 	t.Parallel()
 	baseline := memfs.New()

@@ -11,7 +11,8 @@ const (
 	retryInterval = 2 * time.Second
 
 	// unlockRetryInterval is how often offline work checks whether the last reader of a closed
-	// database has finished. A new replica requests its encryption key at the same interval.
+	// database has finished and released the lock on its files. A new replica requests its
+	// encryption key at the same interval.
 	unlockRetryInterval = 50 * time.Millisecond
 
 	// unlockRetriesMax limits the wait for the last reader to two minutes. No request should read
@@ -23,7 +24,7 @@ const (
 	heartbeatIdleElections = 3
 
 	// handoverPollInterval is how often a leaving replica checks whether another replica has all of
-	// its changes. It is short because that is usually the case at once.
+	// its changes. It is short because the other replicas usually have them almost at once.
 	handoverPollInterval = 20 * time.Millisecond
 
 	// peerPollInterval is how often a caller that waits for other nodes checks whether they are

@@ -18,11 +18,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// A promotable or a rehab determines by itself whether it has caught up. It fetches the current
-// position of its mentor, and waits until first its data and then its indexes have reached that
-// position. If that takes less than catchUpLagMax, it reports this to the leader, whose observer
-// promotes it. The replica therefore never has to be exactly equal to its mentor, which might never
-// happen under continuous writes.
+// A replica that is not a member of its group, because it is new (a promotable) or has fallen
+// behind (a rehab), determines by itself whether it has caught up. It fetches the current position
+// of its mentor, and waits until first its data and then its indexes have reached that position. If
+// that takes less than catchUpLagMax, it reports this to the leader, whose observer promotes it.
+// The replica therefore never has to be exactly equal to its mentor, which might never happen under
+// continuous writes.
 
 const (
 	// catchUpLagMax is how far a replica may lag behind its mentor and still count as up to date.
@@ -125,7 +126,7 @@ func (r *localReplica) checkCaughtUp(ctx context.Context, s *Server) error {
 		if idx.Status() == "Disabled" {
 			continue
 		}
-		// Skip an index that has failed or was deleted: it will never be up to date.
+		// Ignore the error of an index that has failed or was deleted: it will never be up to date.
 		if err := idx.Wait(ctx); err != nil && ctx.Err() != nil {
 			return fmt.Errorf("wait for index %q: %w", idx.Name(), err)
 		}
@@ -204,9 +205,9 @@ func (s *Server) sendPosition(ctx context.Context, conn *transport.Conn) {
 	}
 }
 
-// promoteWithoutObserver proposes to make this node's promotable a member, once it has received all
-// changes of the member in the argument from. It does so only in a cluster whose version predates
-// the observer.
+// promoteWithoutObserver proposes to make this node's promotable a member. It is called when the
+// replica has received all changes of another replica, from, and acts only if that replica is a
+// member and the cluster version predates the observer.
 func (r *localReplica) promoteWithoutObserver(s *Server, from replication.Member) {
 	if s.cluster.State().ClusterVersion() >= state.ObserverVersion {
 		return

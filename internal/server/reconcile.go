@@ -16,7 +16,8 @@ func (s *Server) reconcile(ctx context.Context) {
 	var work *offlineWork
 	for running := true; running; {
 		st, changed := s.cluster.Changed()
-		for s.movePreJoinDataAside(ctx) { // A state that was read before the move may predate the new cluster.
+		// Read the state again: the one that was read before the move may predate the join.
+		for s.movePreJoinDataAside(ctx) {
 			st, changed = s.cluster.Changed()
 		}
 		s.applyState(ctx, st, work)

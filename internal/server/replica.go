@@ -37,11 +37,12 @@ type localReplica struct {
 	// prev to end, and closes its database.
 	prev *localReplica
 
-	isRetry bool         // prev failed at the same work and has logged the error
+	isRetry bool         // prev failed to reach the same desired state, and has already logged the error
 	offline *offlineWork // work to run on the closed database instead; usually nil
 	settled chan struct{}
-	// ended is closed when the next localReplica may start. That is after settled is closed, which
-	// for offline work happens before the work begins.
+	// ended is closed when the next localReplica may start. That is always after settled is closed.
+	// A localReplica for offline work is settled from the start, and ends when the work has
+	// finished.
 	ended chan struct{}
 	err   error // the error returned to callers; never nil if DB is nil
 
@@ -69,8 +70,9 @@ type localReplica struct {
 
 	consumedEtag atomic.Int64 // see loadConsumedEtag
 
-	// existed is true if the replica was on this node when the server started, or has been open
-	// since then.
+	// existed is true if the replica was on this node when the server started, or an earlier
+	// localReplica has opened it. Otherwise the replica is new, and its files cannot have been
+	// rolled back; see epochOptions.
 	existed bool
 
 	unreadable bool // the replica could not be opened to hand over its writes
@@ -79,6 +81,7 @@ type localReplica struct {
 	// cluster state. Only the goroutine that publishes replicaMaps uses it.
 	dropped bool
 
+	// closing is set by the first call of closeOnce.
 	closing atomic.Bool
 	closed  chan struct{} // closed when closeOnce has finished
 }
@@ -335,7 +338,8 @@ func (r *localReplica) remove(ctx context.Context, s *Server) error {
 	var err error
 	switch leaving, _ := r.Record.Topology.LeavingReplica(s.NodeTag()); {
 	case r.Record.Deletion == state.HardDelete && !(r.unreadable && leaving.Replaced):
-		// Only a user, not the observer, may discard writes that were not handed over.
+		// Only an operator may discard writes that were not handed over. If the observer removed
+		// the replica and its files could not be read for the handover, they are not erased.
 		err = s.erase(r.Record.Name)
 	case r.isLeaving(s):
 		err = s.moveReplicaAside(r.Record.Name)

@@ -140,7 +140,7 @@ func (s *Server) elsewhereError(name string) error {
 func (m *replicaMap) settledReplicas() iter.Seq[*localReplica] {
 	return func(yield func(*localReplica) bool) {
 		for key, r := range m.byName {
-			// The map may also hold a replica under the original spelling of its name.
+			// Skip the second entry that the map may hold under the original spelling of the name.
 			if key == state.Key(r.Record.Name) && r.isSettled() && !yield(r) {
 				return
 			}

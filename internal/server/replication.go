@@ -45,7 +45,8 @@ func (s *Server) sendContent(ctx context.Context, conn *transport.Conn) {
 	}
 }
 
-// receiveStaging fetches the content of an attachment that another replica is about to attach.
+// receiveStaging handles a connection on which another replica announces an attachment that it is
+// about to attach, so that this node can fetch the content in advance.
 func (s *Server) receiveStaging(ctx context.Context, conn *transport.Conn) {
 	req, err := replication.ReadContentRequest(conn)
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
+// The node's certificate is valid for 90 days, and is renewed after 60.
 func TestSecure_RenewsTheCertificateWithoutARestart(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -69,7 +69,7 @@ type Options struct {
 	// Drivers connect to the systems that connection strings name. A task whose driver is missing
 	// reports an error.
 	Drivers load.Drivers
-	// Consumers are the corresponding drivers for queue sinks.
+	// Consumers connect queue sinks to the systems that they read from.
 	Consumers consume.Drivers
 	// OnApplied, if not nil, is called with each committed cluster command as this node applies it.
 	// It must not block.
@@ -144,6 +144,7 @@ type Server struct {
 	replicaWork sync.WaitGroup
 	close       func() error // calls shutDown once
 
+	// stopping is closed by beginStop, or when Close begins; see BeginStop.
 	stopping  <-chan struct{}
 	beginStop context.CancelFunc
 }

@@ -291,8 +291,9 @@ func TestServer_FinishesDeletionsAfterPowerCuts(t *testing.T) {
 	}
 }
 
-// wantDeletionDone opens a server on the disk that a power cut has left. It checks that the
+// wantIntactOrRemoved opens a server on the disk that a power cut has left. It checks that the
 // database, which the test was creating and deleting, is either intact or completely removed.
+// created and deleted report which of the two requests were acknowledged before the cut.
 func wantDeletionDone(t *testing.T, label string, disk vfs.FS, created, deleted bool) {
 	t.Helper()
 	s, err := server.Open(testOptions(disk))

@@ -27,7 +27,7 @@ const (
 	keyRequest = iota + 1 // request: the database's ID and name, separated by a space
 	keyFound              // response: the key
 	keyNone               // response: the node has neither a key nor data
-	keyUnknown            // response: the node does not know yet
+	keyUnknown            // response: the node may have a key, but cannot send it now
 )
 
 // obtainSharedKey fetches the key of a database from another node and stores it. If all other

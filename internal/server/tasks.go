@@ -35,7 +35,8 @@ func serviceJobs(s *subscriptions.Replica, b *backups.Replica, o *ongoing.Replic
 	return append([]job.Job{subscriptions.Job(s), backups.Job(b)}, ongoing.Jobs(o)...)
 }
 
-// savedTasks returns the tasks of a database that is not open on this node.
+// savedTasks returns the status of the tasks of a database from the cluster state alone. It is used
+// if the database is not open on this node.
 func savedTasks(st *state.State, d *state.Database) []job.TaskStatus {
 	return job.Tasks(st, d, serviceJobs(nil, nil, nil)...)
 }

@@ -37,7 +37,9 @@ type clusterSession struct {
 	read        map[string]string // document bodies by ID; "" for a missing document
 }
 
-// loadSession loads documents as a cluster-wide session does: it reads the guards first.
+// loadSession loads documents as a cluster-wide session does. It first reads their atomic guards
+// from the cluster state, and then reads the documents from a database that has caught up with
+// those guards.
 func loadSession(ctx context.Context, s *server.Server, ids ...string) (*clusterSession, error) {
 	sess := &clusterSession{server: s, cmd: values.Transaction{Name: "db"}, read: map[string]string{}}
 	guards, err := s.ClusterTx().Guards("db", ids)
@@ -272,7 +274,7 @@ func checkPowerCuts(t *testing.T, stride int, record string, settings ...string)
 		acked := runWorkload(disk)
 		for _, mode := range memfs.CrashModes() {
 			images++
-			name := fmt.Sprintf("op %d, %v, %d steps acknowledged", op, mode, acked)
+			name := fmt.Sprintf("op %d, %v, %d writes acknowledged", op, mode, acked)
 			s, err := server.Open(testOptions(disk.AfterCrash(mode, uint64(op)), settings...))
 			if err != nil {
 				t.Fatalf("%s: %v", name, err)
@@ -331,6 +333,8 @@ func TestTransactions_WaitForAClosedDatabase(t *testing.T) {
 	})
 }
 
+// checkAppliedAfterReopen commits a transaction while the database is disabled, and checks that it
+// is applied when the database is opened again.
 func checkAppliedAfterReopen(t *testing.T, s *server.Server) {
 	t.Helper()
 	setDisabled := func(disabled bool) {

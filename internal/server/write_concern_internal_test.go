@@ -8,6 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
+// The quorum is computed for node A. "1 of [B C]" means that one of the nodes B and C must confirm
+// a write, in addition to A itself.
 func TestWriteQuorum_DependsOnConcernAndTopology(t *testing.T) {
 	t.Parallel()
 	wantQuorum := func(concern string, group state.Topology, want string) {

@@ -131,7 +131,6 @@ func TestCommitAsync_FailurePropagatesToNextTransaction(t *testing.T) {
 	}
 	for name, change := range next {
 		for _, cause := range []error{errDisk, vfs.ErrNoSpace} {
-			// whether the commit fails before the next transaction begins
 			for _, early := range []bool{false, true} {
 				t.Run(fmt.Sprintf("%s/%v/early=%v", name, cause, early), func(t *testing.T) {
 					testFailurePropagates(t, change, cause, early)

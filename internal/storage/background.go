@@ -130,7 +130,7 @@ func (e *Env) runSyncer() {
 		if err := e.sync(); err != nil {
 			e.warnWillRetry("sync", err)
 		} else if e.journalSpaceLow.Load() && e.synced.Load() != before {
-			// otherwise no journal was freed for reuse
+			// retry only now that a sync has freed journals for reuse
 			notify(e.background.journalCh)
 		}
 	}

@@ -46,7 +46,8 @@ func TestBackground_RetriesFlushAfterFullDisk(t *testing.T) {
 		opts.ManualFlush, opts.JournalBytesMin = false, 1<<20
 		env := storagetest.OpenWith(t, opts)
 		must(t, put(env, "large", string(make([]byte, 400_000))))
-		// on a copy-on-write file system, preallocation does not reserve space
+		// Fail the writes themselves, as on a copy-on-write file system, where preallocation does
+		// not reserve space.
 		disk.Fail(func(op errorfs.Op) error {
 			if op.HasKind(errorfs.WriteAt) && op.Name == dataFile {
 				return vfs.ErrNoSpace

@@ -18,12 +18,13 @@ import (
 
 // backupFixture is an environment under a random workload, together with a backup of it.
 type backupFixture struct {
-	t                     *testing.T
-	random                *rand.Rand
-	disk                  *memfs.FS
-	opts                  storage.Options
-	env                   *storage.Env
-	workload              *storagetest.Workload
+	t        *testing.T
+	random   *rand.Rand
+	disk     *memfs.FS
+	opts     storage.Options
+	env      *storage.Env
+	workload *storagetest.Workload
+	// digests holds the expected digest of the contents after each transaction.
 	digests               map[storage.TxID]uint64
 	noCommitsDuringExport bool // if set, nothing is committed between an export's reads
 
@@ -239,8 +240,8 @@ func TestExport_ChainsRestoreToEachPoint(t *testing.T) {
 }
 
 // Pages that were modified and then freed during the export are missing from the copy, so recovery
-// applies their changes to zeros. If it encrypted them in that state, all would be sealed as page
-// 0, with the same key and nonce.
+// applies their changes to zeros, which leaves them without a page number. If recovery encrypted
+// them in that state, all would be sealed as page 0, with the same key and nonce.
 func TestRecovery_DoesNotEncryptPagesWithoutHeader(t *testing.T) {
 	b := newBackupFixture(t, 0, memfs.New(), pageModes["encrypted"])
 	fill := func(value byte) func(*storage.WriteTx) error {

@@ -35,7 +35,9 @@ func openBenchWith(b *testing.B, opts storage.Options) *storage.Env {
 	return env
 }
 
-// putRow imitates one table put: it inserts a row, and stores the row ID in an index under key.
+// putRow imitates one table put: it inserts a row, and stores the row ID in an index under key. The
+// index key starts with a multiplicative hash of key, so that consecutive keys land at random
+// positions in the tree.
 func putRow(tx *storage.WriteTx, key uint64, text []byte) error {
 	rows, err := tx.WriteSections("rows")
 	if err != nil {

@@ -24,7 +24,7 @@ type buffer struct {
 	prevData []byte // until commit: the previous version, or nil for a new page
 	hash     uint64 // during recovery: the page hash from its last journal record
 	encoded  span   // until commit: the pre-encoded change; empty if the page was modified since
-	freed    bool   // until commit: the transaction has freed the page again
+	freed    bool   // until commit: the same transaction has since freed the page
 }
 
 func (b *buffer) pages() int { return len(b.data) / pageBytes }

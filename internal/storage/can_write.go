@@ -9,9 +9,8 @@ func (e *Env) CanWrite() error {
 	return e.ensureWritable()
 }
 
-// RetryAllocation tries to allocate the data file space and the journal that a commit was denied on
-// a full disk, so that they are available to the next commit. It returns the same errors as
-// CanWrite.
+// RetryAllocation tries again to allocate the data file space and the journal that a commit could
+// not get on a full disk, so that the next commit has them. It returns the same errors as CanWrite.
 func (e *Env) RetryAllocation() error {
 	if err := e.data.allocate(e.refusedPages.Load()); err != nil {
 		return e.failUnlessTransient(err)

@@ -40,6 +40,8 @@ func TestRead_FindsEveryStructureOfItsSnapshot(t *testing.T) {
 	}
 }
 
+// wantTrees looks up every tree twice, starting with tree number first, and checks that it has the
+// contents of the given round.
 func wantTrees(tx *storage.ReadTx, structures, first, round int) error {
 	for range 2 {
 		for i := range structures {

@@ -53,7 +53,7 @@ func (c *changeSet) encode() {
 		if b.freed {
 			continue
 		}
-		// checked here because Assert would allocate its arguments
+		// Test the condition first, because a call of Assert allocates its arguments.
 		if page.Number(b.data) != b.no || page.RunLen(b.data) != b.pages() {
 			invariant.Assert(false, "page %d (%d pages long) has a header for page %d (%d pages long)",
 				b.no, b.pages(), page.Number(b.data), page.RunLen(b.data))

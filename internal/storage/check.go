@@ -150,7 +150,7 @@ func (c *checker) checkFreeSpace() {
 }
 
 // checkLeaks reports the unreachable pages in [from, to), all of which are marked as in use. It
-// reports nothing after an earlier problem, because the pages below a corrupt page are unknown.
+// reports nothing after an earlier problem, because a corrupt page hides the pages it refers to.
 func (c *checker) checkLeaks(from, to PageNo) {
 	if c.problems > 0 {
 		return

@@ -46,7 +46,7 @@ func (tx *WriteTx) CommitAsync() (*Pending, error) {
 		tx.committed, tx.commit = true, prev
 		w.end()
 		tx.end()
-		return prev, nil // the state that the transaction read may not be durable yet
+		return prev, nil // the caller must still wait for the commit whose state it has read
 	}
 	if err := w.env.Failed(); err != nil { // the environment may have failed since the transaction began
 		return nil, err

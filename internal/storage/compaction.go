@@ -69,6 +69,7 @@ func BeginCompaction(opts Options) (*Compaction, error) {
 	return c, nil
 }
 
+// open opens both environments. If the disk is too full for the target, it frees space and retries.
 func (c *Compaction) open() (err error) {
 	if c.source, err = openLocked(c.opts, borrowedLock{}); err != nil {
 		return err
@@ -89,7 +90,6 @@ func (c *Compaction) open() (err error) {
 // borrowedLock is a no-op lock for an environment whose directory lock is owned by the Compaction.
 type borrowedLock struct{}
 
-// Close does nothing.
 func (borrowedLock) Close() error { return nil }
 
 func (c *Compaction) targetOptions() Options {

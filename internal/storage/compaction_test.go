@@ -142,8 +142,9 @@ func TestCompaction_CopiesTreesInFullPages(t *testing.T) {
 	must(t, env.View(func(tx *storage.ReadTx) error {
 		tree, _ := tx.Tree("tree")
 		fixed, _ := tx.FixedTree("fixed")
-		// There are 13,333 entries. A full fixed-size leaf holds 508. In the other tree, an entry
-		// takes about 47 bytes, and the longest entries leave unused space.
+		// Two thirds of 20,000 entries remain, which is 13,333. A full fixed-size leaf holds 508.
+		// In the other tree, an entry takes about 47 of a leaf's 8,128 usable bytes, and 4 more
+		// leaves allow for the space that the longest entries leave unused.
 		if got, want := fixed.State().LeafPages, uint64(13_333/508+1); got != want {
 			t.Errorf("the fixed-size tree has %d leaves, want %d", got, want)
 		}

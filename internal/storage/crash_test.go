@@ -20,8 +20,8 @@ import (
 type history struct {
 	disk    *memfs.FS
 	digests []uint64 // digests[n] is the state after n commits
-	began   []int    // for each commit, the disk operation at which it began
-	acked   []int    // for each commit, the disk operation before which it was confirmed
+	began   []int    // for each commit, the number of disk operations before it began
+	acked   []int    // for each commit, the number of disk operations by the time it was confirmed
 	stats   storage.Stats
 	depth   int // final depth of the tree
 }
@@ -203,7 +203,8 @@ func (h *history) checkCrashImages(t *testing.T, seed uint64, images int, covera
 	return images
 }
 
-// crashDuringRecovery cuts the power during recovery, and returns the resulting disk.
+// crashDuringRecovery cuts the power during recovery, and returns the resulting disk. It first
+// recovers a copy of the image without interruption, to count the operations at which it can cut.
 func (h *history) crashDuringRecovery(t *testing.T, name string, crashed *memfs.FS, random *rand.Rand, coverage *crashCoverage) *memfs.FS {
 	t.Helper()
 	uninterrupted := crashed.AfterCrash(memfs.AllWritten, 0)

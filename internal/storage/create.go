@@ -64,7 +64,8 @@ func (e *Env) checkDataFileNotLost() error {
 	if err := h.close(); err != nil {
 		return err
 	}
-	// a header was written after creation, so the environment has been open
+	// Creation writes sequence numbers 1 and 2, so a higher one shows that the environment was
+	// used.
 	if last.sequence > uint64(len(headerNames)) {
 		return &CorruptError{File: dataName, Err: fmt.Errorf("the file is missing, headers tell of transaction %d", last.tx)}
 	}

@@ -27,7 +27,8 @@ type damageTarget struct {
 	algorithm crypt.Algorithm // 0 if not encrypted
 }
 
-// damageTargets lists the kinds of environments. Some are captured at a given step of a compaction.
+// damageTargets lists the kinds of environments. Some are captured during a compaction: "marked"
+// after the swap marker was written but before any file was moved, and "moving" between the moves.
 var damageTargets = []struct {
 	kind      string
 	algorithm crypt.Algorithm
@@ -149,7 +150,14 @@ func TestDamage_IsFoundOrHarmless(t *testing.T) {
 	}
 }
 
-// damageKinds lists the ways in which a file can be corrupted.
+// damageKinds lists the ways in which a file can be corrupted:
+//   - flip inverts one bit.
+//   - zero clears a page.
+//   - misdirect overwrites a page with another page of the same file.
+//   - stray overwrites a page with a page of another file.
+//   - tear overwrites up to 512 bytes with random data.
+//   - cut truncates the file.
+//   - exchange swaps the contents of two files.
 var damageKinds = []string{"flip", "zero", "misdirect", "stray", "tear", "cut", "exchange"}
 
 // injectedDamage describes one corruption.
@@ -261,7 +269,9 @@ func (d injectedDamage) corrupt(b, other []byte) []byte {
 // every uint32.
 func reduceOffset(drawn uint32, n int) int { return int(uint64(drawn) % uint64(n)) }
 
-// classify opens the damaged environment, reads all of it, and returns the outcome.
+// classify opens the damaged environment, reads all of it, and returns the outcome: "found" if the
+// damage was reported as an error, "harmless" if the last state was read, "tail lost" if no more
+// than lostCommitsMax commits are missing, and "wrong" otherwise.
 func (d *damageTarget) classify(t *testing.T, disk *memfs.FS, damage injectedDamage) (outcome string) {
 	t.Helper()
 	opts := d.options(disk)

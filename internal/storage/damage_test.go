@@ -126,7 +126,8 @@ func TestOpen_RejectsNewerJournalWithoutChanges(t *testing.T) {
 			t.Error("the failed Open modified files")
 		}
 	}
-	// now it is a current record with a corrupt version field
+	// With the original hash restored, the record is recognized as a current one with a corrupt
+	// version field, so Open succeeds.
 	disk.Corrupt(last, func(b []byte) []byte { b[at+8]--; return b })
 	storagetest.Open(t, disk)
 }

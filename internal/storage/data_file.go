@@ -23,7 +23,7 @@ type dataFile struct {
 
 	sealed        []byte // the current batch: sealed pages that are not yet written
 	runs          []sealedRun
-	written       int64 // bytes written since Open
+	written       int64 // total bytes written since Open
 	imageSpaceLow bool  // the disk was too full to extend an image file
 	partialFlush  bool  // the last flush failed, so the file may hold only some of its pages
 

@@ -61,8 +61,6 @@ type Env struct {
 	watchdog   watchdog
 }
 
-// View and Update are in read_tx.go and write_tx.go, Open is in open.go.
-
 // Failed returns the *FailedError that prevents writes to the environment, or nil.
 func (e *Env) Failed() error {
 	if f := e.failure.Load(); f != nil {
@@ -128,7 +126,9 @@ func (e *Env) Close() error {
 	e.initMu.Lock() // waits for a running initWritable; none can start later
 	defer e.initMu.Unlock()
 	err := e.flushAndSync()
-	e.flushMu.Lock() // before the chain is closed, because a flush that publishes would reopen it
+	// Lock before closing the chain, because a running flush would publish a snapshot and reopen
+	// it.
+	e.flushMu.Lock()
 	defer e.flushMu.Unlock()
 	e.syncMu.Lock()
 	defer e.syncMu.Unlock()

@@ -22,8 +22,8 @@ type shortRun struct {
 	disk         *memfs.FS
 	env          *storage.Env
 	states       []string // states[n] is the contents after n commits
-	began        []int    // for each commit, the disk operation at which it began
-	acked        []int    // for each commit, the disk operation before which it was confirmed
+	began        []int    // for each commit, the number of disk operations before it began
+	acked        []int    // for each commit, the number of disk operations by the time it was confirmed
 	lastActionOp int      // the disk operation at which the last action began
 }
 
@@ -210,7 +210,8 @@ func power(base, exponent int) int {
 	return n
 }
 
-// nthSequence returns the n action indexes of the sequence with the given number.
+// nthSequence returns the n action indexes of the sequence with the given number: the digits of
+// number in base len(actions).
 func nthSequence(number, n int) []int {
 	sequence := make([]int, n)
 	for i := range sequence {
@@ -245,7 +246,9 @@ func (r *shortRun) cutPowerAtEachOp(name string) (images, replayed int) {
 	return images, replayed
 }
 
-// checkRecovery opens an image twice, the second time after another power cut.
+// checkRecovery opens an image twice, the second time after another power cut. It must find one of
+// the allowed states, and the same one both times. It returns 1 if records were replayed, and 0
+// otherwise.
 func (r *shortRun) checkRecovery(name string, crashed *memfs.FS, allowed []string) (replayed int) {
 	for i := range 2 {
 		env, err := storage.Open(shortRunOptions(crashed))

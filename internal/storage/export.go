@@ -39,8 +39,8 @@ type Export struct {
 }
 
 // Export starts a copy, and retains the log from the copy's start until Export.Close. It flushes
-// and syncs first, and returns the errors of Flush and Sync, except that a full disk only makes the
-// tail longer.
+// and syncs first, and returns the errors of Flush and Sync. A full disk is not an error: the copy
+// then starts at an earlier commit, and Export.Tail yields more records.
 func (e *Env) Export() (*Export, error) {
 	if err := e.runIfWritable(e.Failed); err != nil {
 		return nil, err

@@ -67,8 +67,8 @@ func (x *Export) recheck(no PageNo) (p []byte, span PageNo, err error) {
 }
 
 // findOwner returns the overflow run or section that starts before page no and contains it, or an
-// empty extent. Pages that a section has not created yet may hold anything, including the header of
-// a freed section. A candidate that is itself inside another extent is therefore not the owner.
+// empty extent. The uninitialized pages of a section may hold anything, even the header of a freed
+// section, so if a candidate is itself inside another extent, the outer extent is returned.
 func (x *Export) findOwner(no PageNo) (extent, error) {
 	for start := no - 1; start > x.bitmap.no && !x.bitmap.isFree(start); start-- {
 		candidate, err := x.readExtent(start)

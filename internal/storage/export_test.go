@@ -23,6 +23,6 @@ func (e *Env) PooledBytes() int64 {
 // MappingForbidden is true if this build never maps files, regardless of the options.
 const MappingForbidden = mappingForbidden
 
-// DropWindow forces the export to read the file again, as it does constantly for files larger than
-// the ones in tests.
+// DropWindow discards the export's read-ahead buffer, so that it sees later changes of the file.
+// The files of tests fit into one window, whereas a real export refills it constantly.
 func (x *Export) DropWindow() { x.window = x.window[:0] }

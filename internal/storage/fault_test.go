@@ -19,8 +19,8 @@ import (
 var errDisk = errors.New("input/output error")
 
 // runScript runs a workload with flushes, syncs and one reopen, until the first error. It returns
-// the environment, or nil if that is no longer open. It stores the states up to the last confirmed
-// commit in digests.
+// the environment, or nil if it is not open at that point. It stores the states up to the last
+// confirmed commit in digests.
 func runScript(opts storage.Options, seed uint64, commits int, w *storagetest.Workload, digests *[]uint64) (*storage.Env, error) {
 	random := rand.New(rand.NewPCG(seed, 3))
 	*digests = []uint64{w.Digest()}
@@ -51,7 +51,10 @@ func runScript(opts storage.Options, seed uint64, commits int, w *storagetest.Wo
 			_ = pending.wait(digests) // a failed flush may still have written the commit
 			return env, err
 		}
-		if pending.commit.Done() { // a flush wrote the commit; if that failed, the next commit would not build on it
+		// A flush has already written the commit. Check its outcome now: if it failed, the next
+		// commit would not build on it, and checkSameError would wrongly expect that commit to fail
+		// too.
+		if pending.commit.Done() {
 			if err := pending.wait(digests); err != nil {
 				return env, err
 			}
@@ -127,6 +130,8 @@ func TestFault_AnySingleOperationMayFail(t *testing.T) {
 	}
 }
 
+// failOnce runs the script of seed with file operation n failing with cause, checks the
+// environment, and counts the outcome in outcomes. want holds the states of a run without failures.
 func failOnce(t *testing.T, seed uint64, n int, cause error, want []uint64, outcomes map[string]int) {
 	t.Helper()
 	inner := memfs.New(memfs.WithoutCrashes())
@@ -195,6 +200,8 @@ func wantFailed(t *testing.T, name string, env *storage.Env, digests []uint64) {
 	}
 }
 
+// wantAfterReopen checks that the reopened environment has the state after acked commits, or after
+// one more, because a commit that reported an error may still have reached the disk.
 func wantAfterReopen(t *testing.T, name string, disk vfs.FS, digests []uint64, acked int) {
 	t.Helper()
 	env, err := storage.Open(storagetest.Options(disk))
@@ -304,7 +311,7 @@ func TestCommit_ResumesWhenSpaceIsFreed(t *testing.T) {
 func TestCommit_RecyclesJournalsWhenDiskIsFull(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	env := storagetest.Open(t, disk)
-	for range 3 { // until flushes have created all their files
+	for range 3 { // Warm up, so that flushes have created all their files before the disk fills.
 		must(t, put(env, "key", "value"))
 		must(t, env.Flush())
 	}

@@ -31,8 +31,8 @@ type fileView struct {
 	refs     atomic.Int64 // references from the dataFile and from snapshots
 }
 
-// verifiedPages is the number of pages that one block of verified bits covers: 512 MiB of the file.
-// The views of a growing file share their blocks.
+// verifiedBlockPages is the number of pages that one block of verified bits covers: 512 MiB of the
+// file. The views of a growing file share their blocks.
 const verifiedPages = 1 << 16
 
 type verifiedBits [verifiedPages / 64]atomic.Uint64

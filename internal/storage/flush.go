@@ -149,7 +149,7 @@ func (e *Env) publishFlushed(written []*buffer) {
 }
 
 // sync implements Sync. It syncs the data file, writes the two headers one after the other, and
-// then retires the journals that precede them.
+// then retires the journals before the log position that the headers record.
 func (e *Env) sync() error {
 	e.syncMu.Lock()
 	defer e.syncMu.Unlock()

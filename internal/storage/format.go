@@ -42,7 +42,7 @@ const headerMagic uint64 = 0x31766e656b6f6f72
 // release can recognize a file that is too new.
 const (
 	magicOff     = 0                // u64
-	versionOff   = 8                // u32, FormatVersion
+	versionOff   = 8                // u32, FormatVersion or plainVersion
 	pageSizeOff  = 12               // u32, page size in bytes
 	envOff       = 16               // 16 bytes, environment ID
 	sequenceOff  = 32               // u64, incremented by each header write; the higher one is newer

@@ -54,11 +54,11 @@ func TestReadTx_ScansInBoundedMemory(t *testing.T) {
 				return fmt.Errorf("value %d: found %v, %d bytes, error %w", i, found, len(got), err)
 			}
 			if tx.HeldBytes() > pinnedMax {
-				return fmt.Errorf("%d bytes held, bound is %d", tx.HeldBytes(), pinnedMax)
+				return fmt.Errorf("%d bytes pinned, want at most %d", tx.HeldBytes(), pinnedMax)
 			}
 			tx.ReleasePages()
 			if tx.HeldBytes() != 0 {
-				return fmt.Errorf("%d bytes held after ReleasePages", tx.HeldBytes())
+				return fmt.Errorf("%d bytes pinned after ReleasePages, want 0", tx.HeldBytes())
 			}
 		}
 		return nil

@@ -99,7 +99,9 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 			if err != nil && !isDiskFull(err) {
 				t.Fatal(err)
 			}
-			if err != nil { // either a journal is needed, or the disk is really full
+			// The disk may only lack a journal, which a sync frees. It is really full if the retry
+			// fails too.
+			if err != nil {
 				flushAndSync()
 				count--
 				tries++
@@ -125,7 +127,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 			}
 			tombstones, err := tx.WriteTree("tombstones")
 			must(t, err)
-			// needs new pages before any are freed
+			// Like a real deletion, this needs new pages before it frees any.
 			return tombstones.Put([]byte(fmt.Sprintf("grave %05d", i)), []byte(value[:1000]))
 		})
 	}

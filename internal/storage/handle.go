@@ -144,8 +144,8 @@ func (w *writer) openStored(name string, initial structureState) (*handle, error
 	return w.addHandle(name, s, found), nil
 }
 
-// addHandle creates the handle for a structure with state s. stored reports whether the structure
-// is in the catalog.
+// addHandle creates the handle for a structure with state s. inCatalog is false for a structure
+// that is new or missing.
 func (w *writer) addHandle(name string, s structureState, stored bool) *handle {
 	h := &handle{name: name, kind: s.kind}
 	if stored {

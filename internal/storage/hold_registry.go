@@ -33,8 +33,8 @@ type holdRegistry struct {
 	closed       bool
 }
 
-// load reads the holds file after recovery has reached transaction last. If the file does not
-// belong to the recovered history, load removes it.
+// load reads the holds file after recovery has reached transaction last. It removes the file if it
+// does not belong to the recovered history, as when recovery has dropped commits (lostCommits).
 func (h *holdRegistry) load(last TxID, firstNeeded uint64, lostCommits bool) error {
 	h.firstNeeded = firstNeeded
 	b, err := vfs.ReadFile(h.fs, h.env.opts.path(holdsName))
@@ -177,8 +177,8 @@ func (h *holdRegistry) maxLag() (commits uint64) {
 	return commits
 }
 
-// retire retires the journals before firstNeeded that no hold retains. Both headers must durably
-// record the state synced.
+// retire retires the journals before firstNeeded that no hold retains. The argument synced is the
+// commit state that both headers now durably record.
 func (h *holdRegistry) retire(firstNeeded uint64, synced *commitState) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

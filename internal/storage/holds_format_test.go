@@ -8,6 +8,8 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
+// FuzzDecodeHolds checks that every file that decodeHolds accepts encodes to the same bytes. The
+// input is the file without its checksum, which is appended here so that the fuzzer gets past it.
 func FuzzDecodeHolds(f *testing.F) {
 	encoded := appendHolds(nil, holdsFile{last: 9, starts: []exportStart{{7, 8}}, holds: []savedHold{{"12/s3", 5}}})
 	f.Add(encoded[:len(encoded)-8])

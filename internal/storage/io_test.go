@@ -119,9 +119,9 @@ func TestIO_TotalsMatchStats(t *testing.T) {
 	wantTotal("journal bytes", sums[iometrics.JournalWrite].Bytes, s.JournaledBytes)
 	wantTotal("flushes", int64(sums[iometrics.Flush].Count), int64(s.Flushes))
 	wantTotal("flushed bytes", sums[iometrics.Flush].Bytes, s.FlushedBytes)
-	wantTotal("bytes of runs", sums[iometrics.DataWrite].Bytes, s.FlushedBytes+created)
+	wantTotal("data file bytes", sums[iometrics.DataWrite].Bytes, s.FlushedBytes+created)
 	// one journal was created along with the environment
-	wantTotal("zeros", sums[iometrics.JournalFill].Bytes, s.Journals.MadeBytes+opts.JournalBytesMin)
+	wantTotal("zero-filled journal bytes", sums[iometrics.JournalFill].Bytes, s.Journals.MadeBytes+opts.JournalBytesMin)
 
 	var writes, syncs, written int64
 	for _, op := range disk.Ops() {

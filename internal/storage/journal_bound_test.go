@@ -91,7 +91,8 @@ func TestJournals_StayBoundedUnderAHotSet(t *testing.T) {
 	h.wantCoverage(t)
 }
 
-// TestJournals_StayBoundedOnARealDisk repeats the previous test with real sync latencies.
+// TestJournals_StayBoundedOnARealDisk is like TestJournals_StayBoundedUnderAHotSet, with real sync
+// latencies.
 func TestJournals_StayBoundedOnARealDisk(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for the disk")
@@ -144,8 +145,8 @@ func TestJournals_GrowOnlyByCommitsDuringLongReader(t *testing.T) {
 	h.wantCoverage(t)
 }
 
-// The test makes a hundred updates per second to the same pages for half an hour. That never
-// triggers a flush by memory, and never leaves an idle period that would trigger one.
+// The test makes a hundred commits per second to the same pages for half an hour. So few pages
+// never trigger a flush by their size, and there is never an idle period that would trigger one.
 func TestJournals_StayBoundedUnderLightSteadyLoad(t *testing.T) {
 	duration := 30 * time.Minute
 	if testing.Short() {

@@ -17,7 +17,7 @@ type LogHold struct {
 	name  string // empty for the hold of an Export, which is not persisted
 
 	// The fields below are guarded by holdRegistry.mu.
-	position  journal.Start    // its Position is at or before the next record
+	position  journal.Start    // the hold's point; its journal offset may be earlier
 	recent    [2]journal.Start // positions after the last two records read, so that Advance need not reread them
 	endReason string           // why the hold has ended; empty while it is active
 }

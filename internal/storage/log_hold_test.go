@@ -38,6 +38,7 @@ func wantLogGone(t *testing.T, err error, diverged bool) {
 	}
 }
 
+// recordsError reads all records of hold, and returns the error that ended the sequence, if any.
 func recordsError(hold *storage.LogHold) (err error) {
 	for _, err = range hold.Records() {
 	}
@@ -119,6 +120,9 @@ func TestLogHold_IsRevokedOnFullDisk(t *testing.T) {
 	}
 }
 
+// The environment's files are replaced with an older copy, with or without the newer holds file. A
+// later export's start must be rejected, both before and after new commits reuse its transaction
+// ID.
 func TestHoldLog_DetectsDivergedHistory(t *testing.T) {
 	b := newBackupFixture(t, 4, memfs.New(), keepDefaultOptions)
 	b.holdLog("a")

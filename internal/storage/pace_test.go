@@ -24,7 +24,8 @@ func TestFlush_PausesDuringLightWriteLoad(t *testing.T) {
 	})
 }
 
-// testFlushPacing runs the cases for flushes that write mib MiB at a time.
+// testFlushPacing runs the cases for flushes that write mib MiB at a time. That is the batch size
+// of the data file: 1 MiB, or 8 MiB with encryption.
 func testFlushPacing(t *testing.T, mib int, encryption func() *storage.Encryption) {
 	t.Helper()
 	smallCommit := func(env *storage.Env, step int) error { return put(env, "small", fmt.Sprint(step)) }

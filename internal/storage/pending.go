@@ -52,7 +52,7 @@ func (p *Pending) write() {
 			p.changes.dirty, p.err = nil, e.fail(errPanicked)
 		}
 		p.done.Store(true)
-		if p.err != nil && e.writerMu.TryLock() { // otherwise the current or next holder of the lock retires it
+		if p.err != nil && e.writerMu.TryLock() { // otherwise another holder of the lock calls retirePending
 			e.writer.retirePending()
 			e.writerMu.Unlock()
 		}

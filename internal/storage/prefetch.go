@@ -6,9 +6,9 @@ import "github.com/rookerydb/rookery/internal/storage/page"
 // page is read into a frame and costs memory until it is released.
 func (tx *ReadTx) InMemory() bool { return tx.snap.file.region != nil }
 
-// Prefetch loads the given page locations into the CPU cache; see page.Prefetcher. The loop is kept
-// short so that the CPU issues all loads before the first one completes. It verifies nothing; Page
-// does that.
+// Prefetch loads the given page locations into the CPU cache, and verifies nothing; see
+// page.Prefetcher. The loop is kept short so that the CPU issues all loads before the first one
+// completes. The result is meaningless: it only keeps the compiler from removing the loads.
 func (tx *ReadTx) Prefetch(locations []page.Location) (sink uint64) {
 	mapped, versions := tx.snap.file.bytes, tx.snap.table
 	for _, loc := range locations {

@@ -29,7 +29,7 @@ func (e *Env) Read() (*ReadTx, error) {
 		_ = e.unlockIfUnused() // the brief reference taken by acquire may have kept Close from unlocking
 		return nil, &ClosedError{Dir: e.opts.Dir}
 	}
-	// Test the mutation first, because normally only the writer may read pendingSnap.
+	// Test the mutation flag first: without it, only the writer may read pendingSnap.
 	if mutation.Is(mutation.PublishBeforeDurable) && e.writer.pendingSnap != nil {
 		snap.readers.Add(-1)
 		snap = e.writer.pendingSnap
@@ -96,7 +96,7 @@ func (tx *ReadTx) Page(no PageNo) ([]byte, error) {
 // than Options.TxPageBytesMax must call it periodically. It does nothing if the file is mapped.
 func (tx *ReadTx) ReleasePages() { tx.frames.release(0) }
 
-// HeldBytes returns the size of the pages that tx has pinned, or 0 if the file is mapped. See
+// PinnedBytes returns the size of the pages that tx has pinned, or 0 if the file is mapped. See
 // ReleasePages.
 func (tx *ReadTx) HeldBytes() int64 { return tx.frames.pinnedBytes() }
 

@@ -180,8 +180,10 @@ func TestEnv_ConcurrentReadersSeeWholeCommits(t *testing.T) {
 	}
 }
 
+// encodeBalance returns the 48-byte value of an account: 40 bytes of padding, then the balance.
 func encodeBalance(n uint64) []byte { return binary.BigEndian.AppendUint64(make([]byte, 40, 48), n) }
 
+// transfer moves 1 between two random accounts in one transaction. Adding ^uint64(0) subtracts 1.
 func transfer(env *storage.Env, random *rand.Rand) error {
 	return env.Update(func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteFixedTree("accounts", 48)
@@ -239,7 +241,7 @@ func TestRollback_RestoresFreePages(t *testing.T) {
 	}
 	must(t, change(20_000, nil))
 	if got := env.Stats().UsedPages; got > used {
-		t.Errorf("%d pages are used, want the %d from before: free ones were forgotten", got, used)
+		t.Errorf("%d pages are used, want at most %d: the pages of the rolled-back transactions were not reused", got, used)
 	}
 }
 

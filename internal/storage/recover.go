@@ -100,8 +100,7 @@ func asCorrupt(err error) error {
 	return err
 }
 
-// IsInvalidJournal reports whether err is an error that Options.IgnoreInvalidJournal would
-// suppress.
+// IsInvalidJournal reports whether Options.IgnoreInvalidJournal would suppress err.
 func IsInvalidJournal(err error) bool {
 	_, ok := errors.AsType[*journal.CorruptError](err)
 	return ok
@@ -205,8 +204,7 @@ func (r *recovery) drop(old *buffer) {
 	}
 }
 
-// load reads a page from the data file without verifying it. Anything that the file lacks reads as
-// zero.
+// load reads a page from the data file without verifying it. Missing bytes read as zero.
 func (r *recovery) load(no PageNo, pages int) (*buffer, error) {
 	b, err := r.env.pool.getZeroed(no, pages)
 	if err != nil {
@@ -234,8 +232,9 @@ func (r *recovery) spill() error {
 	}
 	var written []*buffer
 	for b := range r.table.all() {
-		// If the data file no longer held a page when its changes were replayed, a later record
-		// frees that page. It has no valid header, which encryption needs, so it is skipped.
+		// A page can lack a valid header if its changes were replayed on a base that the data file
+		// no longer held. A later record frees such a page, so it is safe to skip. Encryption must
+		// skip it, because it takes the page number from the header.
 		if r.env.data.crypto == nil || page.Number(b.data) == b.no && page.RunLen(b.data) == b.pages() {
 			if err := r.env.data.put(b); err != nil {
 				return err

@@ -186,8 +186,7 @@ func (r *Report) addFiles(opts *Options) error {
 	return nil
 }
 
-// statFiles returns the sizes of the named files. It skips files that do not exist or were just
-// removed.
+// statFiles returns the sizes of the named files, and skips files that do not exist.
 func statFiles(fsys vfs.FS, dir string, names []string) (list []FileReport) {
 	for _, name := range names {
 		if info, err := fsys.Stat(path.Join(dir, name)); err == nil {

@@ -114,8 +114,8 @@ func TestReport_DetailsMatchPageLayout(t *testing.T) {
 		byName[s.Name] = s
 	}
 	tree, fixed, rows := byName["tree"], byName["fixed"], byName["rows"]
-	// The leaf has a header, a slot, and an entry with a 12-byte reference. The overflow run has a
-	// header and the value.
+	// The leaf has a 64-byte header, a 2-byte slot, and an entry with 4 bytes of lengths, a 1-byte
+	// key and a 12-byte reference to the overflow run. The run has a header and the value.
 	if want := int64(64+2+4+1+12) + 64 + 10_000; tree.UsedBytes != want || tree.LeafPages != 1 || tree.OverflowPages != 2 || tree.Bytes != 3*8192 {
 		t.Errorf("tree: %+v, want %d bytes used", tree, want)
 	}

@@ -150,7 +150,8 @@ func (r *variantRun) run(steps int) {
 	r.disk, r.workload = memfs.New(), storagetest.NewWorkload(r.seed)
 	r.open()
 	for r.step = range steps {
-		// independent of how the variant affected earlier steps
+		// Each step has its own generator, so that its choices do not depend on how many random
+		// numbers earlier steps consumed under this variant.
 		random := rand.New(rand.NewPCG(r.seed, uint64(r.step)))
 		r.runStep(random.IntN(1000), random)
 		if r.t.Failed() {
@@ -169,6 +170,8 @@ func (r *variantRun) run(steps int) {
 	}
 }
 
+// runStep performs the action that n, from 0 to 999, selects. The ranges of n give the actions'
+// probabilities.
 func (r *variantRun) runStep(n int, random *rand.Rand) {
 	switch {
 	case n < 640:

@@ -42,6 +42,7 @@ func runOnSlowDisk(t *testing.T, scenario func(d *slowDisk)) {
 	})
 }
 
+// wait is the Delay hook of storagetest.SlowFS. bytes is 0 for a sync.
 func (d *slowDisk) wait(name string, bytes int) error {
 	d.mu.Lock()
 	delay := d.delay

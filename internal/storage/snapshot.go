@@ -108,7 +108,7 @@ func (c *snapshotChain) publish(s *snapshot, garbage []*buffer) {
 	s.file.refs.Add(1)
 	s.older = prev
 	if prev != nil {
-		if s.number != prev.number+1 { // checked here because Assert would allocate its arguments
+		if s.number != prev.number+1 { // tested first, because a call of Assert allocates
 			invariant.Assert(false, "snapshot %d follows %d: a pending snapshot was overtaken", s.number, prev.number)
 		}
 		prev.newer = s

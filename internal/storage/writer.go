@@ -193,8 +193,7 @@ func (w *writer) put(b *buffer) {
 	w.supersede(w.table.set(w.owner, b))
 }
 
-// supersede accounts for a version that was just removed from the transaction's page table. old may
-// be nil.
+// supersede accounts for old, a version just removed from the transaction's page table, or nil.
 func (w *writer) supersede(old *buffer) {
 	if old == nil {
 		return

@@ -125,7 +125,9 @@ func TestImport_KeepsAtomicGuards(t *testing.T) {
 	n := startNode(t)
 	n.createWithGuards("Shop")
 	from := "Shop"
-	for _, into := range []string{"First", "Second"} { // the import gives the documents in First new change vectors
+	// Copy Shop to First, and First to Second. The documents in First no longer have the change
+	// vectors of a cluster-wide transaction, so the second dump must carry their guards explicitly.
+	for _, into := range []string{"First", "Second"} {
 		dump := n.mustRequest("POST", "/databases/"+from+"/smuggler/export", object{})
 		n.createDatabase(into, 1, nil)
 		n.importDump(into, dump)
@@ -234,8 +236,9 @@ func TestRestore_TombstonesOfClusterWideWritesAreRemoved(t *testing.T) {
 	}
 }
 
-// Replication has delivered the documents of a transaction whose Raft entry was only on the lost
-// nodes.
+// The nodes that had the Raft entry of a cluster-wide transaction are lost, but replication has
+// delivered its documents to the surviving node. After the recovery, those documents must have
+// atomic guards.
 func TestRecover_GuardsDocumentsOfLostTransactions(t *testing.T) {
 	t.Parallel()
 	nodes := startCluster(t, 3)

@@ -105,7 +105,8 @@ func TestRestore_IndexWithCustomAnalyzer(t *testing.T) {
 			note := object{"Text": "A-B c", "@metadata": object{"@collection": "Notes"}}
 			n.mustRequest("PUT", "/databases/shop/docs?id=one", note)
 			wantResults("shop", 1)
-			// gives the restored index work to do as soon as it opens
+			// Stop indexing before the next write, so that the restored index has work to do as
+			// soon as it opens.
 			n.mustRequest("POST", "/databases/shop/admin/indexes/stop", nil)
 			n.mustRequest("PUT", "/databases/shop/docs?id=two", note)
 			n.awaitCompleted("shop", n.mustRequest("POST", "/databases/shop/admin/backup", object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}))

@@ -30,7 +30,7 @@ func (n *testNode) wantRestoreFails(name, folder string, extra object, parts ...
 	if must(n.t, err); status == http.StatusAccepted {
 		state := n.awaitOperation("", response)
 		if response = string(state.Result); state.Status != "Faulted" {
-			n.t.Fatalf("the restore is %s, though it should fail with %q: %s", state.Status, parts, response)
+			n.t.Fatalf("the restore is %s, want it to fail with %q: %s", state.Status, parts, response)
 		}
 	}
 	wantContains(n.t, response, parts...)
@@ -93,7 +93,7 @@ func TestRestore_RebuildsADamagedIndex(t *testing.T) {
 	wantContains(t, strings.Join(n.restore("Copy", s.folder, nil).Notes, " "), "rebuilt", part.Name)
 	backuptest.Equal(t, backuptest.IndexDigest(t, n.db("Copy")), want)
 	if log := n.log(); strings.Contains(log, "index belongs to other data") {
-		t.Errorf("the other index was not kept:\n%s", log)
+		t.Errorf("the restore also discarded the undamaged index:\n%s", log)
 	}
 }
 

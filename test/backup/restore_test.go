@@ -165,7 +165,8 @@ func TestRestore_ConvertsEncryptionForEachBackupKind(t *testing.T) {
 						t.Errorf("restore %s returned %+v, want the requested encryption, a new database ID, the source Shop and a time", name, got)
 					}
 				}
-				// only decrypting the pages can detect a wrong key
+				// The backup itself is not encrypted, but the pages in it are, so a wrong key is
+				// detected only when they are decrypted.
 				if kind == "Snapshot" && source.name == "not-sealed" {
 					for _, encrypted := range []bool{true, false} {
 						to.wantRestoreFails("Wrong", s.folder, object{"Encrypted": encrypted, "BackupEncryptionSettings": object{"Key": newKey}}, "wrong key")
@@ -443,8 +444,8 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 			t.Errorf("new writes were in conflict: before %+v, after %+v", stats.Documents, after.Documents)
 		}
 		wantContains(t, a.mustRequest("GET", "/databases/"+name+"/docs?id=word", nil), `"Turn":2`)
-		// subscriptions and clients rely on this entry to see that the database has the original's
-		// writes
+		// Subscriptions and clients rely on the original replica's entry in the known vector to see
+		// that the restored database has that replica's writes.
 		if kind == "Snapshot" {
 			wantKnownReplica(t, b, name, a.db(kind).ID())
 		}
@@ -456,7 +457,8 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 }
 
 // replicatedContents returns the digest of a database without document flags. Each replica derives
-// the flags itself, and they differ for a document whose revisions are from an earlier collection.
+// the flags itself, and they can differ between replicas for a document whose revisions are from an
+// earlier collection.
 func (n *testNode) replicatedContents(name string) backuptest.Contents {
 	n.t.Helper()
 	all := backuptest.Digest(n.t, n.db(name))

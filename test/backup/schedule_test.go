@@ -150,7 +150,7 @@ func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 		owner, other = b, a
 	}
 	owner.mustRequest("PUT", "/databases/shop/docs?id=after", "{}")
-	// on a busy machine, the task may lose contact with the leader
+	// Retry, because on a busy machine the task may lose contact with the leader.
 	await(t, "a backup was made on request", func() bool {
 		return other.awaitOperation("shop", other.runNow("shop", continuous)).Status == "Completed"
 	})
@@ -160,7 +160,7 @@ func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 
 func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
 	t.Parallel()
-	// the long timeout keeps the task on its node
+	// The long election timeout keeps the tasks from moving to another node.
 	nodes := startCluster(t, 2, "--Cluster.ElectionTimeoutInMs=3000", "--Backup.MaxNumberOfConcurrentBackups=1")
 	a, b := nodes[0], nodes[1]
 	a.createDatabase("shop", 2, nil)

@@ -44,7 +44,7 @@ type writer struct {
 func (w *writer) run(ctx context.Context) {
 	ticker := time.NewTicker(writeInterval)
 	defer ticker.Stop()
-	var last struct{ ID, ChangeVector string } // the latest acknowledged document
+	var last struct{ ID, ChangeVector string } // the latest acknowledged document, which the next delete removes
 	for n := 0; ; n++ {
 		select {
 		case <-ticker.C:

@@ -13,15 +13,16 @@ import (
 	"time"
 )
 
-// recentChanges is how far before the last commit a change still counts as recent.
+// recentChangeWindow is how far before the last commit a change still counts as recent.
 const recentChanges = 24 * time.Hour
 
 // repository describes a Git working tree. File names are relative to root, with forward slashes.
 type repository struct {
-	root     string
-	files    []string        // tracked and untracked files, without the ignored ones
-	changed  map[string]bool // files with recent or uncommitted changes
-	rotation uint64          // the first digits of the commit hash
+	root    string
+	files   []string        // tracked and untracked files, without the ignored ones
+	changed map[string]bool // files with recent or uncommitted changes
+	// the first digits of the commit hash, by which the order of unchanged parts is rotated
+	rotation uint64
 }
 
 func openRepository(ctx context.Context, dir string) (*repository, error) {

@@ -21,6 +21,7 @@ func awaitTrustedCertificate(t *testing.T, pebble *acmetest.Pebble, s *server, n
 	})
 }
 
+// Pebble is the ACME test authority of Let's Encrypt, not the storage engine of that name.
 func TestPebble_CommandWritesAFileForTheServer(t *testing.T) {
 	pebble, dir := acmetest.Start(t), filepath.Join(t.TempDir(), "public")
 	runCertCommand := func(wantCode int, want string, extraArgs ...string) {

@@ -36,7 +36,7 @@ func fetchClusterStatus(t *testing.T, s *server) (status clusterStatus) {
 }
 
 // isHealthy reports whether the status shows three responsive nodes, each with the given number of
-// documents, and no replication lag.
+// documents, and all six links between them connected and without lag.
 func (c *clusterStatus) isHealthy(documents int) bool {
 	replicas, links := 0, 0
 	for _, n := range c.Nodes {

@@ -12,15 +12,17 @@ import (
 
 const (
 	smallDiskSize = "64m"
-	// this many random letters compress to five eighths, which still exceeds the disk
-	impossibleSize     = 128 << 20
-	fillWriters        = 4
-	fillTimeout        = 60 * time.Second // far longer than filling takes
-	resumeTimeout      = 5 * time.Second  // from freeing space until the first successful write
-	keptPerRound       = 5                // documents that are kept for all later rounds
-	keptSizeMax        = 4 << 10
-	fillPayloadMax     = 256 << 10
-	recreateBelowBytes = 28 << 20 // free space that a round needs at its start
+	// ackedBytesMax is more than a round can really store: this many random letters compress to
+	// five eighths, which still exceeds the disk.
+	impossibleSize = 128 << 20
+	fillWriters    = 4
+	fillTimeout    = 60 * time.Second // far longer than filling takes
+	resumeTimeout  = 5 * time.Second  // from freeing space until the first successful write
+	keptPerRound   = 5                // documents of each round that are kept for all later rounds
+	keptSizeMax    = 4 << 10
+	fillPayloadMax = 256 << 10
+	// the database is recreated if less space than this is free at the start of a round
+	recreateBelowBytes = 28 << 20
 )
 
 // A full disk makes writes fail, but loses no data. Once there is space again, writes resume
@@ -85,7 +87,8 @@ func (f *diskFullTest) runRound(t *testing.T, round int) {
 		f.startOnFullDisk(t)
 		f.awaitWritesResume(t, round, "a server started on the full disk", resumeTimeout)
 	case 2:
-		f.writeUntilFull(t, round, 1) // kills the server while the other writers are still active
+		// kills the server after the first refusal, while the other writers are still active
+		f.writeUntilFull(t, round, 1)
 		f.startOnFullDisk(t)
 		f.awaitWritesResume(t, round, "a server killed under load and started on the full disk", resumeTimeout)
 	case 3:

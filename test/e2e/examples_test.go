@@ -141,8 +141,9 @@ lines:
 	}
 }
 
-// setUp starts the servers that the examples need. spare is the URL of a node to add, or the
-// process ID of a node to kill.
+// setUp starts the servers that the examples need, and returns the URL of the first. spare depends
+// on the command: for "cluster" it is the URL of a server to add, and for the other cluster
+// commands the process ID of a node to kill.
 func (s exampleScript) setUp(t *testing.T, dir string) (url, spare string) {
 	t.Helper()
 	text, data := strings.Join(s.lines, "\n"), filepath.Join(dir, "data")

@@ -21,8 +21,8 @@ func TestEncrypted_IdleServerHasNoKeyInMemory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// A preemption signal during a copy would save registers, and thus key bytes, in the frame of
-	// the signal handler.
+	// Disable asynchronous preemption: a preemption signal that arrives while a key is being copied
+	// would save registers, and thus key bytes, in the frame of the signal handler.
 	t.Setenv("GODEBUG", "asyncpreemptoff=1")
 	s := startServer(t, dir, encryptionArgs...)
 	createEncryptedDatabase(t, s, "Secret")

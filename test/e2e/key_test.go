@@ -162,7 +162,7 @@ func TestKey_NewDatabaseUsesKeyStoredInAdvance(t *testing.T) {
 	createEncryptedDatabase(t, s, "Secret")
 	stopServer(t, s)
 	if got := mustRun(t, "", nil, "key", "print", "Secret", "--yes-show", dataDirArg); got != key {
-		t.Error("the database has another key than was stored for it")
+		t.Error("the database's key differs from the one that was stored for it")
 	}
 }
 

@@ -90,6 +90,6 @@ func TestMasterKey_RejectsReadableOrLostFile(t *testing.T) {
 	}
 	wantUnavailable("restore the key")
 	if _, err := os.Stat(master); err == nil {
-		t.Error("a new master key was made in the place of the lost one")
+		t.Error("the server created a new master key to replace the lost one")
 	}
 }

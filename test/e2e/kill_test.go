@@ -68,7 +68,9 @@ func TestServer_KeepsAcknowledgedWritesWhenKilled(t *testing.T) {
 	}
 }
 
-// writeHistory records which writes were sent, and which were acknowledged.
+// writeHistory records which writes were sent, and which were acknowledged. Besides new documents,
+// each writer updates its own pair of documents, setting both to the same increasing number in one
+// batch.
 type writeHistory struct {
 	mu        sync.Mutex        // guards the maps
 	acked     map[string]string // value of the field V, by document ID; each ID is written once

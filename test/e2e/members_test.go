@@ -47,7 +47,8 @@ func TestCluster_TransfersLeadershipOnGracefulShutdown(t *testing.T) {
 			leaders = append(leaders, reportedLeader(s))
 		}
 	}
-	if leaders[0] == oldLeader && leaders[1] == oldLeader { // one of them is the leader; the other may not know that yet
+	// One of the remaining nodes is the new leader; the other may not know that yet.
+	if leaders[0] == oldLeader && leaders[1] == oldLeader {
 		t.Errorf("after node %s has ended, all others still report it as the leader", oldLeader)
 	}
 }

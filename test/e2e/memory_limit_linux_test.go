@@ -211,8 +211,8 @@ func (l *importLoad) starveMemory(t *testing.T, round int) {
 	}
 }
 
-// wantCount checks that the last acknowledged batch of each writer is stored, that no batch is
-// partial, and that there are not too many documents.
+// wantAckedBatches checks that the last acknowledged batch of each writer is stored, that no batch
+// is partial, and that each writer has stored at most one batch that was not acknowledged.
 func (l *importLoad) wantCount(t *testing.T) {
 	t.Helper()
 	for w := range l.acked {

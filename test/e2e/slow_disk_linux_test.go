@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	throttledBytes = 8 << 10          // bytes per second written to the disk
+	throttledBytes = 8 << 10          // the write rate of the slow disk
 	stallingBytes  = 1 << 20          // size of a document that takes many seconds to write at that rate
 	warningTimeout = 20 * time.Second // far longer than it takes to report a slow disk
 	cachedReads    = 200              // documents that are read repeatedly
@@ -25,8 +25,8 @@ const (
 // throttle is a blkio cgroup that limits the write rate to one disk.
 type throttle struct{ dir, device string }
 
-// newThrottle creates an empty cgroup that limits writes to the disk of dir to throttledBytes per
-// second. It skips the test if that is not permitted.
+// newThrottle creates an empty cgroup that limits writes to the disk of dir to
+// throttledBytesPerSecond. It skips the test if that is not permitted.
 func newThrottle(t *testing.T, dir string) throttle {
 	t.Helper()
 	var stat syscall.Stat_t

@@ -34,7 +34,8 @@ func skipWithoutServers(t *testing.T) {
 // environment consists only of env and PATH.
 func serverCommand(t *testing.T, name string, env []string, args ...string) *exec.Cmd {
 	t.Helper()
-	// the server's user may not be able to read the checkout
+	// Resolve the symbolic link, because the server's user may not be able to read the checkout,
+	// where the link is.
 	path, err := filepath.EvalSymlinks(filepath.Join(os.Getenv("ROOKERY_ETL"), name))
 	must(t, err)
 	cmd := exec.Command(path, args...)
@@ -50,7 +51,7 @@ func mustRun(t *testing.T, cmd *exec.Cmd) {
 	}
 }
 
-// testNode returns the load.Node that destinations get in these tests.
+// testNode returns the connection.Node that destinations get in these tests.
 func testNode() connection.Node {
 	return connection.Node{Policy: outside.LoopbackOnly(), Now: time.Now, Logger: slog.New(slog.DiscardHandler)}
 }

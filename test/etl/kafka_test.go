@@ -90,7 +90,9 @@ func TestKafka_FencesOlderProducerUntilItBeginsAgain(t *testing.T) {
 	}
 	must(t, renderAndLoad(t, owner, load.Checkpoint{}, brokerChange(t, 3, "t", `{}`)))
 
-	_, err := old.Begin(t.Context(), 1) // the former owner does not know yet that it was replaced
+	// The former owner does not know yet that it was replaced. Its Begin fences the new owner in
+	// turn.
+	_, err := old.Begin(t.Context(), 1)
 	must(t, err)
 	wantUnavailable(t, renderAndLoad(t, owner, load.Checkpoint{}, brokerChange(t, 4, "t", `{}`)), "another producer")
 	_, err = owner.Begin(t.Context(), 2)

@@ -46,7 +46,7 @@ func TestParquet_DuckDBFindsTheCurrentRows(t *testing.T) {
 		return c
 	}
 	must(t, renderAndLoad(t, d, load.Checkpoint{}, orderChange("a", 1, "1997", "1"), orderChange("b", 2, "1997", "2", "3"), orderChange("c", 3, "1998", "4"), orderChange("d", 4, "1998", "5")))
-	// b is repeated
+	// The change of b is loaded a second time, as after a failover.
 	must(t, renderAndLoad(t, d, load.Checkpoint{}, orderChange("b", 2, "1997", "2", "3"), orderChange("a", 5, "19/98", "1.5"), orderChange("c", 6, ""), orderChange("d", 7, "")))
 	must(t, renderAndLoad(t, d, load.Checkpoint{}, orderChange("d", 8, "1998", "6")))
 	if got, err := queryCurrentSales(t, dir); got != `a,"é",1.5 b,"é",2.0 b,"é",3.0 d,"é",6.0` || err != nil {

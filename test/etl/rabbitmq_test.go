@@ -123,7 +123,8 @@ func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
 	wantUnavailable(t, c.Open(t.Context(), nil), "does not exist")
 }
 
-// A queue that cannot be read must not make another queue of the script redeliver its messages.
+// If a script reads two queues and one of them cannot be read, the messages of the other must not
+// be returned to their queue and delivered again.
 func TestRabbitMQ_FailingQueueCausesNoRedelivery(t *testing.T) {
 	ch, address := openRabbitChannel(t)
 	stream := declareRabbitQueue(t, ch, amqp.Table{"x-queue-type": "stream"})

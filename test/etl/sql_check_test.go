@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// The test runs every statement that the report suggests. Afterwards, the report is empty.
+// The test runs every statement that the report suggests. Afterwards, the report lists nothing as
+// missing.
 func TestSQL_CheckNamesWhatIsMissing(t *testing.T) {
 	forEachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db := s.newDatabase(t)

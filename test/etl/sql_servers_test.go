@@ -228,8 +228,8 @@ func (s *sqlServer) byDialect(forPostgres, forMaria string) string {
 	return forMaria
 }
 
-// mustExec executes statements as the superuser. It replaces NAME with the name of the database and
-// its user.
+// mustExec executes statements as the superuser, and returns the rows of the last one. It replaces
+// NAME with the name of the database and its user.
 func (db *sqlDatabase) mustExec(text string) []string {
 	db.t.Helper()
 	rows, err := db.query(strings.ReplaceAll(text, " NAME", " "+db.name))

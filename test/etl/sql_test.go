@@ -74,7 +74,8 @@ func TestSQL_FencesFormerOwners(t *testing.T) {
 		db, o := s.newShop(t)
 		owner := db.newOwner(1, o)
 		must(t, owner.send("1", sqlOrder(t, "o/1", 1)))
-		// the same batch again
+		// Loading the same batch again is rejected, because the position table already has its
+		// number.
 		wantRetryable(t, renderAndLoad(t, owner, owner.checkpoint, sqlOrder(t, "o/1", 1)), "rookery_position")
 		must(t, db.newOwner(2, o).send("2", sqlOrder(t, "o/1", 2)))
 		if err := owner.send("old", sqlOrder(t, "o/1", 1)); !errors.Is(err, load.ErrFenced) {
@@ -163,7 +164,7 @@ func TestSQL_RetriesErrorsNotCausedByDocuments(t *testing.T) {
 		owner, order := db.newOwner(1, o), sqlOrder(t, "o/1", 1)
 		db.proxy.SetDown(true)
 		db.proxy.SetDown(false)
-		must(t, owner.send("1")) // an idle connection was dropped
+		must(t, owner.send("1")) // succeeds, although the idle connection was dropped
 		db.proxy.SetDown(true)
 		wantRetryable(t, owner.send("2", order), "connect to 127.0.0.1")
 		db.proxy.SetDown(false)
@@ -183,7 +184,7 @@ func TestSQL_RetriesErrorsNotCausedByDocuments(t *testing.T) {
 		}
 		wantRetryableAfter("ALTER TABLE log RENAME TO gone", "ALTER TABLE gone RENAME TO log", "does not exist")
 		wantRetryableAfter("ALTER TABLE log RENAME COLUMN id TO doc", "ALTER TABLE log RENAME COLUMN doc TO id", "for the document ID")
-		if s == postgresServer { // MariaDB applies the change only to new connections
+		if s == postgresServer { // not on MariaDB, which applies a change of privileges only to new connections
 			wantRetryableAfter("REVOKE INSERT ON log FROM NAME", "GRANT INSERT ON log TO NAME", "permission denied")
 		}
 		o.Definition.CommandTimeout = new(1)

@@ -77,7 +77,8 @@ func TestEvents_AreLoggedOnEveryNode(t *testing.T) {
 			c.wantLogged(host, "Node C is back", 1)
 		}
 
-		// Elections happen faster than a node polls for changes.
+		// Each election is logged, even if they follow each other faster than a node polls for
+		// changes.
 		first := c.leadership("a").Term
 		for range 3 {
 			must(t, c.nodes["a"].Membership().Reelect(t.Context()))

@@ -16,6 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
+// Node A restarts on an old copy of its disk, so the cluster excludes it.
 func TestExcludedNode_RefusesWritesUntilItRejoins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -41,7 +41,8 @@ func TestHiLo_ReturnedRangeRepeatsNoID(t *testing.T) {
 		if first.High != second.High {
 			t.Fatalf("got ranges %+v and %+v, want the same numbers", first, second)
 		}
-		// The client of node A fails over to node B, and closes.
+		// The client of node A fails over to node B and closes, so it returns A's range to B, which
+		// has issued the same numbers.
 		c.mustDo("b", "PUT", "/databases/shop/hilo/return?tag=orders&last=1&end=32", "")
 		ids.requestRange(c, "b")
 		c.healAndSettle()

@@ -47,7 +47,8 @@ func TestDrain_MovesLeaderAndClientsAndWaitsForWrites(t *testing.T) {
 		c.wantMembers("shop", "BCA")
 		c.wantDrain("b", "A", true, `{"Name":"shop","State":"Replicated"}`, `{"Name":"solo","State":"OnlyHere"}`)
 
-		c.mustDo("a", "POST", "/admin/cluster/timeout", "") // makes A win an election
+		// makes A win an election; as it is draining, it must hand the leadership on
+		c.mustDo("a", "POST", "/admin/cluster/timeout", "")
 		c.healAndSettle()
 		c.wantResponse("a", "GET /admin/cluster/log", "", http.StatusOK, `"Role":"Follower"`)
 
@@ -118,7 +119,8 @@ func TestReplace_RefillsRebuiltNodeRepeatedly(t *testing.T) {
 				written++
 			}
 		}
-		// the third replacement happens before the node has received any data
+		// The second round does not wait for the refill, so the third replaces a node that has not
+		// received any data.
 		for _, waitsForRefill := range []bool{true, false, true} {
 			if slices.Contains(c.members("shop"), "A") {
 				write("a", 8)

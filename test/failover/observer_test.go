@@ -164,7 +164,7 @@ func (c *testCluster) startWriter() (stop func() int) {
 // unreplicated writes, and deletes its replica.
 func TestObserver_ReplacesALostNode(t *testing.T) {
 	runObserverTest(t, shortTimeouts, func(c *testCluster) {
-		for range 200 { // more etags than a new replica will have
+		for range 200 { // gives B a higher etag than its future new replica will reach
 			c.putAccount("b", "accounts/1")
 		}
 		stop := c.startWriter()
@@ -206,7 +206,7 @@ func TestObserver_ReplacesALostNode(t *testing.T) {
 }
 
 // startReplacementRace stops B, and returns once its replacement A has all documents, but a stale
-// index.
+// index. Whichever of the two catches up first then stays in the group.
 func (c *testCluster) startReplacementRace() {
 	c.t.Helper()
 	c.stopWithUnreplicatedWrite("b")

@@ -124,8 +124,9 @@ func TestRetry_LaterWritesWinOverTheFirstAttempt(t *testing.T) {
 	})
 }
 
-// Node c changes the document right after the write, so b receives the write's effect a second
-// before its receipt.
+// Node c changes the document right after the write, and sends b the result at once. The write's
+// receipt is relayed only a second later, so the retry on b finds the write's effect but no
+// receipt.
 func TestRetry_IsUncertainIfWriteArrivesBeforeItsReceipt(t *testing.T) {
 	for _, name := range []string{"put", "patch"} {
 		t.Run(name, func(t *testing.T) {

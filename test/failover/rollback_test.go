@@ -40,7 +40,8 @@ func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 		{name: "disk snapshot without the latest Raft entry", snapshot: func(c *testCluster) *memfs.FS {
 			disk := copyDisk(c.t, c.nodes["c"].disk)
 			c.mustDo("a", "PUT", "/databases/shop/cmpxchg?index=0&key=later", `{"Object":1}`)
-			// node C has to accept this start of B without being able to store it
+			// Restart B too: node C has to accept this start of B, although the rolled-back disk
+			// has no record of it.
 			c.restartOn("b", c.nodes["b"].disk)
 			c.healAndSettle()
 			return disk

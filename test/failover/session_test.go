@@ -62,7 +62,8 @@ func TestSession_GetsAnErrorInsteadOfStaleData(t *testing.T) {
 	})
 }
 
-// Both nodes have the same number of writes, but different data.
+// Both nodes have the same number of writes, but different data, so a response cached from one node
+// must not be reused for the other.
 func TestCache_IsNotPoisonedByAFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -41,7 +41,8 @@ func (c *testCluster) wantSameTasks(want string) {
 
 // With -v, the test logs how long the task had no owner.
 func TestTask_MovesWhenOwnerIsLost(t *testing.T) {
-	for lost, other := range map[string]string{"a": "b", "c": "a"} { // a is the leader
+	// lost is the owner that is cut off, and other a node that stays connected; a is the leader.
+	for lost, other := range map[string]string{"a": "b", "c": "a"} {
 		synctest.Test(t, func(t *testing.T) {
 			c, tag := newCluster(t), strings.ToUpper(lost)
 			c.mustDo("a", "POST", shopPath+"/admin/expiration/config", `{"DeleteFrequencyInSec":1}`)

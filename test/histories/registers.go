@@ -74,8 +74,8 @@ func resolveUnknown(ops []Op) (resolved []Op) {
 	return resolved
 }
 
-// explainFailure reports the end of the longest valid linearization, and the operation that cannot
-// follow it.
+// explainFailure reports the last operations of the longest valid linearization, and the operation
+// that cannot follow them.
 func explainFailure(ops []Op, orders [][]int, found findings) {
 	const kind, shown = "not linearizable", 5
 	longest := slices.MaxFunc(append(orders, nil), func(a, b []int) int { return cmp.Compare(len(a), len(b)) })

@@ -35,8 +35,8 @@ type checker struct {
 	found  []Anomaly
 }
 
-// edge is a dependency: the transaction that owns the edge must precede the transaction with the
-// index to.
+// edge is a dependency: the transaction under whose index the edge is stored in checker.edges must
+// precede the transaction with the index edge.to.
 type edge struct {
 	to   int
 	kind edgeKind

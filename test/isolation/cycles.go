@@ -26,7 +26,8 @@ func (c *checker) buildGraph() {
 			if next == reader {
 				continue
 			}
-			// otherwise it is an intermediate read, which checkValues has reported
+			// If the next element has the same writer as the last one read, this is an intermediate
+			// read, which checkValues has reported.
 			if len(list) == 0 || next != c.writer[element{key, lastElement(list)}] {
 				c.addEdge(reader, next, readWrite, key)
 			}

@@ -79,7 +79,7 @@ func (h *harness) record(txn isolation.Txn) {
 type openTxn struct {
 	h           *harness
 	session     *client.Session
-	clusterWide *clusterWideSession // used in the mode clusterSession, in which s only runs queries
+	clusterWide *clusterWideSession // used in the mode clusterSession, in which session only runs queries
 	txn         isolation.Txn
 }
 

@@ -66,8 +66,8 @@ func TestClusterWide_ReadsNeedAMajority(t *testing.T) {
 	}
 }
 
-// A replica that is being filled knows the atomic guards of documents that it does not have yet. A
-// session would mistake those documents for deleted, and overwrite them.
+// A new replica that is still catching up knows the atomic guards of documents that it does not
+// have yet. A session would mistake those documents for deleted, and overwrite them.
 func TestClusterWide_NeedsACompleteReplica(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{Replicas: 2})

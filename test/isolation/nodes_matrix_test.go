@@ -145,7 +145,8 @@ func (c *cell) seesYWithoutX(write func()) bool {
 		c.reset()
 	}
 	// Replication sends only the newest version of a document. While B is cut off, x changes again,
-	// after more than one batch of other writes.
+	// after more than one batch of other writes. B is then allowed to receive only the first batch,
+	// which has y but not x.
 	const batchBytes, pieces = 2 << 20, 8
 	c.cutReplication()
 	c.Break(nodes.Replication)

@@ -31,7 +31,8 @@ func TestReplicas_ConfirmClusterWideTransactions(t *testing.T) {
 	wantStored(t, c, nodeC, "x")
 }
 
-// A member sends its own writes first. Those alone must not get a new replica promoted.
+// A member sends its own writes before it relays those of other nodes. Its own writes alone must
+// not get a new replica promoted.
 func TestReplicas_BecomeMembersWithTheWritesOfAllNodes(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{Replicas: 2})

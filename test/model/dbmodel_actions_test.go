@@ -52,7 +52,8 @@ type generator struct {
 	scripts bool // the database has a script engine; set by harness.open
 	// the actions will be replayed from a recording, which omits remote versions and time series
 	// policies
-	forReplay  bool
+	forReplay bool
+	// the Raft index of the last cluster-wide transaction that was drawn
 	clusterTx  int64
 	lastRemote remoteWrite // the last remote write that was drawn
 	now        time.Time   // the clock for expiration, refresh and time series policies

@@ -102,7 +102,8 @@ func (h *harness) prepare(a action) (cleanup func()) {
 	return uploads.Close
 }
 
-// applyToModel applies an action that returned err to the model, and checks that the two agree.
+// applyToModel applies an action to the model. err is the database's result for the same action,
+// and the model must agree on whether it fails.
 func (h *harness) applyToModel(a action, err error) {
 	h.t.Helper()
 	after := h.model.clone()

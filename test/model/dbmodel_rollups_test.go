@@ -15,7 +15,8 @@ import (
 
 // This file models the rollup and retention of time series.
 
-// level is the raw series or one of its rollup series, as a policy defines it.
+// level is the raw series or one of its rollup series, as a policy defines it. frame is the time
+// span that one rollup entry aggregates. A retention of 0 is unlimited.
 type level struct {
 	policy           string // empty for the raw series
 	frame, retention timeseries.Instant

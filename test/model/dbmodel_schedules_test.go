@@ -37,7 +37,9 @@ func dateProperty(schedule docstore.Schedule, at string) string {
 	return fmt.Sprintf(`,%q:%q`, scheduleKeys[schedule], at)
 }
 
-// scheduledTime returns the text of a document's time for a schedule, or "" if it has none.
+// scheduledTime returns the text of a document's time for a schedule, or "" if it has none. It
+// searches for the start of the property, up to the quote that opens the value: the key and 5
+// characters of punctuation.
 func scheduledTime(text string, schedule docstore.Schedule) string {
 	_, rest, _ := strings.Cut(text, dateProperty(schedule, "")[:len(scheduleKeys[schedule])+5])
 	at, _, _ := strings.Cut(rest, `"`)

@@ -11,6 +11,7 @@ import (
 // Fault is a failure of a node, called the victim, or of its link to one other node. It requires
 // nodes that run as processes.
 type Fault struct {
+	// a description, in which Inject replaces $victim and $other with node tags
 	name  string
 	begin func(c *Cluster, victim, other int) (end func())
 }

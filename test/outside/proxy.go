@@ -22,8 +22,9 @@ type Proxy struct {
 }
 
 // Cut specifies where a connection breaks. A turn is one request or one response, that is, a run of
-// traffic in one direction. Turn breaks the connection in the middle of the first bytes of that
-// turn, and Bytes breaks it after that many bytes. Both count from 1.
+// traffic in one direction. Turn breaks the connection in the middle of the first read of that
+// turn. Bytes breaks it in the middle of the read that brings the total to that many bytes. Both
+// count from 1.
 type Cut struct {
 	Turn, Bytes int
 	// After lets the first request that contains this text reach the server, and drops the

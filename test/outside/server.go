@@ -42,6 +42,7 @@ type Server struct {
 	address string
 }
 
+// running holds the cleanup functions that StopAll calls.
 var running struct {
 	sync.Mutex
 	stops []func()

@@ -73,7 +73,7 @@ func publish(t *testing.T, dir, version string) string {
 	sh(t, dir, `mkdir -p "$1"; echo "$2" >"$1/list"; echo "{\"Version\":\"$2\"}" >"$1/$2.info"; cp go.mod "$1/$2.mod"`, versionDir, version)
 	var archive bytes.Buffer
 	w := zip.NewWriter(&archive)
-	// excludes nested modules
+	// The pathspecs exclude nested modules, which a module archive does not contain.
 	for name := range strings.SplitSeq(sh(t, dir, `git ls-files -- $(git ls-files '*/go.mod' | sed 's|^|:!|; s|go.mod$||')`), "\n") {
 		text, err := os.ReadFile(filepath.Join(dir, name))
 		must(t, err)

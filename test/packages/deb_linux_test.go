@@ -41,7 +41,7 @@ func TestDeb_KeepsDataAcrossUpgradeAndPurge(t *testing.T) {
 	shInRoot(t, root, "echo ROOKERY_Logs_Mode=Information >>/etc/rookery/rookery.env; rm /etc/systemd/system/multi-user.target.wants/rookery.service")
 	install(t, root, packageFile(t, "*.deb"))
 	if got := systemctlCalls(); !strings.Contains(got, "restart rookery.service") || strings.Contains(got, "stop") {
-		t.Errorf("an upgrade should restart the server, and not stop it before:\n%s", got)
+		t.Errorf("an upgrade must restart the server without stopping it first, but the systemctl calls were:\n%s", got)
 	}
 	shInRoot(t, root, `grep -q ^ROOKERY_Logs_Mode /etc/rookery/rookery.env; test ! -L /etc/systemd/system/multi-user.target.wants/rookery.service
 		dpkg --compare-versions "$(dpkg-query --show --showformat='${Version}' rookery)" gt 0.3.9

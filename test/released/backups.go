@@ -52,7 +52,8 @@ var backupChanges = [3][]string{{
 	`PUT /docs?id=users/4 {"Name":"Only in the log","@metadata":{"@collection":"Users"}}`,
 }}
 
-// backupReads lists paths, each with the property of its response that a restore must preserve.
+// backupReads lists paths, each with the property of its response that a restore must preserve. An
+// empty property means the whole response.
 var backupReads = [][2]string{
 	{"/docs?startsWith=users/", "Results"},
 	{"/revisions?id=users/1", "Results"},
@@ -190,7 +191,7 @@ func (b *recordedBackup) runTask(s *server, full bool) (file string, err error) 
 	return result.LocalBackup.FileName, err
 }
 
-// awaitLog waits until the backup target has all commits made so far.
+// awaitLog waits until the continuous backup has written all commits made so far to its target.
 func (b *recordedBackup) awaitLog(s *server) error {
 	calledAt := time.Now()
 	return pollUntil(func() bool {

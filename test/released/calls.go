@@ -98,7 +98,8 @@ func parseOutcome(text string, exitCode int, printed string) (call, error) {
 	}
 	body := json.RawMessage(strings.TrimSpace(printed[:end]))
 	shape := responseShape(body, shapeDepthMax)
-	if len(shape) > shapeBytesMax { // for the description of all routes, keep only paths and methods
+	// The response that describes all routes is too large. Keep only its paths and methods.
+	if len(shape) > shapeBytesMax {
 		shape = responseShape(body, 3)
 	} else if volatileRoute.MatchString(text) {
 		shape = responseShape(body, 2)

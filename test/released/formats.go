@@ -55,8 +55,8 @@ func isFormatConstant(name string, kind token.Token) bool {
 	return !strings.HasPrefix(name, "off") && (strings.HasSuffix(name, "magic") || strings.HasSuffix(name, "version") && kind == token.INT)
 }
 
-// unrecordedFormats returns the lines of current for which no release has recorded data. A new name
-// is allowed at its first version.
+// unrecordedFormats returns the lines of current for which no release has recorded data. A constant
+// that no release has is allowed if it is a version of 1, or magic bytes.
 func unrecordedFormats(current, recorded []string) (lines []string) {
 	known := map[string]bool{}
 	for _, line := range recorded {

@@ -77,7 +77,8 @@ func TestReleased_SettingsAreAccepted(t *testing.T) {
 				for _, s := range settings {
 					if isAlone(s) {
 						t.Run(s.key, func(t *testing.T) {
-							// plus the addresses and the data directory
+							// The first three settings are the addresses and the data directory,
+							// which every server needs.
 							checkSettings(t, binary, i, append([]setting{s}, together[:3]...))
 						})
 					}

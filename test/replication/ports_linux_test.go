@@ -21,6 +21,8 @@ type socket struct {
 	listening               bool
 }
 
+// sockets returns the open sockets of the server's process, from the tables in /proc. There, ports
+// are hexadecimal, and the state 0A means listening.
 func (s *server) sockets() (list []socket) {
 	s.t.Helper()
 	proc, fdTargets := fmt.Sprintf("/proc/%d", s.pid), map[string]bool{}

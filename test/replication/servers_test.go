@@ -50,6 +50,8 @@ func startSecured(t *testing.T, databaseFlags ...string) *server {
 	return startServer(t, nil, append(loopbackOnlyArgs, "--secure", "--ServerUrl=https://127.0.0.1:0")...).createShop(databaseFlags...)
 }
 
+// startServer starts a server with the given settings, and stops it when the test ends. See
+// server.prefix for prefix.
 func startServer(t *testing.T, prefix []string, settings ...string) *server {
 	t.Helper()
 	s := &server{t: t, dir: t.TempDir(), prefix: prefix}

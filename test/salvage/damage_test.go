@@ -275,7 +275,7 @@ func TestRun_RecoversWritesBeforeJournalGap(t *testing.T) {
 }
 
 // Without headers, the version of a destroyed page in old journals may be outdated, so the page is
-// listed.
+// listed. With seed 26, corruptOtherFiles destroys the headers.
 func TestRun_ListsPagesThatMayBeOutdated(t *testing.T) {
 	db, got := corruptAndSalvage(t, 26, 0.1)
 	listed := 0

@@ -12,6 +12,8 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
+// fixtureShape varies the fixture by seed. Any four consecutive seeds cover encryption, compression
+// and a power cut.
 func fixtureShape(seed uint64, ops int) salvagetest.FixtureShape {
 	return salvagetest.FixtureShape{Seed: seed, Ops: ops, Encrypted: seed%4 == 1, Compress: seed%4 == 2, Crash: seed%2 == 1}
 }

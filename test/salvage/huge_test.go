@@ -56,6 +56,7 @@ func TestRun_RecoversHugeValues(t *testing.T) {
 	wantTexts(t, dir+"-out/"+salvage.DocumentsName, want)
 }
 
+// hugeBody returns the JSON text of a document of about n bytes, whose content depends on seed.
 func hugeBody(n int, seed byte) []byte {
 	text := append(bytes.Repeat([]byte{'a' + seed}, 0), `{"text":"`...)
 	for i := uint64(seed); len(text) < n; i += 5 {

@@ -13,7 +13,8 @@ import (
 var backupProposals = []func(c *client, name string) state.Command{
 	scheduleBackup,
 	scheduleServerWideBackup,
-	// No node runs this restore, as after a crash, so the node that it names abandons it.
+	// No node runs this restore, as if its node had crashed. The node named in the command
+	// therefore abandons it.
 	func(c *client, _ string) state.Command {
 		id := state.NewDatabaseID(c.rand)
 		return state.BeginRestore{Name: "restored", Tag: c.proc.NodeTag(), DatabaseID: id, TopologyID: id, ClusterTransactionID: id}

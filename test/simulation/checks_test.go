@@ -19,7 +19,8 @@ import (
 // convergeTimeout is the time that nodes have to converge once all faults have ended.
 const convergeTimeout = 10 * time.Second
 
-// checkCluster verifies the cluster after all faults have ended.
+// checkCluster verifies the cluster after all faults have ended. size is the number of nodes that
+// the cluster was formed with, without the spare node.
 func (sim *simulation) checkCluster(size int) {
 	sim.checkTasks(size)
 	proc := sim.checkData(size)

@@ -429,4 +429,6 @@ func (c *logChecker) reset() {
 	clear(c.tickets)
 }
 
+// errSkipped is the result of an action that did nothing, such as a delete on a node that lacks the
+// item. Unlike other errors, it means that no write can have taken effect.
 var errSkipped = errors.New("skipped: the action does not apply")

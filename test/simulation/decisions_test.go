@@ -125,6 +125,8 @@ var proposals = []func(c *client, name string) state.Command{
 	},
 }
 
+// administer proposes a random command from proposals, followed by commands for backups and ongoing
+// tasks.
 func administer(c *client) error {
 	cmd := proposals[c.rand.IntN(len(proposals))](c, fmt.Sprint("side", c.rand.IntN(2)))
 	if cmd == nil {

@@ -207,7 +207,8 @@ func TestFailovers(t *testing.T) {
 	}
 }
 
-// extractErrors returns what a seed printed before its trace.
+// extractErrors returns what a seed printed before its trace, without the logged gaps. It finds the
+// trace by the line that reports the first start of node a.
 func extractErrors(text string) string {
 	text = regexp.MustCompile(`(?m)^.*gap: .*\n`).ReplaceAllString(text, "")
 	text, _, _ = strings.Cut(text, " a starts\n")

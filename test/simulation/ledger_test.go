@@ -53,7 +53,8 @@ func (s session) load(id string) (version int, vector string) {
 }
 
 // commit runs a transaction, and reports whether it was acknowledged. It returns false for a
-// concurrency conflict.
+// concurrency conflict. seen has the change vector that the client loaded for each document in cmd,
+// or "" for a new document.
 func (s session) commit(cmd values.Transaction, seen ...string) bool {
 	cmd.Name = s.database
 	_, _, err := s.proc.ClusterTx().Transact(s.sim.t.Context(), "", cmd, seen)
@@ -150,6 +151,8 @@ func (s session) checkGuards(id string) {
 	}
 }
 
+// continuousBackup is the format of a backup task's definition. Its argument is the tag of the node
+// that runs the task.
 const continuousBackup = `{
 	"Name": "continuous", "BackupType": "Snapshot", "Continuous": true, "SkipDrill": true,
 	"FullBackupFrequency": "0 0 1 7 *", "SnapshotSettings": {"ExcludeIndexes": true},

@@ -44,7 +44,8 @@ func controlObserver(c *client) error {
 	} else if ok {
 		choices = append(choices, state.SetDynamicDistribution{Name: name, Enabled: c.rand.IntN(4) > 0},
 			state.AddReplica{Name: name}, state.AddMentoredReplica{Name: name, Mentor: d.Topology.Members[0]})
-		// a replica that is promoted too early may give wrong responses
+		// Only side databases get this command, because a replica that is promoted too early may
+		// give wrong responses.
 		if nodes := d.Topology.Nodes(); name != dbName {
 			choices = append(choices, state.PromoteReplica{Name: name, Tag: nodes[len(nodes)-1]})
 		}

@@ -50,8 +50,8 @@ const (
 	retentionTrigger  = "retention"
 )
 
-// The clock of a synctest bubble starts on 1 January 2000, so these times are in the past for any
-// clock skew.
+// triggers has one trigger for each kind of background write. The clock of a synctest bubble starts
+// on 1 January 2000, so these times are in the past for any clock skew.
 var triggers = []trigger{
 	{name: rollupTrigger, collection: "Owned", command: appendToNewSeries(time.Date(1999, 12, 31, 0, 0, 0, 0, time.UTC))},
 	{name: retentionTrigger, collection: "Owned", command: appendToNewSeries(time.Date(1990, 1, 1, 0, 0, 0, 0, time.UTC))},

@@ -91,7 +91,9 @@ func (sim *simulation) rollBack(size int, workers *consumer) {
 	for range 1 + sim.rand.IntN(4)/3 {
 		n.kill(memfs.SyncedOnly, 0)
 		n.start()
-		for range 1 + sim.rand.IntN(2) { // fewer writes than were rolled back, or more
+		// One or two rounds, so that the node makes either fewer or more writes than were rolled
+		// back.
+		for range 1 + sim.rand.IntN(2) {
 			sim.writeRandomItems(n)
 		}
 	}

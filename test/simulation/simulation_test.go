@@ -206,7 +206,8 @@ func wantedCoverage() []string {
 	return list
 }
 
-// summarizeFailure returns the errors of a failed seed, and the end of its output.
+// summarizeFailure returns the errors of a failed seed, and the end of its output. The errors
+// precede the trace, which it finds by the line that reports the first start of node a.
 func summarizeFailure(text string) string {
 	errs, trace, ok := strings.Cut(text, " a starts\n")
 	if !ok {
@@ -224,4 +225,6 @@ func tail(text string) string {
 	return text[max(0, len(text)-6000):]
 }
 
+// blockedGoroutine matches the stack of a goroutine in a synctest bubble that is not marked as
+// "(durable)", and so keeps virtual time from advancing.
 var blockedGoroutine = regexp.MustCompile(`(?m)^goroutine \d+ \[[^(\n]*synctest bubble \d+\]:\n(?:.+\n)+`)

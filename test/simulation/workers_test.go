@@ -45,6 +45,7 @@ type deliveryState struct {
 	deleteReceived  bool                // a delete was received
 }
 
+// version is one delivered version of a document. item is its JSON as it was delivered.
 type version struct {
 	id, item string
 	vector   changevector.Vector
@@ -159,6 +160,8 @@ func (c *consumer) allowRepeats() {
 	c.mayRepeat = true
 }
 
+// confirm records the versions of an acknowledged batch as confirmed, if their confirmation is
+// durable. See consumer.singleFailure.
 func (c *consumer) confirm(versions []version) {
 	var common changevector.Vector
 	if !c.singleFailure {

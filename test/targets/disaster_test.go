@@ -158,7 +158,8 @@ func (n *node) backUp(definition object, attachment []byte) {
 	if definition["Continuous"] == true {
 		write(25, "third")
 		written := time.Now()
-		// changes nothing, but is a later commit
+		// This write stores the same content again. Its commit is later than written, so the log
+		// can become restorable past that time.
 		n.mustRequest("PUT "+shop+"/docs?id=users/44", object{"Name": "third", "@metadata": object{"@collection": "Users"}})
 		await(n.t, "the log has reached all targets", func() bool {
 			type targetStatus struct{ RestorableUntil time.Time }

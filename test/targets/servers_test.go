@@ -186,7 +186,9 @@ func sshdCommand(t *testing.T, dir, port string) *exec.Cmd {
 		args = append(args, "-o", option)
 	}
 	if lenient := []string{"-o", "PerSourcePenalties=no"}; serverCommand("sshd", nil, append(append(lenient, "-t"), args...)...).Run() == nil {
-		args = append(args, lenient...) // since version 9.8, sshd blocks an address whose connections keep breaking
+		// Since version 9.8, sshd blocks an address whose connections keep breaking. The run with
+		// -t tests whether this sshd has the option that disables this.
+		args = append(args, lenient...)
 	}
 	return serverCommand("sshd", nil, args...)
 }

@@ -150,8 +150,8 @@ func (l *load) takeStats() string {
 	for _, w := range l.writers {
 		errs, w.longestGap, w.errs = append(errs, w.errs...), 0, nil
 	}
-	// the client does not retry writes if the cluster ran one of the earliest builds when it
-	// connected
+	// Failed writes are only logged: a client that connected while the cluster ran one of the
+	// earliest builds does not retry its writes.
 	if len(errs) > 0 {
 		text += fmt.Sprintf("; %d writes failed, such as: %.70v", len(errs), errs[0])
 	}

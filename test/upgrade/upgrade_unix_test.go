@@ -40,8 +40,8 @@ func TestUpgrade(t *testing.T) {
 			awaitGroups()
 			u.rollingRestart("roll back", old, nodeC, nodeB, nodeA)
 
-			// One operator upgrades A, B and C, while another downgrades C, B and A. Twice, two
-			// nodes are down at once.
+			// Simulate two operators: one upgrades A, B and C, while the other downgrades C, B and
+			// A. At two points, two nodes are down at once.
 			u.rollingRestart("upgrade", current, nodeC)
 			u.restartTogether("opposing: A up, C down", map[int]string{nodeA: current, nodeC: old})
 			u.rollingRestart("opposing: up", current, nodeB)

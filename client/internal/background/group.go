@@ -9,7 +9,7 @@ import (
 
 // A Group is a set of goroutines with a common lifetime. It is safe for concurrent use.
 type Group struct {
-	run    func(work func(context.Context)) // starts work with the context that cancel cancels
+	run    func(work func(context.Context)) // starts work with the group's context
 	cancel context.CancelFunc
 
 	mu     sync.Mutex // guards closed, and keeps goroutines from starting once it is set

@@ -27,7 +27,7 @@ type LineReader struct {
 
 	rest     []byte // data read but not yet returned; new data is read into the spare capacity
 	searched int    // length of the prefix of rest known to have no newline
-	size     int    // size of the last buffer, unless a long line needed more
+	size     int    // size of the last buffer allocated; the buffer was larger if a long line required it
 	err      error
 }
 

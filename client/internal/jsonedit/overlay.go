@@ -55,7 +55,7 @@ func overlay(original, before, after Object) (Object, error) {
 }
 
 // overlayValue returns the new value of a member that exists in original. before is nil if the
-// member was absent from the old object.
+// object from before the change did not have the member.
 func overlayValue(original, before, after json.RawMessage) (json.RawMessage, error) {
 	switch {
 	case before != nil && bytes.Equal(before, after):

@@ -58,7 +58,7 @@ func ParseKey(text string) (k *Key, ok bool) {
 
 // An Attempt holds the state of one login.
 type Attempt struct {
-	Request []byte // body of POST /login
+	Request []byte // body of POST /login: 8 bytes of the hash of the server's key, then the encrypted request
 
 	key       *Key
 	ephemeral hpke.PrivateKey // used for this attempt only

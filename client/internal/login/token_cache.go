@@ -11,12 +11,15 @@ import (
 )
 
 const (
-	// loginTimeout limits a login, and exceeds the delay with which the server rejects one. A token
-	// renewal delays its request by at most renewTimeout. If it fails, it is retried after
-	// renewPause; the old token is still valid for ten minutes.
+	// loginTimeout limits a login. It is longer than the delay that the server adds before it
+	// rejects a login, so that the client gets to see the rejection.
 	loginTimeout = 15 * time.Second
+	// renewTimeout limits a login while the old token is still valid, because the request that
+	// triggers the renewal waits for it.
 	renewTimeout = 2 * time.Second
-	renewPause   = 10 * time.Second
+	// renewPause is the delay before a failed renewal is retried. There is time for many retries:
+	// the first renewal starts about ten minutes before the old token expires.
+	renewPause = 10 * time.Second
 
 	// loginAttemptsMax limits the requests of one login. The worst case is one request for the
 	// node's public key, one on a closed connection, one with an outdated public key, and one that
@@ -146,7 +149,8 @@ func (c *TokenCache) renew(ctx context.Context, origin string, entry *nodeToken,
 }
 
 // logIn runs the login protocol with the node at origin. That takes one round trip if serverKey is
-// still the node's public key, and two otherwise.
+// still the node's public key, and two otherwise. The new token is due for renewal after two thirds
+// of its lifetime, and counts as expired a thirtieth of its lifetime early.
 func (c *TokenCache) logIn(ctx context.Context, origin string, serverKey []byte) (nodeToken, error) {
 	const keyPath, loginPath = "/.well-known/rookery-login", "/login?origin="
 	retried := false

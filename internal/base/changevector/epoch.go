@@ -90,8 +90,8 @@ func (v Vector) implies(e Entry) bool {
 	return newer >= EpochsMax
 }
 
-// Lower returns a vector that v contains and that does not include the write that follows limit
-// (the one with the etag limit.Etag+1). The result may exclude other writes too.
+// Lower returns a vector that v contains, and that includes the writes of limit's replica or epoch
+// at most up to limit.Etag. The result may exclude other writes too.
 func (v Vector) Lower(limit Entry) Vector {
 	next := limit
 	next.Etag++
@@ -124,7 +124,9 @@ func (v Vector) maxEpochsPerReplica() (highest int) {
 		return 0
 	}
 	run := 0
-	for i, e := range v { // The sort order keeps the epochs of a replica together.
+	// The sort order keeps the epochs of a replica together, so it is enough to count consecutive
+	// entries.
+	for i, e := range v {
 		switch {
 		case !isEpochID(e.DatabaseID):
 			run = 0
@@ -138,7 +140,9 @@ func (v Vector) maxEpochsPerReplica() (highest int) {
 	return highest
 }
 
-// compareCompacted is Compare for vectors of which at least one may imply epochs.
+// compareCompacted is Compare for vectors of which at least one may imply epochs. Their entries
+// cannot be compared one by one, so it compares each vector with the merge of both: a vector that
+// differs from the merge lacks writes that the other has.
 func compareCompacted(a, b Vector) Order {
 	merged := Merge(a, b)
 	less := compareEntries(a.Compact(), merged) != Equal

@@ -15,7 +15,8 @@ const (
 	replicaTwo = "TwoTwoTwoTwoTwoTwoTwoA"
 )
 
-// epochIDs returns the IDs of two replicas and of several epochs of each.
+// epochIDs returns the IDs of two replicas and of several epochs of each. The IDs at even indexes
+// belong to replicaOne, and the others to replicaTwo.
 func epochIDs() []string {
 	random := rand.New(rand.NewPCG(1, 2))
 	ids := []string{replicaOne, replicaTwo}

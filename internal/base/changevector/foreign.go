@@ -137,7 +137,8 @@ func (v Vector) Sum() (sum int64) {
 
 // Fingerprint returns the value that a HolderTag entry has for a version. For a row that is merged
 // from parts, the version alone does not determine the content, so the caller must pass the content
-// too.
+// too. The fingerprint is the sum of the version's etags. With content, 35 bits of that sum are
+// followed by 28 bits of a checksum of the content.
 //
 // Later versions have greater fingerprints, so Merge keeps the latest. A false mismatch only causes
 // the item to be sent again.

@@ -33,7 +33,8 @@ func AppendMerged(dst, a, b []byte) ([]byte, error) {
 }
 
 // compareSingleEntries compares the etags of two texts that each have a single entry with the same
-// tag and database ID. For any other texts, ok is false.
+// tag and database ID. For any other texts, ok is false. It compares the digits without parsing
+// them, so it assumes that etags have no leading zeros.
 func compareSingleEntries(a, b []byte) (order int, ok bool) {
 	tagA, restA, okA := bytes.Cut(a, []byte{':'})
 	tagB, restB, okB := bytes.Cut(b, []byte{':'})

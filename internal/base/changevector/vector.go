@@ -124,7 +124,7 @@ func Intersect(a, b Vector) Vector {
 	return intersection
 }
 
-// With returns a copy of v in which the entry for tag and parseDatabaseID has the given etag. The entry
+// With returns a copy of v in which the entry for tag and databaseID has the given etag. The entry
 // is added if it is missing, and its etag may be lowered. The arguments must satisfy the
 // constraints of Entry.
 func (v Vector) With(tag string, etag int64, databaseID string) Vector {
@@ -138,7 +138,7 @@ func (v Vector) With(tag string, etag int64, databaseID string) Vector {
 	return append(result, v[i:]...)
 }
 
-// Etag returns the etag of the entry for tag and parseDatabaseID, or 0 if v has no such entry.
+// Etag returns the etag of the entry for tag and databaseID, or 0 if v has no such entry.
 func (v Vector) Etag(tag, databaseID string) int64 {
 	i, found := slices.BinarySearchFunc(v, Entry{Tag: tag, DatabaseID: databaseID}, compareKeys)
 	if !found {

@@ -18,6 +18,9 @@ func mustParse(t *testing.T, text, zoneName string) (Schedule, *time.Location) {
 	return s, zone
 }
 
+// The arguments of wantRuns are an expression, a time zone ("" for UTC), a start time, and the runs
+// that must follow it. In Berlin, the clocks go from 02:00 to 03:00 on 2030-03-31, and from 03:00
+// back to 02:00 on 2030-10-27.
 func TestNext_MatchesFieldsAndHandlesZoneChanges(t *testing.T) {
 	const layout = "2006-01-02T15:04Z07"
 	wantRuns := func(text, zoneName, from, want string) {

@@ -22,7 +22,11 @@ const (
 // moment of the change, and a repeated time runs at its first occurrence.
 func (s Schedule) Next(after time.Time, zone *time.Location) time.Time {
 	from := after.Add(time.Nanosecond)
-	for t := after.In(zone); ; { // t iterates over the periods in which the zone has a constant offset
+	// t iterates over the periods in which the zone has a constant offset, and each iteration
+	// searches one period for a matching wall-clock time. Unless s matches every hour, the search
+	// skips the wall-clock times that repeat at the start of the period, and a match in the gap
+	// after the period yields the end of the period.
+	for t := after.In(zone); ; {
 		start, end := t.ZoneBounds()
 		if !end.IsZero() && !end.After(t) { // package time ends a period a day early at the end of some leap years
 			end = t.Add(time.Hour)

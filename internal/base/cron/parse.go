@@ -73,6 +73,8 @@ func (t token) cut(separator string) (before, after token, found bool) {
 	return token{left, t.offset}, token{right, t.offset + len(left) + len(separator)}, found
 }
 
+// syntaxError returns an error at t. Its Position is still a byte offset; Parse converts it to
+// characters, and sets Text.
 func (t token) syntaxError(what, hint string) *SyntaxError {
 	return &SyntaxError{Position: t.offset, What: what, Hint: hint}
 }

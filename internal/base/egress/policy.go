@@ -31,7 +31,8 @@ type Policy struct {
 	// Allowed, if not empty, restricts destinations to those that match one of its rules. A rule
 	// never allows an address that is otherwise refused.
 	Allowed []Rule
-	// Nodes lists loopback addresses that are allowed even without AllowLoopback.
+	// Nodes lists the loopback addresses and ports of Rookery nodes, which are allowed even without
+	// AllowLoopback.
 	Nodes []netip.AddrPort
 
 	// Resolve and Connect replace the system's resolver and dialer if they are not nil. Connect is
@@ -88,7 +89,7 @@ func (p Policy) resolveAllowed(ctx context.Context, host, port string) ([]netip.
 		if !p.AllowLoopback && strconv.Itoa(int(node.Port())) == port &&
 			slices.ContainsFunc(addrs, func(a netip.Addr) bool { return a.Unmap() == node.Addr() }) {
 			// Keep only the node's address: another program may own the port on the host's other
-			// addresses.
+			// addresses. p is a copy, so AllowLoopback is set only for this call.
 			addrs, p.AllowLoopback = []netip.Addr{node.Addr()}, true
 		}
 	}

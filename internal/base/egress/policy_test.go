@@ -93,6 +93,8 @@ func TestDial_AllowedHostsRestrictButNeverExtendAccess(t *testing.T) {
 	}
 }
 
+// The host resolves differently at each lookup, as in a DNS rebinding attack: to two public
+// addresses, then to a link-local address, and then to none. Only the first two may be dialed.
 func TestDial_ConnectsOnlyToCheckedAddresses(t *testing.T) {
 	n := &fakeNetwork{answers: []string{"192.0.2.1 2001:db8::1", "169.254.169.254", ""}}
 	p := n.attach(egress.Policy{})

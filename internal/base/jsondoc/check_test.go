@@ -48,6 +48,8 @@ func TestCheck_DetectsTruncation(t *testing.T) {
 	}
 }
 
+// The byte slices are handmade documents (see format.go): the magic 0xD1, the width code, the text
+// length in two or more bytes, and the text.
 func TestCheck_ReportsOffset(t *testing.T) {
 	wantError := func(b []byte, want string) {
 		t.Helper()

@@ -193,9 +193,10 @@ func (s splice) applyWithoutParsing(d Doc) (Doc, bool) {
 	return out, true
 }
 
-// shiftOffsets adds delta to the offsets, in the index of d, of all entries within v that start
-// after from. v is a value of the original document, from which d was made by inserting delta bytes
-// of text at from.
+// shiftOffsets updates the index of d after a splice that began at the offset from and changed the
+// length of the text by delta, which may be negative. It adds delta to the offsets of all entries
+// within v that start after from. v is a value of the document before the splice, so its tables are
+// delta bytes later in d.
 func (d Doc) shiftOffsets(v Value, from, delta int) {
 	if v.table == 0 || int(v.end) <= from {
 		return

@@ -125,6 +125,8 @@ func TestParse_ReportsErrorAndPosition(t *testing.T) {
 	wantError(strings.Repeat("[", 129), `line 1, column 129: arrays and objects lie more than 128 deep`)
 }
 
+// The objects grow past 128 fields (linearFieldsMax), so both ways of detecting a duplicate are
+// tested: by fingerprints and by sorting.
 func TestParse_DetectsDuplicateNames(t *testing.T) {
 	var b strings.Builder
 	for n := range 140 {

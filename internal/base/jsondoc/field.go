@@ -39,14 +39,14 @@ func (d Doc) tableCount(end int) (n, off int) {
 }
 
 // offset reads an integer of width bytes at off. It loads the four bytes that end where the integer
-// ends, and shifts out the extra ones. Those always exist, because the text or other offsets
-// precede the integer.
+// ends, and shifts out the extra leading bytes. The load stays within d, because the text or other
+// offsets precede the integer.
 func (d Doc) offset(off, width int) uint32 {
 	return le32(d[off+width-4:]) >> ((32 - 8*width) & 31)
 }
 
-// entry decodes s, a slot of the table that ends at end. It returns the offset at which the entry
-// starts, and the end of the entry's own table, or 0 if it has none.
+// entry decodes s, a slot of the table that ends at end. It returns the offset in d at which the
+// entry starts, and the end of the table of the entry's value, or 0 if the value has none.
 func (d Doc) entry(s uint32, end, width int) (start, table int) {
 	flag := slotFlag(width)
 	if s&flag == 0 {

@@ -83,8 +83,10 @@ func TestFormat_UsesSmallestWidth(t *testing.T) {
 	wantWidthCode(quoted(1<<15), 1)
 	wantWidthCode(quoted(1<<23-1), 1)
 	wantWidthCode(quoted(1<<23), 2)
-	// The size of the index can force a larger width. It has 3+2n+5+2 bytes for n elements, of
-	// which the last is an array with one element.
+	// The size of the index can force a larger width. For an array of n elements, of which the last
+	// is an array with one element, the index has 5 bytes for the inner table and 2n+2+5 for the
+	// outer one (slots, start and long count). Both texts below are shorter than 1<<15 bytes, but
+	// only the first index is.
 	wantWidthCode("["+strings.Repeat("1,", 16374)+"[2]]", 0)
 	wantWidthCode("["+strings.Repeat("1,", 16379)+"[2]]", 1)
 	// White space does not affect the width.

@@ -12,6 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
+// seeds returns valid and invalid JSON texts for the fuzz tests.
+// TestAppendValue_MatchesParseAtEveryOffsetWidth relies on the third text from the end being the
+// large object.
 func seeds() []string {
 	large := new(strings.Builder)
 	for i := range 140 {

@@ -36,8 +36,8 @@ const (
 	valuesMember = "$Values"
 )
 
-// Entries yields all field names of an object if name is "$Keys", and all its values if name is
-// "$Values". It yields nothing for any other name, or if v is not an object.
+// KeysOrValues yields all field names of an object if name is "$Keys", and all its values if name
+// is "$Values". It yields nothing for any other name, or if v is not an object.
 func (v Value) Entries(name string) iter.Seq[Value] {
 	return func(yield func(Value) bool) {
 		if v.Kind() != Object || name != keysMember && name != valuesMember {

@@ -84,7 +84,7 @@ func (n node) hasDuplicateName() bool {
 }
 
 // replaceSurrogates returns s with each surrogate replaced by U+FFFD, as encoding/json would decode
-// it.
+// it. A surrogate appears in s as three bytes of invalid UTF-8.
 func replaceSurrogates(s string) string {
 	if utf8.ValidString(s) {
 		return s

@@ -66,6 +66,9 @@ func loadShortString64(s string) uint64 {
 // needsEscape reports whether the canonical form of s may differ from s. That is the case if s
 // contains a control character, a quote, a backslash, or the byte 0xED, which starts a surrogate.
 // 0xED also starts some Hangul characters, which need no escape.
+//
+// It tests eight bytes at a time. A shorter name is padded with spaces, because zeros would count
+// as control characters.
 func needsEscape(s string) bool {
 	n := len(s)
 	var m uint64
@@ -80,7 +83,8 @@ func needsEscape(s string) bool {
 	return m != 0 && hasEscape(s)
 }
 
-// hasEscape is the bytewise slow path of needsEscape, for names that are not plain ASCII.
+// hasEscape is the bytewise slow path of needsEscape. It is needed because specialBytes also flags
+// all non-ASCII bytes.
 func hasEscape(s string) bool {
 	for i := 0; i < len(s); i++ {
 		if c := s[i]; c < ' ' || c == '"' || c == '\\' || c == 0xED {

@@ -147,7 +147,7 @@ func (p *Parser) growSlots() {
 }
 
 // release drops the references to the caller's memory, and any scratch buffers larger than
-// scratchBytesMax.
+// scratchBytesMax. A slot and its fingerprint take 5 bytes, and a nameRef takes at most 16.
 func (p *Parser) release() {
 	p.text, p.buf = nil, nil
 	if cap(p.index) > scratchBytesMax {

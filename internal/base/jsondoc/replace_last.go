@@ -19,8 +19,11 @@ func ReplaceLast(d, value Doc) (Doc, bool) {
 	if old.Kind() != Object || old.table == 0 || minOffsetWidth(textBytes) != w || count > linearFieldsMax || len(table) != count*(w+1)+w+1 {
 		return nil, false
 	}
-	// The tables of the old value come after the tables of the earlier fields, and before the
-	// root's table.
+	// The index of d consists of the tables of the earlier fields, the tables of the old value, and
+	// the root's table, in this order. The root's slots therefore begin where the old value's table
+	// ends. The result keeps the tables of the earlier fields, replaces the old value's tables with
+	// the single table of the new value, and adjusts the distances in the root's slots by
+	// indexGrowth.
 	flag, slots, otherTablesEnd := int(slotFlag(w)), int(old.table), int(root.end)
 	for i := range n - 1 {
 		if slot := getUint(d, slots+i*w, w); slot&flag != 0 {

@@ -30,7 +30,8 @@ func (p *Parser) close(i int) error {
 }
 
 // appendTable appends the table for the n entries that begin at slot base. start is the offset of
-// the entry that holds their array or object.
+// the entry that holds their array or object. If large is set, the object has more than
+// linearFieldsMax fields, and p.names must list them in sorted order.
 func (p *Parser) appendTable(base, n int, object, large bool, start uint32) {
 	w := p.width
 	end := len(p.index) + n*w + w + countBytes(n)

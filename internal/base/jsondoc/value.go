@@ -166,9 +166,8 @@ func (v Value) Float64() (f float64, ok bool) {
 	return f, err == nil
 }
 
-// borrowString converts b to a string without copying. The callee must not retain the string.
-// Package strconv retains its argument in the errors that it returns, so callers discard those
-// errors.
+// borrowString converts b to a string without copying, so the string must not be retained. Package
+// strconv retains its argument in the errors that it returns, so callers discard those errors.
 func borrowString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
 // At returns the array element or field value with index i. It panics if i is out of range.

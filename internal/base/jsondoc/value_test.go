@@ -51,6 +51,8 @@ func TestField(t *testing.T) {
 	}
 }
 
+// The sizes lie around the boundaries of the format: 8 fingerprints per word, 128 fields for a
+// linear search, and 255 for a long count. Multiplying by the prime 7919 shuffles the names.
 func TestField_FindsEveryFieldAtAnyObjectSize(t *testing.T) {
 	for _, n := range []int{1, 7, 8, 9, 64, 127, 128, 129, 130, 254, 255, 256, 257, 1000, 20000} {
 		var b strings.Builder

@@ -63,7 +63,8 @@ func (o *Operation) remove(d jsondoc.Doc, path []string) (jsondoc.Doc, error) {
 	return jsondoc.Remove(d, path)
 }
 
-// add sets the value at o.path. In an array, it inserts the value before the existing element.
+// add sets the value at o.path. In an array, it inserts the value before the element with the given
+// index, or appends it if the index is "-" or the length of the array.
 func (o *Operation) add(d jsondoc.Doc, value []byte) (jsondoc.Doc, error) {
 	if len(o.path) == 0 {
 		return jsondoc.Parse(value)

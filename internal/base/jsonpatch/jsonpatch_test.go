@@ -28,8 +28,9 @@ func apply(t *testing.T, doc, patch string) (string, error) {
 	return string(d.Text()), err
 }
 
-// TestApply runs the examples of RFC 6902, appendix A, and checks that digits and property order
-// are preserved.
+// TestApply runs the examples of RFC 6902, appendix A, each marked with its number there. The last
+// four checks are not from the RFC. They cover the preservation of digits and property order,
+// equality of differently written values, a move onto itself, and the empty path.
 func TestApply(t *testing.T) {
 	check := func(doc, patch, want string) {
 		t.Helper()
@@ -79,7 +80,7 @@ func TestApply_RejectsInvalidPatches(t *testing.T) {
 		t.Helper()
 		got, err := apply(t, `{"foo":"bar","list":[1,2],"big":9007199254740993}`, patch)
 		if err == nil || fault.Of(err) != kind || !strings.Contains(err.Error(), wantSubstring) {
-			t.Errorf("applying %s = %s, %v; want an error of the given kind that contains %q", patch, got, err, wantSubstring)
+			t.Errorf("applying %s = %s, %v; want an error that contains %q and has the fault.Kind passed to wantError", patch, got, err, wantSubstring)
 		}
 	}
 	wantError(fault.Conflict, "operation 1", `[{"op":"add","path":"/x","value":1},{"op":"test","path":"/foo","value":"baz"}]`)

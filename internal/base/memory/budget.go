@@ -17,7 +17,8 @@ func NewBudget(bytes int64) *Budget { return &Budget{limit: bytes} }
 func (b *Budget) UsedBytes() int64 { return b.used.Load() }
 
 // Grant reserves memory for one batch, and returns its size. It takes a quarter of the free budget,
-// to leave most of it for others, but at least minBytes and at most maxBytes.
+// to leave most of it for others, but at least minBytes and at most maxBytes. Because of that
+// minimum, the reserved total may exceed the budget. The caller releases the memory with Add.
 func (b *Budget) Grant(minBytes, maxBytes int) int {
 	for {
 		used := b.used.Load()

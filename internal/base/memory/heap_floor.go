@@ -40,7 +40,8 @@ type heapFloor struct {
 }
 
 // adjust sets the GC percentage for the current live heap, and arranges to be called again after
-// the next collection.
+// the next collection. To do so, it attaches a cleanup to a new object that nothing refers to,
+// which that collection frees.
 func (f *heapFloor) adjust() {
 	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
 	metrics.Read(sample)
@@ -52,8 +53,10 @@ func (f *heapFloor) adjust() {
 }
 
 // gcPercent returns the GOGC value at which a heap with live bytes of live data is collected at
-// about floor bytes. The result is a multiple of 100, so that it rarely changes, because setting it
-// stops the world.
+// about floor bytes. Go collects when the heap reaches live*(1+GOGC/100), so the value is
+// 100*(floor/live-1). It is at least the default of 100, and is capped so that Go's own minimum
+// heap size, which grows with GOGC, does not exceed floor. The result is a multiple of 100, so that
+// it rarely changes, because setting it stops the world.
 func gcPercent(floor, live uint64) int {
 	return 100 * int(max(1, min(floor/goFloorBytes, floor/max(live, 1)-min(1, floor/max(live, 1)))))
 }

@@ -161,6 +161,8 @@ func TestSetGCLimit_KeepsExistingLimit(t *testing.T) {
 	}
 }
 
+// The values of each Profile are, in order: FlushAboveBytes, MaxUnflushedBytes, PoolBytesMax,
+// TxPageBytesMax, PulseBytes, BatchBytesMax, DeliveryBytes and LowBytes.
 func TestNewProfile_GrowsWithMemoryLimit(t *testing.T) {
 	const mib = 1 << 20
 	check := func(bytes int64, wordBits int, want memory.Profile) {

@@ -70,7 +70,8 @@ func NewPressureMonitor(lowBytes int64) *PressureMonitor {
 func (m *PressureMonitor) Status() Status { return m.status }
 
 // Step processes a reading of the available bytes taken at now, and reports whether the severity
-// changed.
+// changed. To decide on a fall, it rates two thirds of the reading, which is the same as raising
+// the thresholds by half.
 func (m *PressureMonitor) Step(available int64, now time.Time) (changed bool) {
 	m.status.AvailableBytes = available
 	measured, withMargin := m.severity(available), m.severity(available*2/3)

@@ -12,6 +12,9 @@ import (
 // stepTime returns the time of step i. Steps are one second apart.
 func stepTime(i int) time.Time { return time.Unix(1_700_000_000+int64(i), 0).UTC() }
 
+// With a threshold of 400, memory is low below 400 and extremely low below 100. Recovery from these
+// levels needs readings of 600 and 150.
+//
 // The expected strings have one character for the severity after each reading: "." for normal, "l"
 // for low and "e" for extremely low. A change of severity is marked with "N", "L" or "E" instead.
 func TestPressureMonitor_RisesImmediatelyAndFallsSlowly(t *testing.T) {
@@ -143,4 +146,5 @@ func TestAllocatedBytes_Grows(t *testing.T) {
 	}
 }
 
+// sink keeps the compiler from optimizing away the allocations and reads of tests.
 var sink []byte

@@ -61,8 +61,9 @@ const (
 	SkipAttachmentRefs Fault = "hold-nothing"
 	LeakAttachmentRefs Fault = "release-nothing" // a purged revision does not release its attachments
 	LoseMerged         Fault = "lose-merged"     // another replica's increment is lost when counters are merged
-	StaleRecord        Fault = "stale-record"    // the summary record of a long time series is not updated with it
-	SkipReadSet        Fault = "skip-read-set"   // a batch is committed without validating its read set
+	// the summary record of a long time series is not updated when the series changes
+	StaleRecord Fault = "stale-record"
+	SkipReadSet Fault = "skip-read-set" // a batch is committed without validating its read set
 	// a patch is applied without checking whether its document has changed
 	SkipPatchValidation Fault = "trust-plan"
 	// a dictionary does not track the data compressed with it, and is deleted too early
@@ -124,9 +125,10 @@ const (
 	// the position covers everything that the replica has, including what the task has not read
 	ClaimUnread Fault = "claim-known"
 	// the positions of two owners are merged, which wrongly covers results of conflicts
-	MergePositions      Fault = "merge-cuts"
-	SkipForUnreplicated Fault = "claim-uncopied" // a version is skipped in favor of a newer one that no other replica has
-	OmitOutOfOrder      Fault = "forget-beyond"  // the position omits versions that were handled out of order
+	MergePositions Fault = "merge-cuts"
+	// a version is skipped in favor of a newer one that no other replica has
+	SkipForUnreplicated Fault = "claim-uncopied"
+	OmitOutOfOrder      Fault = "forget-beyond" // the position omits versions that were handled out of order
 	// the position omits versions that are still pending under an old change vector
 	OmitPending Fault = "forget-owed"
 	// a new owner delivers an old version, and skips the newer one when it arrives

@@ -52,9 +52,12 @@ func fromBuildInfo(info *debug.BuildInfo) string {
 }
 
 var (
+	// stampPattern matches a stamp. Its groups are the commit time in Unix seconds, the first 12
+	// digits of the hash, the output of git describe, and ",dirty" if present.
 	stampPattern = regexp.MustCompile(`^(\d+),([0-9a-f]{12})[0-9a-f]*,(.*?)(,dirty)?$`)
-	// describePattern matches the output of git describe. Its groups are the major and minor
-	// version, the patch version, the pre-release, and the commits since the tag.
+	// describePattern matches the output of git describe. For "v1.2.3-rc.1-2-g83ada59", its groups
+	// are the major and minor version ("v1.2."), the patch version ("3"), the pre-release
+	// ("-rc.1"), and the commits since the tag ("-2-g83ada59").
 	describePattern = regexp.MustCompile(`^(v\d+\.\d+\.)(\d+)(-[0-9A-Za-z.-]+?)??(-\d+-g[0-9a-f]+)?$`)
 )
 

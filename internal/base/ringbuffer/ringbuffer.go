@@ -11,7 +11,7 @@ import "sync"
 // It is safe for concurrent use.
 type Log[T any] struct {
 	mu       sync.Mutex // guards the fields below
-	ring     []T        // grows up to capacity
+	ring     []T        // grows up to capacity; the element with sequence number n is at (n-1) % capacity
 	capacity int
 	last     uint64 // sequence number of the newest element
 }

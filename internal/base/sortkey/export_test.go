@@ -35,7 +35,8 @@ func AppendUint64(dst []byte, x uint64) []byte { return binary.BigEndian.AppendU
 // *CorruptError.
 func DecodeUint64(src []byte) (x uint64, rest []byte, err error) { return decode64("uint64", src) }
 
-// AppendInt64 appends x in eight bytes.
+// AppendInt64 appends x in eight bytes, with its sign bit flipped so that negative numbers sort
+// first.
 func AppendInt64(dst []byte, x int64) []byte {
 	return binary.BigEndian.AppendUint64(dst, uint64(x)^signBit)
 }

@@ -145,7 +145,7 @@ func drawKey(t *rapid.T) key {
 func TestKeys_SortLikeTheirParts(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := drawKey(t), drawKey(t)
-		if rapid.Bool().Draw(t, "same beginning") {
+		if rapid.Bool().Draw(t, "same first two parts") {
 			b.s, b.i = a.s, a.i
 		}
 		got := bytes.Compare(a.appendTo(nil), b.appendTo(nil))
@@ -161,7 +161,7 @@ func TestKeys_RoundTripAndRejectTruncation(t *testing.T) {
 		src := append(k.appendTo([]byte("before")), "after"...)
 		got, rest, err := decodeKey(src[len("before"):])
 		if err != nil || string(rest) != "after" || got.compare(k) != 0 {
-			t.Fatalf("%+v decodes to %+v, rest %q, error %v; want the same key and the rest after", k, got, rest, err)
+			t.Fatalf("%+v decodes to %+v, rest %q, error %v; want the same key and the rest \"after\"", k, got, rest, err)
 		}
 		if _, _, err := decodeKey(k.appendTo(nil)[:rapid.IntRange(0, len(k.appendTo(nil))-1).Draw(t, "cut")]); fault.Of(err) != fault.Corrupt {
 			t.Fatalf("decoding a truncated %+v: got error %v, want kind corrupt", k, err)

@@ -9,7 +9,8 @@ const suggestBytesMax = 128
 var separators = strings.NewReplacer("_", "", "-", "", " ", "", "/", "")
 
 // Suggest returns the user-defined name among candidates that word was most likely meant to be, or
-// "" if none is similar enough. Ties go to the earlier candidate.
+// "" if none is similar enough. Ties go to the earlier candidate. A candidate that equals word is
+// never suggested.
 func Suggest(word string, candidates ...string) string {
 	normalize := func(s string) string { return separators.Replace(strings.ToLower(s)) }
 	suggestion, bestRank, w := "", unrelated, normalize(word)
@@ -40,6 +41,9 @@ const (
 
 // rankMatch returns the rank of the candidate c for the word w. Both must be in lower case and
 // without separators.
+//
+// The number of edits allowed grows with the length of w: none below 3 bytes, one from 3, two from
+// 6 and three from 12.
 func rankMatch(w, c string) int {
 	editsMax := min(len(w)/3, 2+len(w)/12, 3)
 	switch {

@@ -35,7 +35,8 @@ type Request struct {
 	Name, Value string `json:",omitempty"`
 }
 
-// Call is like Run, with r encoded as one line of JSON as the input.
+// Call is like Run, with r encoded as one line of JSON as the input. The JSON object has an
+// additional property, Version, which is 1.
 func (p Program) Call(ctx context.Context, r Request, outputBytesMax int) ([]byte, error) {
 	line, err := json.Marshal(struct {
 		Version int

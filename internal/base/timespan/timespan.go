@@ -118,6 +118,8 @@ type part struct {
 	unit time.Duration
 }
 
+// split cuts text into its parts without validating them. It fails unless text has exactly two
+// colons.
 func split(text string) (p parts, ok bool) {
 	fields := strings.SplitN(text, ":", 4)
 	if len(fields) != 3 {
@@ -138,6 +140,8 @@ func (p parts) integerParts() []part {
 	return []part{{p.days, day}, {p.hours, time.Hour}, {p.minutes, time.Minute}}
 }
 
+// duration returns the sum of the parts, limited to Max. Digits of the fraction beyond the ninth
+// are dropped. It fails if a part is empty or contains anything but digits.
 func (p parts) duration() (time.Duration, bool) {
 	all := append(p.integerParts(), part{p.seconds, time.Second})
 	if p.fraction != "" {
@@ -152,7 +156,8 @@ func (p parts) duration() (time.Duration, bool) {
 		if !isDigits(part.text) {
 			return 0, false
 		}
-		n, _ := strconv.ParseInt(part.text, 10, 64) // Too many digits give the largest int64.
+		// The only possible error is overflow, for which ParseInt returns the largest int64.
+		n, _ := strconv.ParseInt(part.text, 10, 64)
 		sum = min(sum+FromUnits(n, part.unit), Max)
 	}
 	return sum, true

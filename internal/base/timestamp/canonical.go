@@ -43,7 +43,8 @@ func AppendCanonical(dst, text []byte) (_ []byte, ok bool) {
 	return append(dst, 'Z'), true
 }
 
-// startsWithDateTime reports whether text starts with a valid calendar date and time of day.
+// startsWithDateTime reports whether text starts with a valid calendar date and time of day. The T
+// between them may be in either case. text must be at least dateTimeBytes long.
 func startsWithDateTime(text []byte) bool {
 	for i, c := range "0000-00-00T00:00:00" {
 		switch {
@@ -64,6 +65,7 @@ func startsWithDateTime(text []byte) bool {
 		twoDigits(text, 11) < 24 && twoDigits(text, 14) < 60 && twoDigits(text, 17) < 60
 }
 
+// twoDigits returns the value of the two decimal digits that start at text[off].
 func twoDigits(text []byte, off int) int { return int(text[off]-'0')*10 + int(text[off+1]-'0') }
 
 func daysInMonth(year, month int) int {
@@ -112,7 +114,8 @@ func isOffset(text []byte) bool {
 	return (text[0] == '+' || text[0] == '-') && text[3] == ':' && twoDigits(text, 1) < 24 && twoDigits(text, 4) < 60
 }
 
-// toUTC converts the date and time at dst[start:] from the given zone to UTC.
+// toUTC converts the date and time at dst[start:] from the given zone to UTC, in place. It fails if
+// the resulting year is not between 0 and 9999.
 func toUTC(dst []byte, start int, zone []byte) (_ []byte, ok bool) {
 	at, err := time.Parse(time.RFC3339, string(dst[start:])+string(zone))
 	if err != nil {

@@ -8,7 +8,7 @@ import "golang.org/x/sys/unix"
 // statfs(2).
 func (osFS) FreeBytes(dir string) (int64, bool) {
 	var stat unix.Statfs_t
-	// some network file systems report no blocks
+	// Some network file systems report a total of zero blocks, so their free space is unknown.
 	if err := unix.Statfs(dir, &stat); err != nil || stat.Blocks == 0 {
 		return 0, false
 	}

@@ -14,9 +14,10 @@ func syncFile(f *os.File) error { return f.Sync() }
 // drive's cache.
 func writeBack(*os.File) error { return nil }
 
-// reserve preallocates blocks at the end of the file. F_PREALLOCATE does not change the file's
-// length, so if the file must grow, reserve returns false and the caller extends it. It is not an
-// error if the file system does not support preallocation.
+// reserve preallocates blocks at the end of the file, and reports whether the file is now at least
+// off+length bytes long. F_PREALLOCATE does not change the file's length, so if the file must grow,
+// reserve returns false and the caller extends it. It is not an error if the file system does not
+// support preallocation.
 func reserve(f *os.File, off, length int64) (bool, error) {
 	info, err := f.Stat()
 	if err != nil {

@@ -81,7 +81,9 @@ func (f *osFile) WriteAt(p []byte, off int64) (int, error) {
 	if n, err = f.file.WriteAt(p, off); err != nil { // retries after short writes and interruptions
 		return n, osError(err)
 	}
-	return n, f.limitDirty(n) // an error here may concern earlier writes, so it is never marked transient
+	// limitDirty may report the failure of an earlier write, which a retry of this write would not
+	// repair. Its error is therefore never marked transient.
+	return n, f.limitDirty(n)
 }
 
 // dirtyBytesMax limits the data of one file that waits in the page cache to be written to the disk.

@@ -22,7 +22,7 @@ func writeBack(f *os.File) error {
 	err := control(f, func(fd uintptr) error {
 		return retryInterrupted(func() error { return unix.SyncFileRange(int(fd), 0, 0, all) })
 	})
-	// not a regular file, or the call is not supported
+	// These errors mean that f is not a regular file, or that the call is not supported.
 	if errors.Is(err, unix.ESPIPE) || errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EINVAL) {
 		return nil
 	}
@@ -99,7 +99,9 @@ func (w *writeThrough) writeAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// writeBuffered clears O_DIRECT and writes p[n:]. O_DSYNC stays set, so writes are still durable.
+// writeBuffered completes a write that the file system rejected because of O_DIRECT, after n bytes
+// had been written. It clears O_DIRECT for good and writes p[n:]. O_DSYNC stays set, so writes are
+// still durable.
 func (w *writeThrough) writeBuffered(p []byte, off int64, n int) (int, error) {
 	err := control(w.file, func(fd uintptr) error {
 		flags, err := unix.FcntlInt(fd, unix.F_GETFL, 0)

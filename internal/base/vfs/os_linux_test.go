@@ -129,7 +129,7 @@ func TestOS_LockFailsWhileHeldByAnotherProcess(t *testing.T) {
 	if err := in.Close(); err != nil {
 		t.Fatal(err)
 	}
-	_ = other.Wait() // its read fails because the pipe was closed
+	_ = other.Wait() // The shell exits with an error, because its read command finds standard input closed.
 	lock, err := vfs.OS().Lock(name)
 	if err != nil {
 		t.Fatal(err)

@@ -33,7 +33,8 @@ func TestWriteThrough_FallsBackToBufferedWrites(t *testing.T) {
 	}
 }
 
-// Without O_DSYNC, each write is followed by a sync.
+// The fallback for file systems without O_DSYNC, which syncs after each write, accepts writes until
+// the file is closed. The test cannot observe the sync itself.
 func TestWriteThrough_SyncsAfterEachWriteWithoutDSync(t *testing.T) {
 	file, err := os.Create(t.TempDir() + "/file")
 	if err != nil {

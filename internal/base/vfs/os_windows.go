@@ -39,7 +39,8 @@ func disposition(flags int) uint32 {
 	return windows.OPEN_EXISTING
 }
 
-// rename is durable when it returns, because directories cannot be synced on Windows.
+// rename uses MOVEFILE_WRITE_THROUGH, so the change is durable when it returns. That is necessary
+// because directories cannot be synced on Windows.
 func rename(oldName, newName string) error {
 	from, err := windows.UTF16PtrFromString(oldName)
 	if err != nil {
@@ -71,7 +72,8 @@ func syncFile(f *os.File) error { return f.Sync() }
 // writeBack does nothing, because Windows has no equivalent call.
 func writeBack(*os.File) error { return nil }
 
-// reserve returns false, so that the caller sets the length, which allocates the clusters on NTFS.
+// reserve does nothing and returns false. The caller then extends the file, which on NTFS also
+// allocates its disk space.
 func reserve(*os.File, int64, int64) (bool, error) { return false, nil }
 
 func lockFile(f *os.File) (acquired bool, err error) {

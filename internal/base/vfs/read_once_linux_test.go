@@ -36,7 +36,8 @@ func TestReadOnce_DoesNotPollutePageCache(t *testing.T) {
 	got := make([]byte, len(want))
 	_, err = f.ReadAt(got, 0)
 	must(errors.Join(err, f.Close()))
-	// the kernel may evict the cached half at any time, so that is not checked
+	// Only the second half, which was evicted before the read, is checked. The first half should
+	// still be cached, but the kernel may evict it at any time.
 	if !bytes.Equal(got, want) || cachedPages(half) > 0 {
 		t.Errorf("contents equal = %t with %d newly cached pages, want true with 0", bytes.Equal(got, want), cachedPages(half))
 	}

@@ -10,8 +10,7 @@ import (
 // matches exactly one. Matching is case-sensitive.
 type Pattern []string
 
-// Parse splits text at "|". It skips empty alternatives, and
-// returns nil if none remain.
+// Parse splits text at "|". It skips empty alternatives, and returns nil if none remain.
 func Parse(text string) Pattern {
 	var p Pattern
 	for alternative := range strings.SplitSeq(text, "|") {

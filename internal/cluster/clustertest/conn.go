@@ -56,7 +56,10 @@ func (c *memConn) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// planWrite decides at random whether and when b arrives.
+// planWrite decides whether and when b arrives, from the state of the link and the random faults.
+// Writes to a crashed node are lost until it has restarted with a new port; after that they reset
+// the connection, as in TCP. Message faults apply only to connections that carry posted messages,
+// and never to their handshake, which starts with "ROOKERY".
 func (c *memConn) planWrite(b []byte) (outcome writeOutcome) {
 	network := c.network
 	network.mu.Lock()
@@ -149,11 +152,12 @@ const streamBytesMax = 1 << 20
 
 // stream is one direction of a connection.
 type stream struct {
-	mu        sync.Mutex // guards the fields below
-	changed   *sync.Cond
-	packets   []packet
-	bytes     int
-	endErr    error // the error that readers get; see end
+	mu      sync.Mutex // guards the fields below
+	changed *sync.Cond
+	packets []packet
+	bytes   int
+	endErr  error // the error that readers get; see end
+	// deadlines of the reader (0) and the writer (1)
 	deadlines [2]time.Time
 	timers    [2]*time.Timer // wake the reader (0) or the writer (1) for a packet or a deadline
 }

@@ -120,7 +120,7 @@ func (n *Network) isCut(from, to string) bool {
 	return n.cutLinks[[2]string{from, to}] || n.cutLinks[[2]string{from, ""}] || n.cutLinks[[2]string{"", to}]
 }
 
-// port implements Port.
+// port is the Port of one start of a node.
 type port struct {
 	network *Network
 	address string

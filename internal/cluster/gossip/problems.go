@@ -2,9 +2,9 @@ package gossip
 
 import "bytes"
 
-// DecodeProblems decodes only the Problems and Unreached fields of a record. It returns a zero
-// Record if payload is invalid. Most records have neither field set, which it detects without
-// decoding their databases.
+// DecodeProblems returns a Record with only the Problems and Unreached fields of payload, or a zero
+// Record if payload is invalid. Most records have neither field set. DecodeProblems detects that
+// with a byte search, and so avoids decoding their databases.
 func DecodeProblems(payload []byte) Record {
 	if bytes.Contains(payload, []byte(`"Problems":null`)) && !bytes.Contains(payload, []byte(`"Unreached":`)) {
 		return Record{}

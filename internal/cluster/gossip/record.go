@@ -131,7 +131,8 @@ func (r Record) Encode() ([]byte, error) {
 	slices.SortStableFunc(r.Databases, func(a, b Database) int { return cmp.Compare(b.priority(), a.priority()) })
 	all := r.Databases
 	for len(payload) > PayloadBytesMax && len(r.Databases) > 0 {
-		r.Databases = all[:len(r.Databases)*9/10] // a few attempts are cheaper than measuring each database
+		// Drop a tenth and encode again. A few attempts are cheaper than measuring each database.
+		r.Databases = all[:len(r.Databases)*9/10]
 		r.Omitted = len(all) - len(r.Databases)
 		if payload, err = json.Marshal(r); err != nil {
 			return nil, err

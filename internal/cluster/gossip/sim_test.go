@@ -279,7 +279,10 @@ func TestTable_HundredNodesConverge(t *testing.T) {
 	})
 }
 
-// checkAges compares the reported age of each status with its true age.
+// checkAges compares the publication time that each node reports for each status with the
+// publisher's last round. The reported time may be up to 4 rounds later, because ages leave out
+// network delay. It may be up to 12 rounds earlier, because the latest status may still be
+// spreading, but only 2 rounds earlier if the publisher is down.
 func (s *sim) checkAges() {
 	s.t.Helper()
 	for _, n := range s.nodes {

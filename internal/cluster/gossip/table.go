@@ -96,7 +96,8 @@ func (t *Table) digest() []digestEntry {
 	return list
 }
 
-// chargeBudget charges data to the round's budget and returns it. It returns nil if data does not fit.
+// chargeBudget charges data to the round's budget and returns it. It returns nil if data does not
+// fit.
 func (t *Table) chargeBudget(data []byte) []byte {
 	if len(data) > t.budget {
 		return nil
@@ -107,6 +108,11 @@ func (t *Table) chargeBudget(data []byte) []byte {
 
 // Receive processes a message from another node, and returns the response to post to that node, or
 // nil if there is none. The error is a *MessageError.
+//
+// An exchange has up to three messages. The first is a full digest. Its response carries the
+// statuses that are newer here, and requests those that are newer on the peer by listing the local
+// versions. The third message carries the requested statuses. Only a full digest leads to requests,
+// so the exchange always ends.
 func (t *Table) Receive(now time.Time, data []byte) (response []byte, err error) {
 	request, err := decodeMessage(data)
 	if err != nil {
@@ -172,7 +178,7 @@ func (t *Table) advanceGeneration(v version) {
 	}
 }
 
-// delta is a status that a peer lacks, with the number of versions that the peer is behind.
+// missingStatus is a status that a peer lacks, with the number of versions that the peer is behind.
 type delta struct {
 	id uint64
 	*entry
@@ -188,8 +194,8 @@ func versionGap(local, remote version) uint64 {
 	return local.counter - remote.counter
 }
 
-// missingFromDigest returns the known statuses that are absent from a peer's digest. versions should be
-// sorted by ID; if it is not, the only cost is that some statuses are sent needlessly.
+// missingFromDigest returns the known statuses that are absent from a peer's digest. versions
+// should be sorted by ID; if it is not, the only cost is that some statuses are sent needlessly.
 func (t *Table) missingFromDigest(versions []digestEntry) (list []delta) {
 	for _, local := range t.digest() {
 		if _, ok := slices.BinarySearchFunc(versions, local.id, func(d digestEntry, id uint64) int { return cmp.Compare(d.id, id) }); !ok {
@@ -199,8 +205,8 @@ func (t *Table) missingFromDigest(versions []digestEntry) (list []delta) {
 	return list
 }
 
-// selectUpdates returns as many updates as fit in a message, starting with the ones on which the peer is
-// furthest behind.
+// selectUpdates returns as many updates as fit in a message, starting with the ones on which the
+// peer is furthest behind.
 func (t *Table) selectUpdates(now time.Time, newer []delta) (list []update) {
 	if !mutation.Is(mutation.SendInOrder) {
 		slices.SortStableFunc(newer, func(a, d delta) int { return cmp.Compare(d.gap, a.gap) })

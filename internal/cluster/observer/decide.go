@@ -61,9 +61,10 @@ func (g *group) decide() *state.Change {
 	return nil
 }
 
-// finishReplacement removes a replica once its counterpart in a replacement is a healthy member. A
-// replacement pairs a lost replica with a new one, and the first of the two to become a member
-// stays. If an operator has promoted both, the older replica stays.
+// finishReplacement ends a replacement. A replacement pairs a lost replica with a new one, and each
+// is the other's counterpart. The first of the two to become a healthy member stays, and
+// finishReplacement removes its counterpart. If an operator has promoted both and both are healthy,
+// the older replica stays.
 func (g *group) finishReplacement() *state.Change {
 	for _, tag := range g.topology.Members {
 		counterpart := g.topology.Counterpart(tag)
@@ -115,7 +116,8 @@ func (g *group) rescue() *state.Change {
 }
 
 // demote moves a member that has failed or lags to rehab, provided that another member is healthy.
-// If two members lag behind each other, the preferred one stays.
+// It checks the members from last to first, so if two members each lack the other's changes, the
+// one that is earlier in the list stays.
 func (g *group) demote() *state.Change {
 	for _, tag := range slices.Backward(g.topology.Members) {
 		if !slices.ContainsFunc(g.topology.Members, func(other string) bool { return other != tag && g.isHealthy(other) }) {
@@ -132,8 +134,8 @@ func (g *group) demote() *state.Change {
 	return nil
 }
 
-// rotate moves a failed preferred member to the end of the list, so that clients do not try it
-// first.
+// rotate moves the first member to the end of the list if it has failed, so that clients do not try
+// it first. It does nothing if an operator has fixed the order, or if no member is healthy.
 func (g *group) rotate() *state.Change {
 	if len(g.topology.Order) > 0 || !slices.ContainsFunc(g.topology.Members, g.isHealthy) {
 		return nil
@@ -218,10 +220,11 @@ func (g *group) failure(tag string, atLeast time.Duration) (f state.Demotion, ok
 	}, true
 }
 
-// lag reports whether the member with the given tag has lacked too many changes for too long. If
-// so, it returns the member whose changes are missing and their number; otherwise missing is 0. A
-// link that is down counts only if all links to the member are down, because changes also travel
-// through the other members. Reports from before the last change of the group do not count.
+// lag checks whether the member with the given tag has lacked too many changes for too long. If so,
+// it returns the member whose changes are missing and their number; otherwise missing is 0. A link
+// that is down counts only if all links to the member are down, because changes also travel through
+// the other members. For a while after a change of the group, lag finds nothing, because the
+// reports may predate that change.
 func (g *group) lag(tag string) (from string, missing int64) {
 	if !g.isHealthy(tag) || g.Now.Sub(g.Changed[g.db.ID]) < max(g.options.Stabilization, g.options.ReportAgeMax()) {
 		return "", 0

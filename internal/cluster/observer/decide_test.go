@@ -81,8 +81,8 @@ func (c *testCluster) group() *state.Topology {
 	return &d.Topology
 }
 
-// advance lets d pass. The leader checks the nodes in each step. It evaluates the group every few
-// seconds, and in each of the last steps.
+// advance lets d pass, in steps of 250 ms. The leader checks the nodes in each step. To save time,
+// it evaluates the group only in every 16th step, and in each of the last 16.
 func (c *testCluster) advance(d time.Duration) {
 	c.t.Helper()
 	const step = 250 * time.Millisecond
@@ -150,10 +150,15 @@ func (c *testCluster) formatGroup() string {
 //   - break, repair: the node's database fails or recovers.
 //   - slow, hang, fast: the node's disk becomes slow, stalls, or recovers.
 //   - filled, current: the replica's data, or its data and indexes, are up to date.
-//   - lags, cut, reaches, relays: the link between two nodes has a backlog, is down, is healthy, or
-//     also relays changes.
+//   - lags, cut, reaches, relays: the link from the first of two nodes to the second has a backlog,
+//     is down, is healthy, or also relays changes.
 //   - elect: a new leader takes over.
-//   - The remaining verbs apply an operator's command.
+//   - drain, add, promote: an operator drains the node, adds a replica on it, or promotes that
+//     replica.
+//   - fix: an operator fixes the order of the members to the given tags.
+//   - suspend, resume: an operator suspends or resumes the observer.
+//   - static, disable: an operator turns off the replacement of lost replicas, or disables the
+//     database.
 func (c *testCluster) runScript(script string) {
 	c.t.Helper()
 	for step := range strings.SplitSeq(script, "; ") {

@@ -24,7 +24,9 @@ type nodeHistory struct {
 	steadySince time.Time // since when the node has responded without a gap; zero if it is silent
 	awaySince   time.Time // when it was marked away
 	silent      bool
-	failed      map[string]time.Time
+	// failed holds, by database name, since when the database has rejected writes; see
+	// Sample.Failed.
+	failed map[string]time.Time
 }
 
 // groupStamp records the index of a group's topology, and when this node first saw that index.
@@ -44,7 +46,8 @@ func NewFailureDetector(o Options, now time.Time, formerLeader string) *FailureD
 // return the current time. Call Check several times per election timeout.
 func (f *FailureDetector) Check(s *state.State, now time.Time, lastContact func(id uint64) time.Time) (commands []state.SetAway) {
 	awayAfter := awayElectionTimeouts * f.options.ElectionTimeout
-	// the leader itself was paused, and has sent no heartbeats
+	// A long gap between checks means that the leader itself was paused and has sent no heartbeats.
+	// The other nodes then get a new grace period.
 	stalled := now.Sub(f.lastCheck) > f.options.ElectionTimeout
 	nodes := make(map[uint64]*nodeHistory, len(s.Nodes))
 	for _, node := range s.Nodes {
@@ -84,8 +87,9 @@ func (f *FailureDetector) grace(tag string) time.Duration {
 	case f.nodes != nil: // the node is joining, and has to connect first
 		return f.options.ReportAgeMax()
 	case tag == f.formerLeader:
-		// This node was tracking the former leader as its follower, and already knows that it was
-		// silent. The former leader only gets time to respond to one heartbeat.
+		// As a follower, this node was already watching the former leader, and knows that it was
+		// silent. The negative grace makes the former leader count as silent half an election
+		// timeout from now, which is enough time to respond to one heartbeat.
 		return f.options.ElectionTimeout/2 - awayElectionTimeouts*f.options.ElectionTimeout
 	}
 	return 0

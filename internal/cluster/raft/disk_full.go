@@ -23,6 +23,9 @@ type diskFullState struct {
 // proposals: they will not reappear when there is space. The entries that it has saved are
 // committed, and are applied at once. With several voters, other nodes may already have the dropped
 // entries, so their outcome is uncertain.
+//
+// The first failure is retried at once. If the retry fails too, the pending proposals fail, and the
+// next attempt waits for diskFullRetryTicks.
 func (l *Log) restartFromDisk(fullErr *storage.DiskFullError) error {
 	if l.diskFull.err == nil {
 		l.logger.Warn("the cluster log is waiting for free disk space", "err", fullErr)
@@ -57,8 +60,8 @@ func (l *Log) restartFromDisk(fullErr *storage.DiskFullError) error {
 	return l.startNode(committed)
 }
 
-// applyUntilDiskFull applies committed entries one at a time, and stops at the first one that fails on
-// the full disk. Entries that were applied before the restart need no space, so the node never
+// applyUntilDiskFull applies committed entries one at a time, and stops at the first one that fails
+// on the full disk. Entries that were applied before the restart need no space, so the node never
 // publishes an older state than it did then. durableIndex is Options.DurableIndex.
 func (l *Log) applyUntilDiskFull(durableIndex uint64) error {
 	committed := max(durableIndex, l.node.BasicStatus().GetCommit())
@@ -68,7 +71,9 @@ func (l *Log) applyUntilDiskFull(durableIndex uint64) error {
 			err = l.apply(entries)
 		}
 		if err == nil && l.applied == committed && l.isSoleVoter() {
-			committed, err = l.soleVoterCommitIndex() // soleVoterCommitIndex stops at each configuration change
+			// soleVoterCommitIndex stops at each configuration change, so more entries may be
+			// committed after this one
+			committed, err = l.soleVoterCommitIndex()
 		}
 		if storage.IsDiskFull(err) {
 			break
@@ -101,13 +106,14 @@ func (l *Log) soleVoterCommitIndex() (uint64, error) {
 }
 
 // checkDiskFull returns an error if this node is the only voter, and its disk was full and still
-// is. The caller then rejects its proposal.
+// is. The caller then rejects its proposal. To find out whether there is space again, checkDiskFull
+// lets the node elect itself and tries to save the result.
 func (l *Log) checkDiskFull() error {
 	if l.diskFull.err == nil || !l.isSoleVoter() {
 		return nil
 	}
 	l.diskFull.retryTicks = 0
-	err := l.node.Campaign() // the election is the first thing that has to be saved
+	err := l.node.Campaign() // restartFromDisk has left this node a follower, so it must win an election first
 	if err == nil {
 		err = l.handleAllReady()
 	}

@@ -47,7 +47,9 @@ func (l *Log) tickDiskStall() {
 		stall.firstTarget = max(0, slices.IndexFunc(voters, func(m Progress) bool { return m.RaftID == stall.lastResponder }))
 	}
 	if stall.pauseTicks == 0 {
-		l.announceStepDown(DiskHangs) // one tick early, or the vote request would overtake the announcement
+		// Announce the reason one tick before the transfer. Otherwise the target's vote request
+		// could reach the other followers before the announcement.
+		l.announceStepDown(DiskHangs)
 		return
 	}
 	l.node.TransferLeader(voters[(stall.firstTarget+stall.attempts)%len(voters)].RaftID)
@@ -61,7 +63,9 @@ func (l *Log) tickDiskStall() {
 }
 
 // declinesLeadership reports whether m must be dropped, because it could make this node the leader
-// while its disk is stalled.
+// while its disk is stalled. That applies to an incoming MsgTimeoutNow, which completes a transfer,
+// and to this node's own outgoing MsgPreVote, until the cluster has had no leader for
+// diskStallTicks.
 func (l *Log) declinesLeadership(m *raftpb.Message) bool {
 	stall := &l.diskStall
 	return stall.stalled && (m.GetType() == raftpb.MsgTimeoutNow ||

@@ -117,8 +117,8 @@ func TestReceive_DropsMessagesForAnotherRaftID(t *testing.T) {
 	}
 }
 
-// On a full disk, a snapshot would be installed only later, when its staged values may have been
-// dropped.
+// InstallSnapshot refuses a snapshot while the disk is full. Otherwise the snapshot would be
+// installed only later, when its staged values may have been dropped.
 func TestInstall_RefusesWhileTheDiskIsFull(t *testing.T) {
 	log := openSingleNode(t, &diskFullMachine{failures: 100}, nil)
 	changeConf(t, log, raft.AddLearner, 2)

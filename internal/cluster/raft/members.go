@@ -36,7 +36,10 @@ func (l *Log) ProposeConfChange(p *Proposal, change ChangeType, id uint64) {
 	case status.RaftState != raft.StateLeader:
 		p.OnAccepted(0, &NoLeaderError{})
 	case l.confChangeTerm == status.GetTerm() || l.appliedTerm != status.GetTerm():
-		p.OnAccepted(0, &ConfChangePendingError{}) // the library would turn it into an empty entry
+		// Either a change of this term is not applied yet, or this leader has applied no entry of
+		// its own term, so its log may still hold an earlier leader's change. The library would
+		// silently replace the new change with an empty entry.
+		p.OnAccepted(0, &ConfChangePendingError{})
 	default:
 		kind := map[ChangeType]raftpb.ConfChangeType{
 			AddLearner: raftpb.ConfChangeAddLearnerNode, AddVoter: raftpb.ConfChangeAddNode, Remove: raftpb.ConfChangeRemoveNode,

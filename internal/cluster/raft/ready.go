@@ -63,7 +63,8 @@ func (l *Log) send(messages []*raftpb.Message, beforeSave bool) {
 }
 
 // save makes the snapshot, entries and hard state of ready durable. If only the commit index has
-// changed, that is left to apply or to the next save.
+// changed, save writes nothing: the index is stored by apply if necessary, or else by the next
+// save.
 func (l *Log) save(ready *raft.Ready) error {
 	if !raft.IsEmptySnap(ready.Snapshot) {
 		return l.saveSnapshot(ready)
@@ -77,7 +78,9 @@ func (l *Log) save(ready *raft.Ready) error {
 	}
 	err := l.store.Save(batch)
 	if storage.IsDiskFull(err) && batch.InTx != nil {
-		err = l.store.Save(batch) // the failed attempt made storage clean up, so it may be able to reuse a journal
+		// The failed attempt has made storage clean up, so a second attempt may be able to reuse a
+		// journal file.
+		err = l.store.Save(batch)
 	}
 	if err != nil {
 		return err

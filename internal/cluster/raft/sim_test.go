@@ -27,7 +27,8 @@ import (
 // listMachine is a StateMachine whose state is a list of the first bytes of each proposal, in log
 // order.
 type listMachine struct {
-	Values    []string
+	Values []string
+	// next holds the result of the last Apply or Install, which Publish moves to Values.
 	next      []string
 	published int    // number of published values
 	applied   uint64 // index of the last applied entry
@@ -227,7 +228,11 @@ func (s *sim) start(m *member) {
 }
 
 // events lists what can happen to a member, with the relative frequency. Each function returns the
-// member that has work to process, or nil.
+// member that has work to process, or nil. In order, the events are:
+//   - a tick, the delivery of a message, and a proposal;
+//   - a partition of the member or its end, a crash, a membership change, and a read;
+//   - the disk becoming full, and getting space again;
+//   - the cut of one link, the repair of all links, and the delivery of a delayed message.
 var events = []struct {
 	weight int
 	fixed  bool // the weight is the same in all runs
@@ -393,6 +398,8 @@ func (s *sim) crash(m *member) {
 	s.start(m)
 }
 
+// propose proposes a new value. Three times out of four it does so on the leader, if there is one,
+// and otherwise on m.
 func (s *sim) propose(m *member) {
 	if i := slices.IndexFunc(s.members, func(m *member) bool { return m.log.IsLeader() }); i >= 0 && s.rand.IntN(4) > 0 {
 		m = s.members[i]

@@ -67,7 +67,9 @@ func (l *Log) InstallSnapshot(message []byte) (err error) {
 	defer func() { err = cmp.Or(err, l.err) }()
 	defer recoverLibraryPanic(&l.err)
 	if l.diskFull.retryTicks > 0 {
-		return l.diskFull.err // the snapshot would be installed later, when its staged values may have been dropped
+		// Refuse the snapshot. The library would hand it over only at the next retry, when its
+		// staged values may have been dropped.
+		return l.diskFull.err
 	}
 	m := &raftpb.Message{}
 	if err := proto.Unmarshal(message, m); err != nil {

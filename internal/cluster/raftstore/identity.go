@@ -19,7 +19,8 @@ type Identity struct {
 	// cluster until it receives a snapshot. It is empty for a node that bootstrapped its own
 	// cluster.
 	ClusterID string `json:",omitempty"`
-	// Recoveries lists the recoveries of that cluster, also for use until the first snapshot.
+	// Recoveries lists the IDs of that cluster's recoveries. Like ClusterID, it is used until the
+	// node receives its first snapshot.
 	Recoveries []string `json:",omitempty"`
 	// Starts counts the node's incarnations. An incarnation is a start of the node with networking
 	// enabled. Runs has a random number for each of the latest incarnations, oldest first.

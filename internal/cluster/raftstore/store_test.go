@@ -301,7 +301,9 @@ func wantBatches(t *testing.T, fs vfs.FS, confirmed uint64, batch func(uint64) r
 		t.Fatalf("%s: %v", label, err)
 	}
 	hard, _, _ := s.InitialState()
-	savedBatches := hard.GetTerm() // batch i has term i+1; the initial snapshot also has term 1
+	// Batch i has term i+1, so the term counts the saved batches. The initial snapshot also has
+	// term 1.
+	savedBatches := hard.GetTerm()
 	if savedBatches < confirmed {
 		t.Fatalf("%s: %d batches survived, want at least the %d confirmed ones", label, savedBatches, confirmed)
 	}

@@ -44,6 +44,10 @@ type Outcome struct {
 //
 // An entry without a command, such as a new leader's first entry, only advances the index. So does
 // a rejected command. For a command of another package, call State.WithIndex instead.
+//
+// After a successful command, Apply updates what depends on it: the home nodes of backup tasks, and
+// the hints behind OnlyProgressSince and SameOwnersAs. Commands about individual tasks skip the
+// updates that they cannot affect.
 func Apply(s *State, e Entry) (*State, Result) {
 	if previous, ok := s.findRequest(e.RequestID); ok {
 		return s.WithIndex(e.Index), previous
@@ -252,9 +256,10 @@ func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, 
 	return s.withDatabase(d), doneOutcomes(d.Name), nil
 }
 
-// chooseMembers returns the nodes for a new database. If requested is not empty, it returns these
-// nodes. Otherwise it picks the preferred node, and then the nodes with the fewest databases. Nodes
-// that are away or draining come last.
+// chooseMembers returns the nodes for a new database. If requested is not empty, it validates and
+// returns those nodes. Otherwise it picks factor nodes: first the node with the tag prefer, and
+// then the nodes with the fewest databases. Nodes that are away or draining come last, even if
+// preferred.
 func (s *State) chooseMembers(requested []string, factor int, prefer string) ([]string, error) {
 	for i, tag := range requested {
 		if _, ok := s.findNode(tag); !ok {

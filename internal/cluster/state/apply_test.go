@@ -215,8 +215,8 @@ func TestApply_UpdateDatabase(t *testing.T) {
 	wantRejected[*state.InvalidCommandError](t, update(`{"Disabled":"x"}`, 0), fault.Invalid)
 	wantRejected[*state.DatabaseMissingError](t, fx.apply(state.UpdateDatabase{Name: "none"}), fault.NotFound)
 
-	// The client configuration is unchanged, although the client sent an etag with it, so it keeps
-	// its etag.
+	// Only the Etag property of the client configuration differs from what was first put. That
+	// property is ignored, so the configuration keeps its etag.
 	r := update(`{"DatabaseName":"Other","Disabled":true,"Client":{"Etag":2,"MaxNumberOfRequestsPerSession":30},"Topology":{"Members":["Z"]}}`, before.Etag)
 	if r.Err != nil {
 		t.Fatal(r.Err)

@@ -31,8 +31,8 @@ type Backup struct {
 	Name       string
 	CreatedAt  time.Time
 	ServerWide bool `json:",omitempty"`
-	// ByOperator reports that an operator has approved the privileges that it needs on the node
-	// that runs it: access to any folder, running a program, or using a secret of the server.
+	// ByOperator reports that an operator has approved the privileges that the backup needs on the
+	// node that runs it: access to any folder, running a program, or using a secret of the server.
 	ByOperator bool            `json:",omitempty"`
 	Definition json.RawMessage // an opaque JSON object, without secrets
 	Secrets    []byte          `json:",omitempty"` // sealed by the server
@@ -122,6 +122,8 @@ func (s *State) assignBackupHomes() {
 	}
 }
 
+// hasValidHome reports whether t can stay on its home node. The home must be available, and must be
+// the preferred node whenever that node is available.
 func (s *State) hasValidHome(d *Database, t Task) bool {
 	if t.Mentor != "" && s.unavailableReason(d, t.Mentor) == "" {
 		return t.Home == t.Mentor

@@ -118,8 +118,9 @@ func prepareBackup(e Entry, b Backup, existing []Backup) (Backup, error) {
 	return b, nil
 }
 
-// setBackup stores b in d, which must be a copy from withClonedTasks. It returns b's task, which
-// the caller must store. A renamed task starts a new term and keeps its progress.
+// setBackup stores b in d, which must be a copy from withClonedTasks. It removes b's task from d
+// and returns it, and the caller must store the task again. A renamed task starts a new term and
+// keeps its progress.
 func (d *Database) setBackup(e Entry, b Backup) Task {
 	var t Task
 	if old, ok := d.BackupByID(b.ID); ok {
@@ -268,8 +269,8 @@ func databaseKeySet(databases []string) map[string]bool {
 	return keys
 }
 
-// withServerWideBackupUnlessExcluded adds a server-wide schedule to a newly created database, unless the
-// schedule excludes it.
+// withServerWideBackupUnlessExcluded adds a server-wide schedule to a newly created database,
+// unless the schedule excludes it.
 func (d *Database) withServerWideBackupUnlessExcluded(e Entry, b ServerWideBackup) *Database {
 	if databaseKeySet(b.Excluded)[Key(d.Name)] {
 		return d
@@ -280,7 +281,8 @@ func (d *Database) withServerWideBackupUnlessExcluded(e Entry, b ServerWideBacku
 // withServerWideBackup returns a copy of d that has its own copy of a server-wide schedule.
 func (d *Database) withServerWideBackup(e Entry, serverWide ServerWideBackup) *Database {
 	b := serverWide.Backup
-	// runs that were due before the database got the schedule do not count as missed
+	// CreatedAt is the time when this database got the schedule, so that runs that were due earlier
+	// do not count as missed.
 	b.Name, b.CreatedAt = ServerWidePrefix+b.Name, e.At
 	if old, ok := d.BackupByID(b.ID); ok {
 		b.CreatedAt = old.CreatedAt

@@ -37,8 +37,8 @@ func newClientConfiguration(text json.RawMessage, etag uint64) (*ClientConfigura
 }
 
 // Separator returns the separator for the parts of document IDs that the server generates. That is
-// IdentityPartsSeparator, or "/" if the configuration is missing, is disabled or does not set it.
-// Only an ASCII character can be a separator.
+// IdentityPartsSeparator, or "/" if the configuration is missing, is disabled or does not set a
+// valid one. A valid separator is one printable ASCII character other than a space or "|".
 func (c *ClientConfiguration) Separator() byte {
 	if c == nil {
 		return separatorDefault
@@ -54,8 +54,8 @@ func (c *ClientConfiguration) Separator() byte {
 	return separatorDefault
 }
 
-// updateClientConfiguration returns the configuration in text. If that equals previous, it keeps the etag of
-// previous.
+// updateClientConfiguration returns the configuration in text, with the given etag. If the
+// configuration equals previous, it keeps the etag of previous instead.
 func updateClientConfiguration(previous *ClientConfiguration, text json.RawMessage, etag uint64) (*ClientConfiguration, error) {
 	if previous == nil {
 		return newClientConfiguration(text, etag)

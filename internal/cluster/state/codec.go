@@ -35,7 +35,8 @@ type storedState struct {
 	Recoveries     []string             `json:",omitempty"`
 	Client         *ClientConfiguration `json:",omitempty"`
 	CodeEtag       uint64               `json:",omitempty"`
-	// a JSON object; omitted if there never was any server-wide code
+	// Analyzers and Sorters are JSON objects. Both are omitted if there never was any server-wide
+	// code.
 	Analyzers    json.RawMessage           `json:",omitempty"`
 	Sorters      json.RawMessage           `json:",omitempty"`
 	Security     map[string]*SecurityTable `json:",omitempty"`

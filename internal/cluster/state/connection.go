@@ -15,8 +15,8 @@ import (
 // ConnectionTypes lists the types of connection strings.
 var ConnectionTypes = []string{"Raven", "Sql", "Olap", "ElasticSearch", "Queue"}
 
-// ConnectionStringsProperty returns the name of the record property from which clients read the connection
-// strings of a type.
+// ConnectionStringsProperty returns the name of the record property from which clients read the
+// connection strings of a type.
 func ConnectionStringsProperty(connectionType string) string {
 	return connectionType + "ConnectionStrings"
 }
@@ -34,12 +34,12 @@ func (n ConnectionName) Is(other ConnectionName) bool {
 type ConnectionString struct {
 	ConnectionName
 	Etag uint64 // the log index of its last change
-	// ByOperator reports that an operator has approved the privileges that it needs on the node
-	// that uses it: access to a folder, running a program, or using a secret or the certificate of
-	// the server.
+	// ByOperator reports that an operator has approved the privileges that the connection string
+	// needs on the node that uses it: access to a folder, running a program, or using a secret or
+	// the certificate of the server.
 	ByOperator bool `json:",omitempty"`
-	// ServerWide reports that the connection string belongs to a ServerWideReplication, and targets
-	// the database of the same name.
+	// ServerWide reports that the connection string belongs to a ServerWideReplication. Each
+	// database then replicates to the database of its own name at the destination.
 	ServerWide bool            `json:",omitempty"`
 	Definition json.RawMessage // an opaque JSON object, with its secrets masked
 	Secrets    []byte          `json:",omitempty"` // sealed by the server
@@ -129,8 +129,8 @@ func (s *State) putConnectionString(e Entry, cmd PutConnectionString) (*State, [
 	return s.withDatabase(d), doneOutcomes(c.Name), nil
 }
 
-// withReplacementEtag returns c with the Etag that it gets when it replaces old. The Etag stays the same if
-// nothing changes, so that the tasks that use it keep running.
+// withReplacementEtag returns c with the Etag that it gets when it replaces old. The Etag stays the
+// same if nothing changes, so that the tasks that use it keep running.
 func (c ConnectionString) withReplacementEtag(e Entry, old ConnectionString) ConnectionString {
 	if c.Etag = old.Etag; c.ByOperator != old.ByOperator || !bytes.Equal(c.Definition, old.Definition) ||
 		!bytes.Equal(c.Secrets, old.Secrets) {
@@ -198,8 +198,8 @@ func quoteFirstFew(names []string) string {
 	return strings.Join(list, ", ")
 }
 
-// MissingConnectionError returns the error for a connection string that d does not have, with hints at
-// similar ones.
+// MissingConnectionError returns the error for a connection string that d does not have, with hints
+// at similar ones.
 func (d *Database) MissingConnectionError(name ConnectionName) *ConnectionMissingError {
 	missing := &ConnectionMissingError{ConnectionName: name}
 	_, missing.IsKept = d.withoutOpaqueConnection(name)
@@ -222,8 +222,8 @@ type ConnectionMissingError struct {
 	IsKept         bool     // the record has an opaque connection string with that name
 }
 
-// Kind is not NotFound, because official clients treat that as an empty result: a task with an
-// unknown connection string would appear to have been stored.
+// Kind is fault.Invalid rather than fault.NotFound, because official clients treat "not found" as
+// an empty result: a task with an unknown connection string would appear to have been stored.
 func (e *ConnectionMissingError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *ConnectionMissingError) Error() string {

@@ -17,8 +17,8 @@ func (MoveReplica) Type() string { return "MoveReplica" }
 // ClusterVersion returns the lowest cluster version that supports the command.
 func (MoveReplica) ClusterVersion() int { return ObserverVersion }
 
-// MoveTarget returns the node that takes over the replica of the node with the given tag. ok is false
-// if there is none, or if that node has left the group.
+// MoveTarget returns the node that takes over the replica of the node with the given tag. ok is
+// false if there is none, or if that node has left the group.
 func (t *Topology) MoveTarget(tag string) (to string, ok bool) {
 	to = t.Moves[tag]
 	return to, t.Has(to)
@@ -56,7 +56,9 @@ func (s *State) setDraining(e Entry, cmd SetDraining) (*State, []Outcome, error)
 	for d := range s.Databases() {
 		members := next.sortDrainingLast(d.Topology.sortByFixedOrder(slices.Clone(d.Topology.Members)))
 		_, hasMove := d.Topology.Moves[cmd.Tag]
-		clearsMove := hasMove && !(movesReplicas && before.MovesReplicas) // a later drain starts from scratch
+		// Keep a recorded move only while the same drain continues, so that a later drain starts
+		// from scratch.
+		clearsMove := hasMove && !(movesReplicas && before.MovesReplicas)
 		if slices.Equal(members, d.Topology.Members) && !clearsMove {
 			continue
 		}
@@ -64,7 +66,7 @@ func (s *State) setDraining(e Entry, cmd SetDraining) (*State, []Outcome, error)
 		if d.Topology.Members = members; clearsMove {
 			d.Topology.Moves = maps.Clone(d.Topology.Moves)
 			if delete(d.Topology.Moves, cmd.Tag); len(d.Topology.Moves) == 0 {
-				d.Topology.Moves = nil // as after decoding a snapshot
+				d.Topology.Moves = nil // use nil for an empty map, as decoding a snapshot would
 			}
 		}
 		next = next.withDatabase(d)
@@ -72,7 +74,8 @@ func (s *State) setDraining(e Entry, cmd SetDraining) (*State, []Outcome, error)
 	return next, outcomes, nil
 }
 
-// sortDrainingLast returns tags with the draining nodes at the end, so that clients prefer the others.
+// sortDrainingLast returns tags with the draining nodes at the end, so that clients prefer the
+// others.
 func (s *State) sortDrainingLast(tags []string) []string {
 	var serving, draining []string
 	for _, tag := range tags {
@@ -88,9 +91,9 @@ func (s *State) sortDrainingLast(tags []string) []string {
 	return append(serving, draining...)
 }
 
-// withNewMembersFirst returns d with its draining members moved to the end, if d has gained a
-// member. It does not undo other changes of the order, so a member that fails is still placed after
-// the draining members.
+// withDrainingMembersLast returns d with its draining members moved to the end, if d is new or has
+// more members than it has in s. Otherwise it leaves the order alone, so that a failed member that
+// the observer has moved to the end stays after the draining members.
 func (s *State) withNewMembersFirst(d *Database) *Database {
 	if before := s.databases[Key(d.Name)]; before != nil && len(d.Topology.Members) <= len(before.Topology.Members) {
 		return d

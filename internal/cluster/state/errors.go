@@ -146,8 +146,8 @@ func (e *DecodeError) Error() string { return fmt.Sprintf("decode %s: %v", e.Wha
 // stop, since it could only guess at the meaning.
 type NewerVersionError struct {
 	What string
-	// the format version found, and the highest one known; both 0 if What itself is unknown to this
-	// build
+	// Version is the format version that was found, and Known is the highest one that this build
+	// reads. Both are 0 if this build does not know the type of the command at all.
 	Version, Known int
 }
 

@@ -77,9 +77,9 @@ func (s *State) DeletingNodes(name string) (tags []string) {
 	return tags
 }
 
-// ForNode returns d as the node with the given tag must see it. If only that node's replica is
-// being deleted, the result is marked as a deleted database. ok is false if the node has no
-// replica.
+// ForNode returns d as the node with the given tag must see it. If that node's replica is leaving
+// the group, the result is a copy that is marked as a deleted database. ok is false if the node has
+// no replica, not even a leaving one.
 func (d *Database) ForNode(tag string) (view *Database, ok bool) {
 	leaving, isLeaving := d.Topology.LeavingReplica(tag)
 	if !isLeaving {

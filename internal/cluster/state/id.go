@@ -28,8 +28,9 @@ func (d *Database) ReplicaID(n Node) string {
 		return d.ID
 	}
 	seed := binary.BigEndian.AppendUint64([]byte(d.ID), n.RaftID)
-	// The node may have had an earlier replica, whose etags the other replicas remember. Under the
-	// same ID, they would skip the new replica's writes.
+	// Include the index at which the replica was added. The node may have had an earlier replica,
+	// whose etags the other replicas remember. Under the same ID, they would skip the new replica's
+	// writes.
 	if added > 0 {
 		seed = binary.BigEndian.AppendUint64(seed, added)
 	}

@@ -36,7 +36,8 @@ const (
 	// SubscriptionsMax limits the subscriptions of a database, because each save of progress copies
 	// one pointer per subscription.
 	SubscriptionsMax = 4096
-	// subscriptionNameBytesMax leaves room for the kind in taskNameBytesMax.
+	// subscriptionNameBytesMax limits the name of a subscription. The name and the kind of its task
+	// together stay below taskNameBytesMax.
 	subscriptionNameBytesMax = 256
 	// subscriptionQueryBytesMax and allQueriesBytesMax limit one query and all queries of a
 	// database, because queries are in every node's memory and in every snapshot.

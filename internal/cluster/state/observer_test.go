@@ -35,7 +35,8 @@ func TestCreateDatabase_DynamicDistribution(t *testing.T) {
 	check(2, 2, false, `"Members":["A","B"],"DynamicNodesDistribution":true`, "on")
 	check(2, 2, true, ``, "off")
 	check(2, 2, true, `"DynamicNodesDistribution":true`, "refused")
-	check(1, 2, false, `"DynamicNodesDistribution":true`, "off") // as older builds apply it
+	// cluster version 1 ignores the property, as older builds do
+	check(1, 2, false, `"DynamicNodesDistribution":true`, "off")
 }
 
 func TestAddMentoredReplica_SetsMentorAndNewReplicaID(t *testing.T) {

@@ -60,10 +60,10 @@ func (n TaskName) IsOngoing() bool {
 // OngoingTask defines work that moves data between a database and another system. The corresponding
 // Task records whether it is disabled, and where it runs.
 type OngoingTask struct {
-	// the log index of its creation; identifies the task in saved positions, fencing records and
-	// dead letters
+	// Key is the log index of the task's creation. It identifies the task in saved positions,
+	// fencing records and dead letters.
 	Key  uint64
-	ID   uint64 // the TaskId of clients; equals Key, except that an ETL task gets a new ID with each change
+	ID   uint64 // the TaskId that clients see; equals Key, except that an ETL task gets a new ID with each change
 	Etag uint64 // the log index of its last change
 
 	Kind, Name       string

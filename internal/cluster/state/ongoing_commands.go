@@ -46,8 +46,8 @@ func (PutOngoingTask) ClusterVersion() int { return OngoingVersion }
 func (DeleteOngoingTask) ClusterVersion() int { return OngoingVersion }
 
 // StartsReplication reports whether cmd sets up replication with another cluster. Such replication
-// works from OngoingVersion on, but only DurabilityVersion keeps the server's own writes from
-// overriding the writes of users.
+// works from OngoingVersion on, but callers should prefer DurabilityVersion: only that version
+// keeps the server's own writes from overriding the writes of users.
 func StartsReplication(cmd Command) bool {
 	switch cmd := cmd.(type) {
 	case PutOngoingTask:
@@ -151,8 +151,8 @@ func prepareOngoing(e Entry, t OngoingTask, existing []OngoingTask, countMax int
 	return t, nil
 }
 
-// retainedHistory returns the definitions of t that are kept when a new definition replaces the current
-// one.
+// retainedHistory returns the definitions of t that are kept when a new definition replaces the
+// current one.
 func (t *OngoingTask) retainedHistory() []PastDefinition {
 	past, size := t.Definitions(), 0
 	for i, p := range past {
@@ -172,8 +172,9 @@ func (t *OngoingTask) Definitions() []PastDefinition {
 	return past
 }
 
-// setOngoing stores t in d, which must be a copy from withClonedTasks. It returns t's task, which
-// the caller must store. A renamed task starts a new term and keeps its progress.
+// setOngoing stores t in d, which must be a copy from withClonedTasks. It removes the corresponding
+// Task from d and returns it, and the caller must store that Task again. A renamed task starts a
+// new term and keeps its progress.
 func (d *Database) setOngoing(e Entry, t OngoingTask) Task {
 	var task Task
 	if old, ok := d.OngoingByKey(t.Key); ok {

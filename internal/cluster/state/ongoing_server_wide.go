@@ -88,6 +88,8 @@ func (s *State) deleteServerWideReplication(e Entry, cmd DeleteServerWideReplica
 	return next, doneOutcomes(r.Task.Name), nil
 }
 
+// withReplication returns a copy of d that has its own copy of a server-wide replication's task and
+// connection string, under prefixed names. They replace any earlier copies.
 func (d *Database) withReplication(e Entry, serverWide ServerWideReplication) *Database {
 	t, connection := serverWide.Task, serverWide.To
 	t.Name, connection.Name = ServerWideReplicationPrefix+t.Name, ServerWideConnectionPrefix+t.Name
@@ -101,6 +103,8 @@ func (d *Database) withReplication(e Entry, serverWide ServerWideReplication) *D
 	return next
 }
 
+// withoutReplication returns d without the task and the connection string of the server-wide
+// replication with the given key.
 func (d *Database) withoutReplication(e Entry, key uint64) *Database {
 	t, ok := d.OngoingByKey(key)
 	if !ok {

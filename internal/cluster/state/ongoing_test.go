@@ -118,6 +118,8 @@ func TestOngoing_EtagChangesOnlyWithDefinition(t *testing.T) {
 	wantRejected[*state.ConnectionConflictError](t, fx.apply(stale), fault.Conflict)
 }
 
+// The expected history has the first character of each kept definition, newest first. The history
+// is limited both in the number of definitions and in their size.
 func TestOngoing_KeepsAShortHistory(t *testing.T) {
 	fx := newOngoingFixture(t, `{}`)
 	fx.mustApply(putConnection(warehouseConnection, `{}`))

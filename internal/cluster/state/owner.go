@@ -33,8 +33,8 @@ func (s *State) Owner(d *Database, w Work) Ownership {
 	var skipped []string // why other nodes were skipped
 	if w.Mentor != "" {
 		reason := s.unavailableReason(d, w.Mentor)
-		// a pin to a node that has lost its replica is ignored, because that node will not return
-		// to the work
+		// A pin to a node that no longer has a replica is ignored. Otherwise the work would wait
+		// forever for that node.
 		pinned := w.Pinned && d.Topology.Has(w.Mentor)
 		switch {
 		case pinned && (reason == "" || reason == reasonDraining):

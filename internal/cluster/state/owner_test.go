@@ -22,7 +22,9 @@ func newGroup(members, away, draining string) (*State, *Database) {
 	return s, d
 }
 
-// Nodes with different builds must agree, so these owners must never change.
+// Nodes with different builds must agree, so these owners must never change. For each key, the
+// expected string has one owner for each of the six groups, which are given as {members, members
+// that are away}.
 func TestOwner_IsStableAcrossBuilds(t *testing.T) {
 	if got := jumpHash(256, 1024); got != 520 {
 		t.Errorf("jumpHash(256, 1024) = %d, want 520", got)

@@ -191,8 +191,11 @@ func (d *Database) AppendRecord(dst, indexes []byte) []byte {
 	return append(d.appendOpaque(dst, indexes), '}')
 }
 
+// appendOpaque appends the opaque properties of the record, each preceded by a comma: first all of
+// opaqueDefaults, with the stored values where there are any, and then the remaining stored
+// properties. For indexes, see AppendRecord.
 func (d *Database) appendOpaque(dst, indexes []byte) []byte {
-	// for duplicate names, the later one wins
+	// The restore properties come last, so they override opaque properties with the same name.
 	valuesByName, stored := make(map[string]json.RawMessage, len(d.opaque)), slices.Concat(d.opaque, d.restoreProperties())
 	for _, p := range stored {
 		valuesByName[p.name] = p.value

@@ -2,9 +2,10 @@ package state
 
 import "slices"
 
-// epochEntries is the number of indexes in a log epoch. Each recovery starts a new log epoch; these
-// are unrelated to the epochs of replicas. The size leaves room for 16,000 recoveries in the TRXN
-// entry of a change vector, which multiplies an index by 65,536.
+// epochEntries is the number of indexes in an index epoch. Each recovery continues the log in a
+// later epoch. These epochs are unrelated to the epochs of replicas, and to the log epochs of
+// package cluster. The size leaves room for 16,000 recoveries in the TRXN entry of a change vector,
+// which multiplies an index by 65,536.
 const epochEntries = 1 << 32
 
 // IndexAfterRecovery returns the index at which a recovered log continues if it ended at last.
@@ -21,9 +22,9 @@ func IndexAfterRecovery(last uint64) uint64 {
 func EpochStart(index uint64) uint64 { return index - index%epochEntries }
 
 // Recover returns the State in which the node with the given tag is the only node, after the
-// cluster has lost its majority. recoveryID is a new GUID. Nodes that do not know it were left out,
-// and are refused until they rejoin. Each database that was only on the lost nodes gets an outcome.
-// The error is a *NodeMissingError.
+// cluster has lost its majority. recoveryID is a new GUID, which is appended to State.Recoveries.
+// Nodes that lack that GUID were left out of the recovery, and are refused until they rejoin. Each
+// database that was only on the lost nodes gets an outcome. The error is a *NodeMissingError.
 //
 // Recover is not a Command, because there is no majority to commit it.
 func (s *State) Recover(e Entry, tag, recoveryID string) (*State, []Outcome, error) {

@@ -21,8 +21,10 @@ type Change struct {
 	Node     string
 	Other    string        `json:",omitempty"` // for ActionReplace, the node that Node replaces
 	Status   ReplicaStatus `json:",omitempty"` // for ActionRehab, what is wrong with the replica
-	Hard     bool          `json:",omitempty"` // for ActionRemove, whether to erase the files
-	Reason   string
+	// for ActionRemove, whether to erase the files; ignored if the database's lock mode prevents
+	// deletes
+	Hard   bool `json:",omitempty"`
+	Reason string
 }
 
 // ReplicaStatus summarizes the health of a replica. Official clients know all values except

@@ -7,9 +7,9 @@ import (
 )
 
 // ReserveTag reserves a node's place for the node that will replace it. Once the old node is
-// removed, the next node that joins from URL, or under Tag, gets its tag, its role and new replicas
-// of its databases. For a reserved tag that has no node, the command changes the URL. Errors:
-// *NodeMissingError, *InvalidCommandError.
+// removed, the next node that joins from URL, or under Tag, gets the old node's tag and role, and
+// new replicas of its databases. If the tag is already reserved and its node has been removed, the
+// command only changes the URL. Errors: *NodeMissingError, *InvalidCommandError.
 type ReserveTag struct {
 	Tag    string
 	URL    string `json:",omitempty"` // if empty, the node's current URL

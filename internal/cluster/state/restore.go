@@ -20,8 +20,10 @@ type Restore struct {
 	At     time.Time // the start time while in progress, and then the end time
 	// TasksOff is true from the end of the restore until ResumeTasks. During that time, no data is
 	// removed because of its age.
-	TasksOff bool       `json:",omitempty"`
-	Paused   []TaskName `json:",omitempty"` // the tasks that were enabled in the backup
+	TasksOff bool `json:",omitempty"`
+	// the tasks that were enabled in the backup, which FinishRestore has paused and ResumeTasks
+	// resumes
+	Paused []TaskName `json:",omitempty"`
 }
 
 // Origin is the point in another database's history at which a restored database starts.
@@ -182,8 +184,8 @@ func (r *Restore) check() error {
 	return nil
 }
 
-// restoreProperties returns the record properties that describe a restore to clients, or nil if d was
-// not restored.
+// restoreProperties returns the record properties that describe a restore to clients, or nil if d
+// was not restored.
 func (d *Database) restoreProperties() []property {
 	switch {
 	case d.Restore == nil:

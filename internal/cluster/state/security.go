@@ -45,8 +45,8 @@ type SecurityChange struct {
 	Expected *uint64 `json:",omitempty"`
 }
 
-// IfEtag returns c with the precondition that the record has the given etag. 0 means that it must not
-// exist.
+// IfEtag returns c with the precondition that the record has the given etag. 0 means that it must
+// not exist.
 func (c SecurityChange) IfEtag(etag uint64) SecurityChange {
 	c.Expected = &etag
 	return c
@@ -101,8 +101,8 @@ func (t *SecurityTable) apply(index uint64, c SecurityChange) error {
 	return nil
 }
 
-// SecurityConflictError reports a record that did not have the expected etag. Of is the kind of the
-// record.
+// SecurityConflictError reports a record that did not have the expected etag. The field Of holds
+// the kind of the record.
 type SecurityConflictError struct{ Of, Name string }
 
 func (e *SecurityConflictError) Kind() fault.Kind { return fault.Conflict }

@@ -59,7 +59,7 @@ func (s Subscription) SameDefinition(other Subscription) bool {
 }
 
 // Backoff returns the first and the longest delay before a retry, with defaults for the options
-// that are not set.
+// that are not set. A default is adjusted so that first never exceeds longest.
 func (o SubscriptionOptions) Backoff() (first, longest time.Duration) {
 	first, longest = cmp.Or(o.RetryAfter, retryAfterDefault), cmp.Or(o.RetryAfterMax, retryAfterMaxDefault)
 	if o.RetryAfterMax == 0 {

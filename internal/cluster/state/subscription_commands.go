@@ -168,7 +168,8 @@ func (d *Database) removeSubscription(e Entry, def Subscription) {
 }
 
 // isOrphanTask reports whether name is the task of a subscription, backup or ongoing task that the
-// database does not have. A late command must not recreate such a task.
+// database does not have under exactly that name, including its case. A command that arrives after
+// the definition was deleted or renamed must not recreate such a task.
 func (d *Database) isOrphanTask(name TaskName) bool {
 	if name.Kind == BackupKind {
 		b, ok := d.Backup(name.Name)

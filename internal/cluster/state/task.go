@@ -74,7 +74,9 @@ func (n TaskName) Compare(other TaskName) int {
 	return cmp.Or(cmp.Compare(n.Kind, other.Kind), cmp.Compare(n.Name, other.Name))
 }
 
-// TaskOwner returns the node that should run t. It ignores whether t is paused.
+// TaskOwner returns the node that should run t. It ignores whether t is paused. A backup task stays
+// on its home node while that node is available, unless the task is pinned to another replica. All
+// other cases follow State.Owner.
 func (s *State) TaskOwner(d *Database, t Task) Ownership {
 	if len(s.Nodes) == 1 { // ignore preferences for nodes that have left
 		return Ownership{Tag: s.Nodes[0].Tag, Why: "only node"}

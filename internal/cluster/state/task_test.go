@@ -54,7 +54,8 @@ func TestTasks_AreFencedByTheirTerm(t *testing.T) {
 	firstTerm := applyAndWantDone(true, claim("A", 0))
 	applyAndWantDone(false, claim("A", 0)) // the same claim again
 	applyAndWantDone(true, save("A", firstTerm, 2, "two"))
-	applyAndWantDone(true, save("A", firstTerm, 1, "one")) // arrives out of order
+	// arrives out of order: it is accepted, but does not change the progress
+	applyAndWantDone(true, save("A", firstTerm, 1, "one"))
 	applyAndWantDone(false, save("B", firstTerm, 3, "three"))
 	earlier := s
 

@@ -113,13 +113,14 @@ func (c *Conn) keepAlive() {
 			return
 		case <-ticker.C:
 		case <-c.probe:
-			if c.writeMu.TryLock() { // otherwise a write is in progress, and will detect a failure
-				c.wrote = false // earlier writes may have been lost
+			// If the lock is taken, a write is in progress, and that write will detect a failure.
+			if c.writeMu.TryLock() {
+				c.wrote = false // Force a keepalive even after recent writes, because they may have been lost.
 				c.writeMu.Unlock()
 			}
 		}
 		if err := c.ping(); err != nil {
-			_ = c.Close() // the connection's user gets the error
+			_ = c.Close() // the next Send or Receive on the connection fails
 			return
 		}
 	}
@@ -130,6 +131,7 @@ func (c *Conn) isFromIncarnation(incarnation uint32) bool {
 	return len(c.Peer.Runs) > 0 && c.Peer.Runs[len(c.Peer.Runs)-1] == incarnation
 }
 
+// ping sends a keepalive, unless something else has been written since the last call.
 func (c *Conn) ping() error {
 	if !c.writeMu.TryLock() {
 		return nil // a write is in progress

@@ -41,8 +41,8 @@ func (p *peer) recordAttempt(now time.Time, err error) {
 }
 
 // recordKeepalive records a keepalive from the peer. It clears the last failure only if no lane is
-// still retrying: during a one-way partition, old connections still deliver keepalives while new
-// connections fail.
+// still retrying, which it infers from the time since the last attempt to connect. During a one-way
+// partition, old connections still deliver keepalives while new connections fail.
 func (p *peer) recordKeepalive(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -126,8 +126,8 @@ func (e *Endpoint) Close() {
 	e.wg.Wait()
 }
 
-// startGoroutine runs f in a goroutine that Close waits for. It reports false, and does not run f, if Close
-// has been called.
+// startGoroutine runs f in a goroutine that Close waits for. It reports false, and does not run f,
+// if Close has been called.
 func (e *Endpoint) startGoroutine(f func()) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -152,7 +152,7 @@ func (e *Endpoint) Serve(l net.Listener) error {
 			return err
 		}
 		if !e.startGoroutine(func() { e.serve(conn) }) {
-			_ = conn.Close() // not tracked yet, so Close would miss it
+			_ = conn.Close() // the connection is not tracked yet, so Endpoint.Close would miss it
 			return &ClosedError{}
 		}
 	}
@@ -212,7 +212,9 @@ func (e *Endpoint) acceptHandshake(conn net.Conn) (*Conn, error) {
 	if refused != nil {
 		resp.From = Identity{} // reveal nothing to unauthenticated peers
 	} else if refused = e.checkRequest(&req, self); refused == nil {
-		refused = e.checkRevoked(conn) // checked last, so that a removed node is refused for its removal
+		// checked last, so that a removed node learns of its removal and not just that its
+		// credentials are revoked
+		refused = e.checkRevoked(conn)
 	}
 	if refused != nil {
 		resp.Refused = &handshakeRefusal{
@@ -248,7 +250,9 @@ func (e *Endpoint) checkRequest(req *handshakeRequest, self Identity) *RefusedEr
 	return e.admit(req.From, req.Service, service.FromCopies)
 }
 
-// admit returns the reason why a node of this cluster may not use a service, or nil.
+// admit returns the reason why a node of this cluster may not use a service, or nil. If
+// admitsCopies is true, it lets in a copy of a member whose refusal has RefusedError.MayHandOver
+// set.
 func (e *Endpoint) admit(from Identity, service string, admitsCopies bool) *RefusedError {
 	if e.options.Services[service].Open || e.options.Admit == nil {
 		return nil
@@ -295,9 +299,9 @@ func (e *Endpoint) Dial(ctx context.Context, to uint64, service string) (*Conn, 
 	return e.dialMember(ctx, to, service, e.options.IdleTimeout)
 }
 
-// dialMember connects to a member. It restarts an attempt that hangs if a handshake with that node
-// succeeds in the meantime, because the attempt may be waiting for a response to packets that were
-// lost while the node was away.
+// dialMember connects to a member. If an attempt still hangs after dialRestartDelay, and another
+// handshake with that node has succeeded since it began, dialMember starts a new attempt. The old
+// one may be waiting for a response to packets that were lost while the node was unreachable.
 func (e *Endpoint) dialMember(ctx context.Context, to uint64, service string, idleTimeout time.Duration) (*Conn, error) {
 	for {
 		attempt, cancel := context.WithCancel(ctx)
@@ -411,7 +415,7 @@ func (e *Endpoint) IsConnected(id uint64, incarnation uint32) (connected bool) {
 func (e *Endpoint) CloseOlderIncarnations(id uint64, incarnation uint32) {
 	for _, c := range e.peerConns(id) {
 		if len(c.Peer.Runs) > 0 && !c.isFromIncarnation(incarnation) {
-			_ = c.Close() // the connection's user gets the error
+			_ = c.Close() // the next Send or Receive on the connection fails
 		}
 	}
 }
@@ -490,7 +494,8 @@ func (e *Endpoint) sendHandshake(
 	if refused := cmp.Or(e.identify(conn, resp.From), e.admit(resp.From, req.Service, e.options.Services[req.Service].ToCopies)); refused != nil {
 		return resp, refused
 	}
-	// a removed node may still be notified of its removal
+	// Revoked credentials do not block an open service, because the leader uses one to notify a
+	// removed node of its removal.
 	if refused := e.checkRevoked(conn); refused != nil && !e.options.Services[req.Service].Open {
 		return resp, refused
 	}
@@ -502,7 +507,8 @@ func (e *Endpoint) sendHandshake(
 }
 
 // compareClocks logs a warning if the peer's clock differs enough to make expiration and
-// last-write-wins conflict resolution behave unexpectedly.
+// last-write-wins conflict resolution behave unexpectedly. It compares the peer's time with the
+// middle of the round trip that began at sent, and tolerates the length of that round trip.
 func (e *Endpoint) compareClocks(resp handshakeResponse, sent time.Time) {
 	received := e.options.Now()
 	if skew := resp.Now.Sub(sent.Add(received.Sub(sent) / 2)); skew.Abs() > clockDifferenceMax+received.Sub(sent) {
@@ -561,8 +567,8 @@ func (e *Endpoint) knownAddresses() AddressBook {
 	return book
 }
 
-// candidateAddresses returns the addresses to try for a node: first the ones from the address book, then
-// the ones from Options.Addresses.
+// candidateAddresses returns the addresses to try for a node: first the ones from the address book,
+// then the ones from Options.Addresses.
 func (e *Endpoint) candidateAddresses(to uint64) []string {
 	configured := e.options.Addresses(to)
 	e.mu.Lock()

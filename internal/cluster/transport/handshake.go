@@ -153,8 +153,8 @@ func (req *handshakeRequest) check(self Identity, isOpenService bool) *RefusedEr
 func (resp *handshakeResponse) check(self Identity, to uint64, address string) *RefusedError {
 	switch {
 	case resp.Refused != nil:
-		// A node that refuses credentials does not identify itself. Its own credentials were
-		// verified before the handshake, so it belongs to this cluster.
+		// A node that refuses this node's credentials does not identify itself. Its own credentials
+		// were verified before the handshake, so its refusal counts as a member's.
 		anonymous := resp.From.Instance == ""
 		r := resp.Refused
 		return &RefusedError{

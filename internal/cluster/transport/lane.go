@@ -40,8 +40,10 @@ type peer struct {
 
 // PeerState describes the connections to another node.
 type PeerState struct {
-	RaftID    uint64
-	Connected bool      // the Heartbeat lane is connected, or the Log lane has connected since that lane failed
+	RaftID uint64
+	// the Heartbeat lane is connected, or the Log lane has connected since the Heartbeat lane
+	// failed
+	Connected bool
 	LastSent  time.Time // zero if nothing was ever sent
 	LastReply time.Time // the last successful handshake or keepalive
 	Err       error     // why it is not connected
@@ -271,7 +273,8 @@ func (e *Endpoint) send(l *lane, c *Conn) error {
 	l.recordConnection(e.options.Now(), nil)
 	ctx, cancel := context.WithCancelCause(e.ctx)
 	defer cancel(nil)
-	// either e.ctx is still active, or the connection is already closed
+	// Calling wg.Go directly is safe: this goroutine is itself counted in e.wg. The reader exits
+	// when c is closed.
 	e.wg.Go(func() { cancel(e.readKeepalives(l, c)) })
 	for {
 		if err := c.sendAll(l.drain()); err != nil {

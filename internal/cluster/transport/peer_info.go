@@ -16,7 +16,9 @@ func (e *Endpoint) PeerInfo(id uint64) (PeerInfo, bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	info, ok := e.peerInfos[id]
-	return info, ok && info.ClusterID == clusterID // a node keeps its endpoint when it joins another cluster
+	// The endpoint survives a move of this node to another cluster, so info may be about a member
+	// of the former cluster.
+	return info, ok && info.ClusterID == clusterID
 }
 
 // recordPeerInfo records the handshake of an admitted member.
@@ -31,7 +33,8 @@ func (e *Endpoint) recordPeerInfo(req *handshakeRequest) {
 }
 
 // compareSettings returns the reason why this node's settings prevent it from joining the cluster
-// of the requesting node, or nil.
+// of the requesting node, or nil. The cluster dials the node that it wants to add, so the joining
+// node is the one that receives the request.
 func (e *Endpoint) compareSettings(req *handshakeRequest, self Identity) *RefusedError {
 	if req.From.ClusterID == self.ClusterID {
 		return nil

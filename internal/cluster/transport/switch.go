@@ -11,7 +11,8 @@ import (
 // Switch connects the nodes of one process over TCP, and can cut the links between them to
 // demonstrate partitions. In the zero value, all links work.
 type Switch struct {
-	mu       sync.Mutex // guards the fields below
+	mu sync.Mutex // guards the fields below
+	// names maps the listening address of each node to its name.
 	names    map[string]string
 	cutLinks map[[2]string]bool // links that drop all traffic, as {from, to}
 	onHeal   []func()

@@ -49,8 +49,8 @@ func (l *logRecorder) waitFor(t *testing.T, want string) {
 	}
 }
 
-// startNode starts a node of the cluster "one" with the given Raft ID. tune, if not nil, adjusts its
-// options and identity.
+// startNode starts a node of the cluster "one" with the given Raft ID. tune, if not nil, adjusts
+// its options and identity.
 func startNode(t *testing.T, id uint64, addresses map[uint64]string, tune func(*transport.Options, *transport.Identity)) *node {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
@@ -84,7 +84,7 @@ func startNode(t *testing.T, id uint64, addresses map[uint64]string, tune func(*
 		_ = n.Serve(l) // returns when l is closed
 	}()
 	n.stop = sync.OnceFunc(func() {
-		_ = l.Close() // called only once
+		_ = l.Close() // OnceFunc makes this the only call
 		n.Close()
 		<-served
 	})
@@ -131,7 +131,7 @@ func TestPost_ArrivesInOrder(t *testing.T) {
 	for i := range 1000 {
 		a.wantMessage(t, fmt.Sprint("2: ", i))
 	}
-	// a has learned b's address from the handshake.
+	// Node A has learned the address of node B from the handshake.
 	a.postUntilQueued(t, 2, transport.Heartbeat, "hello")
 	b.wantMessage(t, "1: hello")
 	for a.Peers()[0].LastSent.IsZero() { // LastSent is set after the write, so b may have the message first
@@ -236,8 +236,8 @@ func TestDialAddress_OtherClustersMayUseOpenServices(t *testing.T) {
 	}
 }
 
-// A peer that speaks another protocol is refused with a reason instead of hanging. The same applies
-// when a node dials such a peer.
+// A peer that speaks another protocol is disconnected instead of left hanging, and the reason is
+// logged.
 func TestHandshake_RefusesOtherProtocols(t *testing.T) {
 	a := startNode(t, 1, nil, nil)
 	conn, err := new(net.Dialer).DialContext(t.Context(), "tcp", a.address)
@@ -325,7 +325,8 @@ func TestClose_EndsConnectionsAndRejectsCalls(t *testing.T) {
 }
 
 // Gossip has its own connection, and its delivery does not affect the state of the Raft
-// connections.
+// connections. A node without Options.ReceiveGossip refuses gossip, but still accepts Raft
+// messages.
 func TestPost_GossipUsesSeparateLane(t *testing.T) {
 	addresses := map[uint64]string{}
 	gossiped := make(chan string, 10)

@@ -132,7 +132,7 @@ func NewPutCompareExchange(name, key string, index uint64, object, metadata json
 }
 
 // parseExpires parses the value of @expires, which is RFC 3339 with an optional zone that defaults
-// to UTC. An earlier time than 1970 is raised to the start of 1970.
+// to UTC. The result is never earlier than one second after the start of 1970.
 func parseExpires(text string) (time.Time, error) {
 	t, err := timestamp.Parse(text)
 	if err != nil || !state.IsEncodableTime(t) {
@@ -140,7 +140,7 @@ func parseExpires(text string) (time.Time, error) {
 			Field: "@expires", Reason: fmt.Sprintf("%q is no time such as 2030-01-02T12:00:00.0000000Z", text),
 		}
 	}
-	if t.Unix() < 1 { // the zero time would mean "never"
+	if t.Unix() < 1 { // Expiration times are stored as ticks since 1970, and zero would mean "never".
 		t = time.Unix(1, 0)
 	}
 	return t.UTC(), nil

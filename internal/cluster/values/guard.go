@@ -41,7 +41,9 @@ func RestoreGuards(
 			for i := worker; i < len(guards) && ctx.Err() == nil; i += workers {
 				cmd := guards[i].command(database)
 				if cmd.check() != nil {
-					continue // no transaction can write a document with this ID either
+					// The ID does not make a valid guard key. No cluster-wide transaction can write
+					// such a document, so it needs no guard.
+					continue
 				}
 				if err := propose(ctx, cmd); err != nil {
 					cancel(err)

@@ -104,8 +104,8 @@ func (r *Recorder) discardLocked(index uint64) {
 	}
 }
 
-// add records c before it is committed. If the commit fails, the entry is applied again later and
-// has the same effect, so the repetition is ignored.
+// add records c before its transaction is committed. If the commit fails, the log entry is applied
+// again later with the same effect, so add ignores an index that it has already recorded.
 func (r *Recorder) add(c Change) {
 	c.Applied = r.commitPoint()
 	r.mu.Lock()
@@ -120,8 +120,8 @@ func (r *Recorder) add(c Change) {
 	}
 }
 
-// Changes returns the recorded changes that the view's snapshot contains, oldest first. The list is
-// complete from the returned index on: it has every change of the database after that index. The
+// Changes returns the recorded changes that the view's snapshot contains, oldest first. The list
+// has every change of the database whose index is greater than after, up to the view's index. The
 // caller must not modify the changes.
 func (v *View) Changes(r *Recorder) (after uint64, changes []Change, err error) {
 	index, err := v.Index()

@@ -231,8 +231,9 @@ func (d *DocumentWrite) open(s *Sealer) (err error) {
 	return err
 }
 
-// open decrypts x in place. For a guard that a transaction wrote, only the name is sealed, and the
-// value is rebuilt from it.
+// open decrypts x in place. The guard that a transaction writes is built while the entry is
+// applied, without a key, so its value is plain JSON around the sealed ID and not a sealed string.
+// For such a guard, open decrypts the key and rebuilds the value from it.
 func (x *CompareExchange) open(s *Sealer) (err error) {
 	if IsGuardKey(x.Key) && !strings.HasPrefix(string(x.Value), `"`) {
 		if x.Key, err = s.openName(x.Key); err == nil {
@@ -244,8 +245,9 @@ func (x *CompareExchange) open(s *Sealer) (err error) {
 	return err
 }
 
-// OpenResult decrypts the result of a sealed command for its proposer. cmd is the command before it
-// was sealed.
+// OpenResult decrypts the result of a sealed command for its proposer: the compare-exchange value,
+// the names in a transaction conflict, and the name of an identity in a *state.InvalidCommandError.
+// cmd is the command before it was sealed.
 func (s *Sealer) OpenResult(r *Result, cmd state.Command) (err error) {
 	if r.Exchange != nil && r.Exchange.Value != nil {
 		stored := CompareExchange{Key: s.sealName(commandKey(cmd)), Value: r.Exchange.Value}

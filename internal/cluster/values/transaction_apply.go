@@ -108,7 +108,8 @@ func (c ConfirmTransactions) apply(w *Writer, _ state.Entry) (Outcome, error, er
 		return Outcome{}, nil, err
 	}
 	confirmedByAll := uint64(math.MaxUint64)
-	// includes promotables, which can become members without having the latest documents
+	// Wait for all replicas, not only the members. A promotable can become a member without having
+	// the latest documents, and then needs the stored transactions.
 	for _, tag := range w.topology.Nodes() {
 		b, ok, err := treeValue(w.tx, transactionProgressTree, append([]byte(w.databaseID), tag...))
 		var index uint64

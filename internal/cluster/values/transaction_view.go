@@ -85,7 +85,7 @@ func (r *Reader) DatabasesWithTransactions() (oldest map[string]uint64, err erro
 			if id == "" {
 				return nil
 			}
-			// sorts after all indexes of this database
+			// Skip to the next database: nine 0xff bytes sort after every eight-byte index.
 			from = append([]byte(id), 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)
 		}
 	})
@@ -111,7 +111,9 @@ func (v *View) ConfirmedTransactions() (index uint64, err error) {
 	if err := c.Err(); err != nil {
 		return 0, err
 	}
-	// A row is removed when all replicas have confirmed it, so the oldest row is the limit.
+	// So far, index is the highest one that any replica has confirmed. A transaction's row is
+	// removed only when all replicas have confirmed it, so the result must stay below the oldest
+	// remaining row.
 	for row, err := range v.transactions.AscendPrefix(v.tx, "", []byte(v.databaseID)) {
 		if err != nil {
 			return 0, err

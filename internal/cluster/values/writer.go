@@ -143,7 +143,9 @@ func (w *Writer) Apply(s *state.State, cmd Command, e state.Entry) (Result, erro
 		// the name belonged to another database when the command was proposed
 		err = &state.DatabaseMissingError{Name: cmd.database()}
 	case e.SealedFor == "":
-		err = cmd.check() // a sealed command cannot be validated here
+		// Only a plaintext command can be validated here. A sealed one was validated by its
+		// proposer.
+		err = cmd.check()
 	}
 	if err != nil {
 		return Result{Index: e.Index, Err: err}, nil
@@ -161,7 +163,9 @@ func (w *Writer) Apply(s *state.State, cmd Command, e state.Entry) (Result, erro
 }
 
 // completeRetry adds the compare-exchange value to the result of a retried request, because the
-// stored outcome omits it.
+// stored outcome omits it. A successful put gets the value from cmd. A failed command gets the
+// current value and index, which may be newer than in the first attempt. If err is not nil,
+// completeRetry only returns it.
 func (w *Writer) completeRetry(s *state.State, cmd Command, previous *Result, err error) error {
 	put, isPut := cmd.(PutCompareExchange)
 	if err != nil || previous.Exchange == nil {
@@ -371,7 +375,9 @@ func (ExpireCompareExchange) apply(w *Writer, e state.Entry) (Outcome, error, er
 }
 
 func (c NextIdentities) apply(w *Writer, _ state.Entry) (Outcome, error, error) {
-	for _, request := range c.Takes { // check all identities first, so that the command is atomic
+	// Check all identities first, so that the command is atomic. The margin is enough even if every
+	// request names the same identity with the largest count.
+	for _, request := range c.Takes {
 		current, _, err := w.getIdentity(request.Identity)
 		if err != nil {
 			return Outcome{}, nil, err

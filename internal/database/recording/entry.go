@@ -59,8 +59,8 @@ func DecodeHeader(src []byte) (h Header, rest []byte, err error) {
 	return h, src[HeaderBytes:], nil
 }
 
-// AppendEntry appends an entry. If its body would exceed BodyBytesMax, it is recorded as Other,
-// without fields.
+// AppendEntry appends an entry. If its body (the encoded fields) would exceed BodyBytesMax, the
+// entry is recorded as Other, without fields.
 func AppendEntry(dst []byte, e Entry) []byte {
 	base := len(dst)
 	dst = AppendFields(append(dst, make([]byte, entryHeaderBytes)...), e.Fields)
@@ -79,6 +79,7 @@ func AppendEntry(dst []byte, e Entry) []byte {
 	return dst
 }
 
+// entryHash returns the hash of an encoded entry. It covers everything but the hash field itself.
 func entryHash(entry []byte) uint64 {
 	return xxh3.HashSeed(entry[entryHeaderBytes:], xxh3.Hash(entry[:entryHashOff]))
 }

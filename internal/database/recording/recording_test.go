@@ -106,7 +106,7 @@ func TestNewReader_RefusesALaterVersion(t *testing.T) {
 	}
 }
 
-// The entry claims to be half a gigabyte long, but has only four bytes.
+// The entry's header claims a body of half a gigabyte, but only four bytes follow the header.
 func TestReader_DoesNotAllocateForForgedLength(t *testing.T) {
 	file := append(recording.AppendHeader(nil, testHeader()), 0, 0, 0, 0x20)
 	file = append(file, make([]byte, 32)...)

@@ -58,7 +58,8 @@ func CopyParts() []storage.Part {
 	return []storage.Part{newRowsTable().Part(), storage.TreePart(stateTree)}
 }
 
-// documentKey returns field 0 of a document's attachment rows.
+// documentKey returns field 0 of a document's attachment rows. The zero byte ends the ID, so that a
+// prefix search does not find the rows of a longer ID.
 func documentKey(documentID []byte) []byte {
 	return append(append(make([]byte, 0, len(documentID)+1), documentID...), 0)
 }

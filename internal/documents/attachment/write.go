@@ -22,6 +22,8 @@ func CheckNames(name, contentType string) error {
 	return checkString("content type", contentType, ContentTypeBytesMax)
 }
 
+// checkString validates a name or content type. field names it in the error. The error text has the
+// limit of 512 bytes built in, which is the value of both NameBytesMax and ContentTypeBytesMax.
 func checkString(field, text string, bytesMax int) error {
 	const shownBytesMax = 64
 	switch {

@@ -239,6 +239,8 @@ func (m *modelTest) checkModel(t *rapid.T) {
 	}))
 }
 
+// The upload and finish actions are listed twice, so that they are drawn more often than the
+// others.
 func TestStore_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {

@@ -70,7 +70,8 @@ func (s *Store) checkContent(tx storage.Tx, b Blob) error {
 	return nil
 }
 
-// checkUnreferenced verifies the unreferenced streams and adds their numbers to known.
+// checkUnreferenced verifies the unreferenced streams and adds their numbers to known. It returns
+// false if yield has stopped the iteration.
 func (s *Store) checkUnreferenced(tx storage.Tx, known map[Number]bool, yield func(error) bool) bool {
 	tree, ok := tx.Tree(unreferencedTree)
 	if !ok {
@@ -96,7 +97,8 @@ func (s *Store) checkUnreferenced(tx storage.Tx, known map[Number]bool, yield fu
 	return true
 }
 
-// checkChunks reports chunks whose stream number is not in known.
+// checkChunks reports chunks whose stream number is not in known. A valid key has 12 bytes: the
+// stream number and the chunk index.
 func (s *Store) checkChunks(tx storage.Tx, known map[Number]bool, yield func(error) bool) {
 	for row, err := range s.chunks.Ascend(tx, "", nil) {
 		if err != nil {

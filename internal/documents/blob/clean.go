@@ -17,8 +17,8 @@ type UnreferencedStream struct {
 	Upload bool
 }
 
-// UnreferencedStreams yields the streams that are not blobs, in ascending order of their numbers. The
-// sequence ends at the first error.
+// UnreferencedStreams yields the streams that are not blobs, in ascending order of their numbers.
+// The sequence ends at the first error.
 func (s *Store) UnreferencedStreams(tx storage.Tx) iter.Seq2[UnreferencedStream, error] {
 	return func(yield func(UnreferencedStream, error) bool) {
 		tree, ok := tx.Tree(unreferencedTree)
@@ -43,8 +43,8 @@ func (s *Store) UnreferencedStreams(tx storage.Tx) iter.Seq2[UnreferencedStream,
 
 // Clean removes the chunks of an unreferenced stream, and then the stream itself. It removes at
 // most chunksMax chunks, to keep the transaction small. It returns the number of chunks removed and
-// whether the stream is completely removed. For any other stream, Clean does nothing and reports
-// done.
+// whether the stream is completely removed. If n is a blob or does not exist, Clean does nothing
+// and reports done.
 func (s *Store) Clean(tx *storage.WriteTx, n Number, chunksMax int) (removed int, done bool, err error) {
 	if tree, ok := tx.Tree(unreferencedTree); !ok {
 		return 0, true, nil

@@ -31,8 +31,9 @@ func chunkKey(n uint64, index uint32) []byte {
 	return binary.BigEndian.AppendUint32(encodeNumber(n), index)
 }
 
-// Check detects corruption written directly to the tables. Reading a damaged blob either succeeds
-// or returns an error.
+// Check detects corruption written directly to the tables. Each case damages a blob of two chunks
+// with stream number 1. Its readable argument says if the blob can still be read without an error,
+// since a read does not verify the hash.
 func TestCheck_DetectsCorruption(t *testing.T) {
 	data := randomContent(1, blob.ChunkBytes+10)
 	h := blob.Hash(sha256.Sum256(data))

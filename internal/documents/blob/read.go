@@ -49,8 +49,8 @@ func (s *Store) Open(tx storage.Tx, h Hash) (*Reader, error) {
 }
 
 // Chunk returns the chunk of b with the given zero-based index. The result points into a page of
-// tx. A caller that keeps the chunks from being cleaned can use Chunk to read a blob across many
-// transactions.
+// tx. A caller can use Chunk to read a blob across many transactions, provided that it keeps Clean
+// from being called for the blob's stream in the meantime.
 func (s *Store) Chunk(tx storage.Tx, b Blob, index int64) ([]byte, error) {
 	r := Reader{store: s, tx: tx, blob: b, off: index * ChunkBytes}
 	return r.chunk()

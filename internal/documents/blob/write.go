@@ -127,6 +127,7 @@ func (s *Store) unmarkUnreferenced(tx *storage.WriteTx, n Number) error {
 	return err
 }
 
+// checkUpload returns an *UploadError if n is not an active upload.
 func (s *Store) checkUpload(tx storage.Tx, n Number) error {
 	if tree, ok := tx.Tree(unreferencedTree); ok {
 		state, ok, err := tree.Get(n.key())

@@ -16,8 +16,8 @@ import (
 // rows end up equal, regardless of the order and of repeats. See apply_counters.go and
 // apply_series.go.
 
-// decodeRemoteRow decodes a row from another replica and checks it with validate, which returns a
-// description of the problem or "". description names the kind of row in error messages.
+// decodeRemoteRow decodes a row from another replica and checks it with validate, which returns the
+// problem that it finds, or "". rowKind names the kind of row in error messages.
 func decodeRemoteRow(description string, data []byte, validate func(*row.Row) string) (row.Row, error) {
 	r, rest, err := row.Decode(data)
 	if err != nil {

@@ -79,7 +79,9 @@ func newContent(text string) bundle.Content {
 }
 
 // Clients can observe the order of etags: the attachment, its document, the revision, and the
-// revision's attachments.
+// revision's attachments. The document and its first revision take etags 1 and 2, so the first
+// attachment gets 3. Each revision has one more attachment than the previous one, so the next
+// attachments get 7 and 12.
 func TestPutAttachment_AssignsEtagsInOrder(t *testing.T) {
 	f := newFixture(t)
 	f.putDocument("users/1")

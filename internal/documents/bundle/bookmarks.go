@@ -8,9 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// bookmarksTree maps a 16-byte key to the etag (8 bytes) at which a task that moves to this replica
-// may start reading. Unlike a consumer, a bookmark does not keep tombstones from being purged, and
-// losing it only costs time.
+// bookmarksTree maps a BookmarkKey to a bookmark: the etag (8 bytes) at which a task may start
+// reading the change feed if it moves to this replica. Unlike a consumer, a bookmark does not keep
+// tombstones from being purged, and losing it only costs time.
 const bookmarksTree = "bookmarks"
 
 // BookmarkKey identifies the owner of a bookmark.

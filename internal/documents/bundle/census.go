@@ -18,7 +18,7 @@ type Census struct {
 
 // ApplyCensus deletes the documents that were deleted elsewhere while this replica was
 // disconnected, and returns their number. These are the documents whose writes are all settled, but
-// which the other replica does not have.
+// which the other replica does not have, or has created again since the delete.
 func (s *Store) ApplyCensus(tx *storage.WriteTx, c *Census, settled changevector.Vector) (int, error) {
 	outdated, err := s.FindOutdated(tx, c.After, c.Upto, c.IDs, c.Vectors, settled)
 	if err != nil || mutation.Is(mutation.ReturnDeleted) {
@@ -33,7 +33,9 @@ func (s *Store) ApplyCensus(tx *storage.WriteTx, c *Census, settled changevector
 			return 0, err
 		}
 		if d.Recreated {
-			continue // The recreated document may still have some of the counters. A Probe finds the deleted ones.
+			// The other replica has created the document again, and may still have some of the
+			// counters. A Probe finds the deleted ones.
+			continue
 		}
 		if err := s.dropSettledCounters(tx, foldID(d.ID), settled); err != nil {
 			return 0, err

@@ -13,8 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// The functions in this file cover all data of a database. A new extension must be added to each of
-// them.
+// Check and CopyParts must cover all data of a database, so a new extension must be added to both.
 
 // Check verifies all stored data and yields an error for each inconsistency. It continues after
 // each error.

@@ -21,7 +21,9 @@ func (s *Store) revisionLists(tx storage.Tx) iter.Seq2[[]byte, error] {
 	}
 }
 
-// checkAttachmentLists compares the attachment lists of documents with the stored attachments.
+// checkAttachmentLists compares the attachment list of each document with its stored attachments.
+// It also compares the total number of attachments with the number that documents, conflicts and
+// tombstones account for.
 func (s *Store) checkAttachmentLists(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		var listed int64

@@ -259,7 +259,8 @@ func TestAddConflict_KeepsExtensionLists(t *testing.T) {
 }
 
 // Repeated imports put a document into conflict again after each resolution, and its change vector
-// does not grow each time.
+// does not grow each time. In each round, "" is a deleted version. Only the versions at indexes 1,
+// 3 and 4 are written: the first delete finds no document, and the others are repeats.
 func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
 	m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
 	m.open(t)

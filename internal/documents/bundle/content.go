@@ -19,8 +19,9 @@ type Content struct {
 	Length int64
 }
 
-// WriteChunks writes the next part of an upload and returns the updated c. Every part except the
-// last must consist of whole chunks. To retry a call, pass the same c again.
+// WriteChunks writes data as the next part of c's upload, which it begins if necessary, and returns
+// the updated c. Every part except the last must consist of whole chunks. To retry a call, pass the
+// same c again.
 func (s *Store) WriteChunks(tx *storage.WriteTx, c Content, data []byte) (_ Content, err error) {
 	if c.Number == 0 {
 		if c.Number, err = s.blobs.Begin(tx); err != nil {

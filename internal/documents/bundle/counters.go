@@ -24,8 +24,8 @@ type CountersResult struct {
 // names changes, it then writes the document once.
 //
 // It returns a *docstore.MissingDocumentError if the document does not exist, and the errors of
-// counter.Store.Do. If an earlier operation has written before one is refused, the caller must roll
-// back tx.
+// counter.Store.Do. If an operation is refused after an earlier one has written, the caller must
+// roll back tx.
 func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op) (CountersResult, error) {
 	doc, ok, err := s.Get(tx, id)
 	if err != nil {

@@ -19,10 +19,12 @@ type writeBounds struct {
 	known       changevector.Vector // the writes that this replica has, as returned by changevector.Vector.Version
 	ownID       string
 	ownLastEtag int64 // no write of this replica, not even a lost write, has a higher etag
-	peers       []string
+	// peers holds the IDs of the other replicas of this group; see ExternalBatch.Peers.
+	peers []string
 }
 
-// isAhead reports whether e names a write beyond the bounds.
+// isAhead reports whether e names a write beyond the bounds, that is, a write of this group that
+// this replica does not have.
 func (b *writeBounds) isAhead(e changevector.Entry) bool {
 	limit := b.known.Etag(e.Tag, e.DatabaseID)
 	switch e.Tag {
@@ -53,9 +55,10 @@ func (b *writeBounds) trim(v changevector.Vector) (trimmed changevector.Vector) 
 	return trimmed
 }
 
-// applyWriteBounds returns the items of batch that may be stored, with their change vectors trimmed if
-// the batch allows it. If a trimmed write arrives later after all, it conflicts with its successor
-// and loses because it is older.
+// applyWriteBounds returns the items of batch that may be stored. If an item names a write beyond
+// the bounds, it returns an *AheadError, unless batch.TrimUnknown allows it to trim the item's
+// change vectors. If the write that was trimmed off arrives later after all, it conflicts with the
+// item, and loses because it is older.
 func (s *Store) applyWriteBounds(tx storage.Tx, batch *ExternalBatch) ([]ValidatedItem, error) {
 	known, err := s.KnownVector(tx)
 	if err != nil || mutation.Is(mutation.TrustForeign) {
@@ -91,8 +94,9 @@ func (s *Store) applyWriteBounds(tx storage.Tx, batch *ExternalBatch) ([]Validat
 				accepted = append(accepted, item)
 			}
 		case !batch.TrimUnknown || !changevector.SameReplica(item.writes[i].DatabaseID, bounds.ownID):
-			// Counters cannot be trimmed, because their sums include those writes. A group that
-			// names an unknown write of this replica is certainly forged, and is skipped.
+			// Counters cannot be trimmed, because their sums include the unknown writes. With
+			// TrimUnknown, a counter group that names an unknown write of this replica is certainly
+			// forged, so it matches no case and is skipped.
 			return nil, &AheadError{ID: item.DocumentID, Entry: item.writes[i]}
 		}
 	}

@@ -21,8 +21,8 @@ type ExternalBatch struct {
 	// of them, or a cluster-wide transaction, that this replica does not know. Writes by this
 	// replica are always checked in the same way.
 	Peers []string
-	// TrimUnknown removes such writes from the change vectors instead of failing with an
-	// *AheadError.
+	// TrimUnknown makes Receive remove the unknown writes described at Peers from the change
+	// vectors, instead of failing with an *AheadError.
 	TrimUnknown bool
 	// DeliveredEtag is the etag up to which the sender has received this replica's changes, if it
 	// receives any.
@@ -74,7 +74,9 @@ func (s *Store) receiveItem(tx *storage.WriteTx, validated *ValidatedItem, start
 	if docstore.IsHiLo(validated.DocumentID) {
 		return s.HiLo().Raise(tx, validated.ID, validated.Data)
 	}
-	if validated.isCleanup { // if the document exists here, the sender's delete has lost
+	// The item completes a tentative delete of the sender. If the document exists here, that delete
+	// has lost, so the item is ignored.
+	if validated.isCleanup {
 		if exists, err := s.Exists(tx, foldID(validated.DocumentID)); err != nil || exists {
 			return err
 		}
@@ -102,7 +104,8 @@ func (s *Store) receiveItem(tx *storage.WriteTx, validated *ValidatedItem, start
 		isOtherHolder := func(e changevector.Entry) bool {
 			return e.Tag == changevector.HolderTag && !slices.Contains(validated.vector, e)
 		}
-		// other replicas may know every write in the vector and still lack this revision
+		// Mark the revision as late if other replicas may know every write in its vector and still
+		// lack it; see Change.IsLate.
 		if vector.Etag(changevector.ReceivedTag, writerID) <= startEtag || slices.ContainsFunc(vector, isOtherHolder) {
 			_, lists, _ := docrow.DecodeFlags(item.Row)
 			item.Row = docrow.AppendFlags(nil, item.Flags|docrow.Late, lists)
@@ -123,7 +126,8 @@ func (s *Store) receiveItem(tx *storage.WriteTx, validated *ValidatedItem, start
 }
 
 // checkVectorSizes returns an error of kind fault.TooLarge if a row written after the given etag
-// has an oversized change vector.
+// has a change vector that exceeds ExternalEntriesMax or, except for counter and time series rows,
+// ExternalVectorBytesMax.
 func (s *Store) checkVectorSizes(tx storage.Tx, after int64) error {
 	for c, err := range s.Feed(tx, after, NewKinds(Documents, Tombstones, Conflicts, Counters, TimeSeries, DeletedRanges)) {
 		if err != nil {

@@ -83,8 +83,9 @@ func (s *Store) ContentHashes(tx storage.Tx, id string) (map[blob.Hash]bool, err
 // replicated in their stored form and merged on arrival.
 func (k Kind) isExtensionRow() bool { return k == Counters || k == TimeSeries || k == DeletedRanges }
 
-// versionFingerprint returns the fingerprint of a version. r is used only for counter and time series
-// rows.
+// versionFingerprint returns the value that a holder entry has for a version; see
+// changevector.Fingerprint. r is used only for counter and time series rows, whose version alone
+// does not determine their content.
 func versionFingerprint(version changevector.Vector, kind Kind, r *row.Row) int64 {
 	switch kind {
 	case Counters:
@@ -98,7 +99,8 @@ func versionFingerprint(version changevector.Vector, kind Kind, r *row.Row) int6
 	}
 }
 
-// matchingHolders returns up to holdersMax holder entries of v that have the given fingerprint.
+// matchingHolders returns up to holdersMax holder entries of v that have the given fingerprint. A
+// holder entry stores the fingerprint in place of an etag.
 func matchingHolders(v changevector.Vector, fingerprint int64) changevector.Vector {
 	holders := slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool { return e.Tag != changevector.HolderTag || e.Etag != fingerprint })
 	return holders[:min(len(holders), holdersMax)]

@@ -156,6 +156,8 @@ func (vi *ValidatedItem) validateOrigin() error {
 	return nil
 }
 
+// validateAttachments checks that the attachments have valid change vectors and distinct names. It
+// reduces each change vector to its version.
 func (vi *ValidatedItem) validateAttachments() error {
 	names := map[string]bool{}
 	for i := range vi.Attachments {
@@ -197,13 +199,14 @@ func (vi *ValidatedItem) validateRow() (err error) {
 	return nil
 }
 
+// isEmptyOrJSON reports whether text is empty or valid JSON.
 func isJSON(text []byte) bool {
 	_, err := jsondoc.Parse(text)
 	return len(text) == 0 || err == nil
 }
 
-// isJSONKind reports whether text is empty or JSON of the given kind. All elements of an array must
-// be of elementKind.
+// isJSONKind reports whether text is empty or JSON of the given kind. All elements of an array, or
+// all values of an object, must be of elementKind.
 func isJSONKind(text []byte, kind, elementKind jsondoc.Kind) bool {
 	list, err := jsondoc.Parse(text)
 	if err != nil || list.Root().Kind() != kind {

@@ -137,8 +137,9 @@ func (m *feedMerger) open(s *Store, tx storage.Tx, after int64, kinds Kinds) (er
 	return nil
 }
 
-// next returns the source with the lowest etag, and the etag up to which that source remains the
-// lowest. It returns nil when all sources are exhausted.
+// next returns the source whose next row has the lowest etag. limit is the lowest etag among the
+// other sources, so the rows of that source up to limit come next in the feed. next returns nil
+// when all sources are exhausted.
 func (m *feedMerger) next() (lowest *feedSource, last uint64) {
 	first := uint64(math.MaxUint64)
 	last = first

@@ -240,7 +240,8 @@ func TestFeed_YieldsEachChangeOnce(t *testing.T) {
 			seenKinds[kind]++
 		}
 	})
-	// the 20 runs that rapid makes in short mode may miss a kind
+	// The actions produce every kind except RemovedRevisions and Receipts. The 20 runs that rapid
+	// makes in short mode may miss a kind.
 	if kinds := slices.Sorted(maps.Keys(seenKinds)); len(kinds) != 8 && !testing.Short() {
 		t.Errorf("read changes of kinds %v, want 8 kinds", kinds)
 	}

@@ -9,8 +9,9 @@ import (
 // The document store calls these hooks in the middle of its writes; see docstore.ExtensionStore.
 
 // OnDocumentDeleted deletes the extensions of a deleted document. Counters and time series get
-// replicated deletes of their own. Concurrent changes that the delete has not seen remain stored
-// but hidden, and reappear if the document is created again.
+// replicated deletes of their own; if stamps is nil, they are left unchanged. Concurrent changes
+// that the delete has not seen remain stored but hidden, and reappear if the document is created
+// again.
 func (s *Store) OnDocumentDeleted(tx *storage.WriteTx, key []byte, e docstore.Extensions, stamps docstore.Stamper) error {
 	if e.Attachments != nil {
 		s.mayHaveGarbage = true
@@ -32,7 +33,7 @@ func (s *Store) OnDocumentDeleted(tx *storage.WriteTx, key []byte, e docstore.Ex
 	if has, err := s.counters.Has(tx, key); err != nil || !has {
 		return err
 	}
-	// Delete the counters even if the document lists none, because it may be in conflict.
+	// Delete the counters even if e lists none, because the document may be in conflict.
 	return s.counters.DeleteAll(tx, key, stamps.NextStamp)
 }
 
@@ -65,7 +66,8 @@ func (s *Store) ExistingExtensions(tx storage.Tx, key []byte) (e docstore.Extens
 }
 
 // OnRevisionAdded retains the contents in the attachment list for a new revision. It replaces the
-// other lists with snapshots of the counter values and the time series.
+// other lists with snapshots of the counter values and the time series. It also returns the number
+// of etags that the revision's attachments take, which is one each.
 func (s *Store) OnRevisionAdded(tx *storage.WriteTx, key []byte, e docstore.Extensions) (docstore.Extensions, int64, error) {
 	var etags int64
 	var err error

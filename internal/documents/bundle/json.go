@@ -14,7 +14,7 @@ import (
 // AppendCounters appends counters of a document in the client JSON format, separated by commas. If
 // names is empty, it appends all counters. Otherwise it appends each named counter once, or null if
 // it does not exist. The output uses the casing in names, because clients look up the names that
-// they requested.
+// they requested. full is passed to AppendCounter.
 func (s *Store) AppendCounters(dst []byte, tx storage.Tx, id string, names []string, full bool) ([]byte, error) {
 	start := len(dst)
 	comma := func() []byte {

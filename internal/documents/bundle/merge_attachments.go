@@ -92,8 +92,8 @@ func (s attachmentSet) survivors(other attachmentSet) (kept []Attachment) {
 }
 
 // resolveNames makes the names in list unique. Of several attachments with one name, the one whose
-// hash sorts highest keeps it. The resulting names depend only on the set of attachments, not on
-// the order in which they were merged.
+// hash sorts highest keeps it, and the others are renamed by conflictName. The resulting names
+// depend only on the set of attachments, not on the order in which they were merged.
 func resolveNames(list []Attachment) (resolved []Attachment) {
 	for i := range list {
 		list[i].Name = originalName(&list[i])
@@ -111,7 +111,9 @@ func resolveNames(list []Attachment) (resolved []Attachment) {
 				continue
 			}
 			if a.Name = conflictName(&a); len(a.Name) > attachment.NameBytesMax {
-				continue // the version that had this attachment is kept as a revision
+				// The new name is too long, so drop the attachment. The version that had it is kept
+				// as a revision.
+				continue
 			}
 		}
 		resolved = append(resolved, a)

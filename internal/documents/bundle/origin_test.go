@@ -24,14 +24,16 @@ const (
 	modelContent = "content"
 )
 
-// userWrite is a put or a delete by a user. Its index in originModel.writes is its body.
+// userWrite is a put or a delete by a user. The body of a put holds its index in
+// originModel.writes, which identifies it.
 type userWrite struct {
 	at        time.Time
 	deleted   bool
 	ancestors map[int]bool // the user writes that its replica had seen
 }
 
-// history is the set of writes that a replica has seen, or that a message carries. Both maps are
+// history is the set of writes that a replica has seen, or that a message carries. writes holds the
+// user writes, and expired the user writes whose version an expiration has deleted. Both maps are
 // keyed by the index in originModel.writes.
 type history struct {
 	writes  map[int]bool
@@ -137,6 +139,8 @@ func (m *originModel) must(err error) {
 	}
 }
 
+// step makes a random replica put or delete the document, make a derived write, send its changes,
+// or receive one of the last six messages. It then checks that replica.
 func (m *originModel) step() {
 	r := m.replicas[m.rng.IntN(len(m.replicas))]
 	r.now = r.now.Add(time.Duration(m.rng.IntN(30_000)-5_000) * time.Millisecond) // the clock may go back
@@ -245,6 +249,7 @@ func (m *originModel) check(r *modelReplica) {
 	}
 }
 
+// dedupeDeletes reduces the leading deletes (-1) of a result of originModel.bodies to one.
 func dedupeDeletes(sorted []int) []int {
 	for len(sorted) > 1 && sorted[1] < 0 {
 		sorted = sorted[1:]
@@ -284,6 +289,8 @@ func (m *originModel) exchange() {
 	}
 }
 
+// describe returns the document on r as text, or "" if it does not exist. Unless users delete the
+// document, it also checks that no extension was lost.
 func (m *originModel) describe(r *modelReplica) (text string) {
 	r.view(m.t, func(tx *storage.ReadTx) {
 		d, exists, err := r.store.Get(tx, modelID)

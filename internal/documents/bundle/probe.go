@@ -9,15 +9,18 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Probe asks another replica whether it still has certain counter parts or time series entries.
-//
-// The record that a document's counters were deleted is purged with its tombstone, and a census
-// does not show a returning replica that the document was deleted and created again. A probe
+// Probe asks another replica whether it still has certain counter parts or time series entries. A
+// replica that returns after a disconnection uses it to find deletes that it has missed. A probe
 // contains only settled parts, which the other replica must have had. Any part that it lacks now
 // was therefore deleted.
 //
-// Deleted ranges of time series are kept for a replica however long it is disconnected, but a
-// replica that returns with older files has lost ranges that it had already acknowledged.
+// Counters need a probe because the record that a document's counters were deleted is purged with
+// its tombstone, and a census does not show a returning replica that the document was deleted and
+// created again.
+//
+// Deleted ranges of time series are kept for a replica however long it is disconnected. They still
+// need a probe, because a replica that returns with older files has lost ranges that it had already
+// acknowledged.
 type Probe struct {
 	Counters []counter.PartRef          `json:",omitempty"`
 	Segments []seriesstore.SegmentProbe `json:",omitempty"`

@@ -10,9 +10,10 @@ import (
 // reissueRowsMax limits the rows that Fork holds in memory at once.
 const reissueRowsMax = 1024
 
-// Fork repairs a replica that has reused the etags after end. It starts the epoch next, and
-// reissues the documents, tombstones, counters and time series written since end as writes of that
-// epoch, so that other replicas accept them as new. After an error, the caller must roll back tx.
+// Fork repairs a replica that has reused the etags after end. It ends the current epoch at end and
+// starts next. It then reissues the documents, tombstones, counters and time series written since
+// end as writes of the new epoch, so that other replicas accept them as new. After an error, the
+// caller must roll back tx.
 func (s *Store) Fork(tx *storage.WriteTx, end changevector.Entry, next docstore.Epoch) error {
 	last, err := s.LastEtag(tx)
 	if err != nil {
@@ -77,6 +78,8 @@ func (s *Store) reissue(tx *storage.WriteTx, item *Item, end changevector.Entry)
 	if err != nil {
 		return err
 	}
-	item.Row = replaceRowVector(item.Kind, &r, string(vector)) // Merging the row with itself adds the entry.
+	// Apply a copy of the row with a change vector of the current epoch. The merge leaves the data
+	// unchanged, and adds the entry of that epoch to the stored row.
+	item.Row = replaceRowVector(item.Kind, &r, string(vector))
 	return s.applyExtensionRow(tx, item)
 }

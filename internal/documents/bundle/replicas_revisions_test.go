@@ -32,6 +32,8 @@ func (r *replica) revisions(t rapid.TB, id string) (list []string) {
 	return list
 }
 
+// enableRevisions turns on revisions on all replicas. The collection Purged loses its revisions
+// when a document is deleted, Few keeps two, and all others keep every revision.
 func enableRevisions(replicas []*replica) {
 	for _, r := range replicas {
 		r.store.SetGrouped(true)

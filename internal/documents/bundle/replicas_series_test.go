@@ -80,7 +80,8 @@ func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 		for _, r := range replicas {
 			r.put(rt, documents[0])
 		}
-		var inFlight []encodedItem // rows that were sent
+		// items that were sent; each may be delivered to any replica, any number of times
+		var inFlight []encodedItem
 		drawReplica := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }
 		rt.Repeat(map[string]func(*rapid.T){
 			"put":    func(t *rapid.T) { drawReplica(t).put(t, rapid.SampledFrom(documents).Draw(t, "id")) },
@@ -150,9 +151,9 @@ func foldNames(series map[string][]timeseries.Entry) map[string][]timeseries.Ent
 	return folded
 }
 
-// TestReplicas_SynchronizedWritesMatchMap lets one fully synchronized replica write at a time, except for
-// increments, which all replicas make concurrently. The expected result is then unambiguous, and a
-// single map models it.
+// In TestReplicas_SynchronizedWritesMatchMap, the replicas converge after every action, and only
+// one of them writes in each action, except for increments, which all replicas make concurrently.
+// The expected result is then unambiguous, and a single map models each series.
 func TestReplicas_SynchronizedWritesMatchMap(t *testing.T) {
 	tiertest.Medium(t)
 	const id = "users/1"

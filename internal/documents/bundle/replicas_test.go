@@ -215,7 +215,8 @@ func TestReplicas_AgreeOnCounters(t *testing.T) {
 		for _, r := range replicas {
 			r.put(rt, documents[0])
 		}
-		var inFlight []encodedItem // rows that were sent
+		// items that were sent; each may be delivered to any replica, any number of times
+		var inFlight []encodedItem
 		drawReplica := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }
 		rt.Repeat(map[string]func(*rapid.T){
 			"put":    func(t *rapid.T) { drawReplica(t).put(t, rapid.SampledFrom(documents).Draw(t, "id")) },

@@ -20,9 +20,11 @@ import (
 // Item is one row of the change feed in the form in which it is sent to another replica.
 //
 // It is encoded as its kind, followed by seven fields that are each prefixed with their length as a
-// uvarint; see docs/format/cluster-connections.md. Counter and time series rows are sent in their
-// stored form, in Row. For a segment, ID is the document ID and Collection is the name of the time
-// series.
+// uvarint; see docs/format/cluster-connections.md. The fields are ID, ChangeVector, one field with
+// Ticks, Flags and Origin, then Collection, Data, Attachments and Row.
+//
+// Counter and time series rows are sent in their stored form, in Row. For a segment, ID is the
+// document ID and Collection is the name of the time series.
 type Item struct {
 	Kind         Kind
 	ID           string
@@ -34,8 +36,9 @@ type Item struct {
 	Data         jsondoc.Doc // nil for a tombstone
 	Attachments  []Attachment
 	// Row holds data that depends on the kind. For a document it is the JSON array of its time
-	// series names, because their rows store the names only in lower case. For a removed revision
-	// it is the scope of the removal.
+	// series names, because their rows store the names only in lower case. For a revision it is the
+	// flags field of the stored row, which includes the extension lists. For a removed revision it
+	// is the scope of the removal, and for a receipt its outcome.
 	Row []byte
 
 	external bool // the item comes from outside the group; see Receive
@@ -54,8 +57,8 @@ func (item *Item) DropOrigin() {
 // documents.
 const Replicated = AllKinds &^ (1 << Attachments)
 
-// MakeItem converts a change into the item that other replicas receive. ok is false for changes that
-// are not sent, because each replica produces them itself. The item does not point into pages.
+// MakeItem converts a change into the item that other replicas receive. ok is false for changes
+// that are not sent, because each replica produces them itself. The item does not point into pages.
 func (s *Store) MakeItem(tx storage.Tx, c Change) (item Item, ok bool, err error) {
 	item.Kind = c.Kind
 	switch c.Kind {
@@ -103,8 +106,8 @@ func (s *Store) MakeItem(tx storage.Tx, c Change) (item Item, ok bool, err error
 	return item, true, nil
 }
 
-// segmentSeriesName returns the document ID of a segment, and the name of its time series in the original
-// casing. The row stores that name only in lower case.
+// segmentSeriesName returns the document ID of a segment, and the name of its time series in the
+// original casing. The row stores that name only in lower case.
 func (s *Store) segmentSeriesName(tx storage.Tx, c *Change) (id, name string, err error) {
 	id, name, _ = seriesrow.SplitSeriesKey(c.Row.Field(seriesrow.FieldSeriesKey))
 	r, ok, err := s.series.Record(tx, []byte(id), name)
@@ -266,6 +269,8 @@ func (s *Store) Apply(tx *storage.WriteTx, item *Item, settled changevector.Vect
 	}
 }
 
+// applyDocument applies a document, a tombstone or a conflicting version, together with its
+// attachments.
 func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevector.Vector) error {
 	in := docstore.Incoming{
 		ID: item.ID, ChangeVector: item.ChangeVector, At: docrow.TicksToTime(item.Ticks), Flags: item.Flags,
@@ -320,7 +325,7 @@ func (s *Store) applyWithAttachments(
 			return err
 		}
 		if (plan.AddsConflict || plan.MergesVersions) && item.Data == nil && !item.Origin.Tentative {
-			remote.seen = nil // see liveVersionsVector
+			remote.seen = nil // a conflicting delete removes no attachments; see liveVersionsVector
 		}
 		merged = mergeAttachments(local, remote)
 	}

@@ -62,11 +62,11 @@ func (s *Store) Restore(tx *storage.WriteTx, in RestoredDocument) (missing []Att
 	return missing, err
 }
 
-// restoreToOtherCollection replaces a document that is in another collection. It deletes the old document with
-// its extensions first.
+// restoreToOtherCollection replaces a document that is in another collection. It deletes the old
+// document with its extensions first.
 func (s *Store) restoreToOtherCollection(tx *storage.WriteTx, in RestoredDocument) error {
 	for _, a := range in.Attachments {
-		// the delete below releases the reference taken earlier
+		// The delete below releases the reference that Restore took, so take another one.
 		if _, err := s.blobs.Retain(tx, a.Hash); err != nil {
 			return err
 		}
@@ -120,14 +120,15 @@ func (s *Store) retain(tx *storage.WriteTx, h blob.Hash, contents ContentLookup)
 		return blob.Blob{}, false, nil
 	}
 	b, err := s.blobs.Finish(tx, c.Number, h, c.Length)
-	// the upload was attached earlier, and its last reference has been released since
+	// The upload has already been finished, but its blob is gone: it was attached earlier, and its
+	// last reference has been released since.
 	if _, ended := errors.AsType[*blob.UploadError](err); ended {
 		return blob.Blob{}, false, nil
 	}
 	return b, err == nil, err
 }
 
-// releaseAll releases the references that retainAvailable took.
+// releaseAll releases one reference to the content of each attachment.
 func (s *Store) releaseAll(tx *storage.WriteTx, list []Attachment) error {
 	s.mayHaveGarbage = s.mayHaveGarbage || len(list) > 0
 	for _, a := range list {

@@ -112,9 +112,11 @@ type seriesWrite struct {
 	snapshot *docstore.Extensions // passed to UpdateExtensionsFrom; see Store.extensionSnapshot
 	seriesID seriesstore.SeriesID
 	existed  bool // the series existed before the change
-	exists   bool
-	vector   string
-	err      error
+	// exists reports whether the series exists after the steps so far.
+	exists bool
+	// vector is the change vector of the last step that changed the series.
+	vector string
+	err    error
 }
 
 // startSeries validates the name, loads the document, and starts a change to the series.
@@ -181,6 +183,7 @@ func (w *seriesWrite) increment(entries []timeseries.Entry) {
 	}
 }
 
+// merge writes entries of an incremental series in their stored form, as a copy or a restore does.
 func (w *seriesWrite) merge(entries []timeseries.Entry) {
 	if w.err == nil && len(entries) > 0 {
 		out, err := w.store.series.Restore(w.tx, w.seriesID, entries)
@@ -200,6 +203,8 @@ func (w *seriesWrite) record(out seriesstore.WriteResult, err error, event chang
 	w.store.MarkTouched(w.document.Collection)
 }
 
+// seriesEvent returns the change event for a write to the range r. An unbounded end of r becomes
+// the zero time.
 func seriesEvent(doc *docstore.Document, out seriesstore.WriteResult, event changes.EventType, r SeriesRange) changes.TimeSeries {
 	change := changes.TimeSeries{Type: event, Name: out.Name, DocumentID: doc.ID, Collection: doc.Collection, ChangeVector: out.Vector}
 	if r.From != timeseries.InstantMin {

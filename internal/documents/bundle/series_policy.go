@@ -42,8 +42,9 @@ func (s *Store) ApplySeriesPolicies(
 	if err != nil {
 		return false, err
 	}
-	// The delete of the document removed its series, except for the records of series that had been
-	// deleted earlier. Any other series are hidden.
+	// The document was deleted. That delete removed its series, but left the empty records of
+	// series that had been deleted earlier, so drop those now. Series that still have entries are
+	// hidden, and are left unchanged.
 	if !ok {
 		return false, s.series.DropEmptyRecords(tx, foldID(id))
 	}

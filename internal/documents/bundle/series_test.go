@@ -28,6 +28,8 @@ func must(t rapid.TB, err error) {
 	}
 }
 
+// newStore returns a store with revisions enabled, whose clock advances by one second on each
+// reading.
 func newStore(t rapid.TB) *bundle.Store {
 	now := time.Unix(1_700_000_000, 0)
 	store := bundle.New(bundle.Options{

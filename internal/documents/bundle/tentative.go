@@ -37,8 +37,9 @@ func (s *Store) Remains(tx storage.Tx, key []byte, isSettled docstore.RowFilter)
 	return r, nil
 }
 
-// markCleanup flags an item for another cluster if it completes a tentative delete. This group
-// cannot know whether the delete has lost there, so the receiver decides whether to apply it.
+// markCleanup sets docrow.Cleanup on an item for another cluster if the item completes a tentative
+// delete. This group cannot know whether the delete has lost in the other cluster, so the receiver
+// decides whether to apply the item.
 func (s *Store) markCleanup(tx storage.Tx, c *Change, item *Item) error {
 	if c.Kind != Counters && c.Kind != DeletedRanges && c.Kind != RemovedRevisions {
 		return nil

@@ -16,9 +16,9 @@ import (
 // This file has the operations that logical backups and their restores need.
 
 // PutVerbatim stores a document exactly as a backup has it; see docstore.Store.PutVerbatim.
-// Afterwards the document has the attachments in its list, and no counters or time series that are
-// missing from its lists. isNew promises that nothing is stored under the ID. If the content of an
-// attachment is unavailable, PutVerbatim returns a *blob.MissingError.
+// Afterwards the document has the attachments in its list, and any stored counters or time series
+// that its lists do not name are deleted. isNew promises that nothing is stored under the ID. If
+// the content of an attachment is unavailable, PutVerbatim returns a *blob.MissingError.
 func (s *Store) PutVerbatim(tx *storage.WriteTx, d docstore.Document, contents ContentLookup, isNew bool) error {
 	if isNew && d.Extensions.Attachments == nil { // the common case
 		return s.Store.PutVerbatim(tx, &d)

@@ -81,7 +81,7 @@ type Index struct {
 type Operation struct{ ID int64 }
 
 // CacheInvalidation reports that responses cached by a client may be stale. One event covers all
-// changes that are returned by the same Take.
+// changes up to the next Confirmation, or up to the end of the batch that Take returns.
 type CacheInvalidation struct{}
 
 // Confirmation reports that a client's command has taken effect. The changes queued before it were
@@ -139,8 +139,10 @@ func (Confirmation) subject() subject { return subject{} }
 func (s *subject) invalidatesCache() bool { return s.family != noFamily && s.family != operations }
 
 const (
-	slotBytes         = 16 // one element of a queue
-	stringHeaderBytes = 16 // a string, not counting its bytes
+	slotBytes = 16 // one element of a queue
+	// the size of a string, not counting its bytes; the sizeBytes methods estimate the size of a
+	// struct in these units
+	stringHeaderBytes = 16
 )
 
 func (c Document) sizeBytes() int {

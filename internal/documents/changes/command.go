@@ -7,7 +7,8 @@ import (
 
 // Command starts or ends a watch.
 type Command struct {
-	ID    int64 // returned in the Confirmation
+	ID int64 // returned in the Confirmation
+	// End is true if the command ends the watch, and false if it starts it.
 	End   bool
 	Watch Watch
 }

@@ -61,7 +61,8 @@ func TestParseCommand_RejectsInvalidCommands(t *testing.T) {
 	}
 }
 
-// A duplicate watch does not count toward the limit, and ending a watch frees its slot.
+// A subscription can have 4096 watches. A duplicate watch does not count toward that limit, and
+// ending a watch frees its slot.
 func TestSubscription_LimitsWatches(t *testing.T) {
 	s := changes.NewSubscription()
 	watch := func(n int, end bool) error {

@@ -14,8 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 )
 
-// naiveSubscription models a subscription. It compares every change with every watch, and its queue has no
-// limit.
+// naiveSubscription models a subscription. It compares every change with every watch, and its queue
+// has no limit.
 type naiveSubscription struct {
 	watches     []changes.Watch
 	queued      []changes.Change
@@ -89,7 +89,8 @@ func matches(w changes.Watch, c changes.Change) bool {
 
 var (
 	nameGen = rapid.SampledFrom([]string{"a", "A", "ab", "aB", "abc", "b", "B/1", "b/", "Ä", "ä", "ää", "7", "8"})
-	// kindsByFamily lists the watch kinds of each family of changes.
+	// kindsByFamily lists the watch kinds of each family of changes: documents, counters, time
+	// series, indexes and operations. drawChange numbers the families in the same order.
 	kindsByFamily = [][]changes.WatchKind{
 		{
 			changes.AllDocuments, changes.SingleDocument, changes.DocumentsWithPrefix, changes.DocumentsWithPrefix,
@@ -238,7 +239,7 @@ func TestSubscription_OverflowIsReportedAndFinal(t *testing.T) {
 	must(t, s.Do(changes.Command{ID: 1, Watch: changes.Watch{Kind: changes.AllDocuments}}))
 	must(t, other.Do(changes.Command{ID: 1, Watch: changes.Watch{Kind: changes.SingleDocument, Name: "last"}}))
 	list := []changes.Change{changes.Document{Type: changes.Put, ID: strings.Repeat("x", 1000)}}
-	for range 8 << 10 { // 8 MiB of IDs, plus overhead
+	for range 8 << 10 { // with the overhead of each change, this exceeds the queue's limit of 8 MiB
 		hub.Publish(list)
 	}
 	hub.Publish([]changes.Change{changes.Document{Type: changes.Put, ID: "last"}})

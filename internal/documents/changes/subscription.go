@@ -40,7 +40,9 @@ func (s *Subscription) Do(c Command) error {
 		return &TooManyWatchesError{Max: watchesMax}
 	}
 	s.pushLocked(Confirmation{CommandID: c.ID})
-	s.invalidationQueued = false // a client that starts watching with this command needs a new invalidation
+	// This command may be the one that starts the CachedResponses watch, so later changes need an
+	// invalidation after the Confirmation.
+	s.invalidationQueued = false
 	if c.Watch.Kind == SingleOperation && !c.End {
 		// a name that is not a number matches no operation
 		if id, err := strconv.ParseInt(c.Watch.Name, 10, 64); err == nil {
@@ -66,6 +68,8 @@ func (s *Subscription) deliver(list []Change, subjects []subject) {
 	}
 }
 
+// pushLocked queues c. If the queue would exceed queueBytesMax, it drops all queued changes and
+// marks the subscription as overflowed instead.
 func (s *Subscription) pushLocked(c Change) {
 	if s.overflowed {
 		return

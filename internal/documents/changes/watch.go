@@ -39,7 +39,8 @@ const (
 
 // watchSet is the set of watches of one subscription, with names in lower case.
 type watchSet struct {
-	set           map[Watch]struct{}
+	set map[Watch]struct{}
+	// counts holds the number of watches of each kind.
 	counts        [watchKindCount]int
 	prefixLengths []prefixLength // shortest first
 }
@@ -81,6 +82,7 @@ func (ws *watchSet) remove(w Watch) {
 	}
 }
 
+// countPrefix adds delta to the number of watched prefixes that are the given number of bytes long.
 func (ws *watchSet) countPrefix(bytes, delta int) {
 	i, ok := slices.BinarySearchFunc(ws.prefixLengths, bytes, func(l prefixLength, n int) int { return l.bytes - n })
 	if !ok {

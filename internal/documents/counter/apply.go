@@ -52,10 +52,11 @@ func (s *Store) decodeEntries(r *table.Row) (list []entry, err error) {
 
 // groupMerge merges counters into one existing group, or into a document's first group.
 type groupMerge struct {
-	store    *Store
-	tx       *storage.WriteTx
-	stamp    Stamp
-	write    groupWrite
+	store *Store
+	tx    *storage.WriteTx
+	stamp Stamp
+	write groupWrite
+	// old holds the counters of the group before the merge.
 	old      []entry
 	outcomes []Outcome
 }
@@ -95,8 +96,9 @@ func (m *groupMerge) merge(list []entry, vector []byte) (written bool, err error
 		return false, err
 	}
 	merged, changed := m.mergeEntries(list)
-	// A row from outside the database group has a new vector each time it arrives. Writing it only
-	// for that vector would make the row bounce back and forth.
+	// A row from another database group has a new change vector each time it arrives. Writing the
+	// counter group only to store that vector would make the row bounce back and forth between the
+	// two databases.
 	if !changed && (bytes.Equal(w.version.vector, w.old.vector) || changevector.IsReceived(vector)) {
 		return false, nil
 	}
@@ -135,6 +137,8 @@ func (m *groupMerge) mergeEntries(list []entry) (merged []entry, changed bool) {
 	return append(merged, old...), changed
 }
 
+// addOutcome records the change of one counter, unless the counter is deleted both before and after
+// it.
 func (m *groupMerge) addOutcome(before, after entry) {
 	total, _ := after.parts.Total()
 	out := Outcome{
@@ -173,9 +177,9 @@ func (m *groupMerge) put(first, entries []byte) error {
 	return w.putGroup(m.store, m.tx, first, w.version, entries)
 }
 
-// mergeCounters merges two versions of a counter. If one version includes the other, its casing of
-// the name wins, because the counter may have been recreated. Otherwise the name that sorts first
-// wins, so that all replicas agree.
+// mergeCounters merges two versions of a counter, and returns its name and parts. If only one
+// version includes the other, the casing of its name wins, because the counter may have been
+// recreated. Otherwise the name that sorts first wins, so that all replicas agree.
 func mergeCounters(nameA string, a Parts, nameB string, b Parts) (string, Parts) {
 	merged := a.Merge(b)
 	aIncludesB, bIncludesA := slices.Equal(merged, a), slices.Equal(merged, b)

@@ -11,7 +11,7 @@ import (
 )
 
 // Check verifies all groups and yields an error for each inconsistency. lastEtag is the last etag
-// assigned in the database. The caller must check that the documents exist.
+// assigned in the database. It does not check that the documents exist.
 func (s *Store) Check(tx storage.Tx, lastEtag int64) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		for err := range s.groups.Check(tx) {
@@ -19,7 +19,7 @@ func (s *Store) Check(tx storage.Tx, lastEtag int64) iter.Seq[error] {
 				return
 			}
 		}
-		var document, last []byte // the document and the name of the previous counter
+		var document, last []byte // the document and the lower-case name of the previous counter
 		for row, err := range s.groups.Ascend(tx, "", nil) {
 			if err != nil {
 				return // the table's Check has reported the error

@@ -41,7 +41,8 @@ func TestStore_MatchesMap(t *testing.T) {
 				if out.Existed != existed || !out.Exists || out.Total != model[d][n] || out.Etag != r.etag {
 					t.Fatalf("document %q, counter %q: outcome %+v does not match the model", d, n, out)
 				}
-				// readers of the change feed find the change by the etag of its group
+				// Readers of the change feed find a change by the etag of its group, so the stored
+				// group must have the etag of this write.
 				r.MustView(t, func(tx storage.Tx) {
 					if c, _, err := r.store.Get(tx, []byte(d), n); err != nil || c.Etag != r.etag || c.ChangeVector != out.ChangeVector {
 						t.Fatalf("Get(%q, %q) = %+v, %v, want the etag and change vector of %+v", d, n, c, err, out)
@@ -81,6 +82,8 @@ func TestStore_MatchesMap(t *testing.T) {
 	})
 }
 
+// wantCounters checks that the store is consistent, and that All yields exactly the model's
+// counters, sorted by lower-case name.
 func wantCounters(t *rapid.T, r *replica, model map[string]map[string]int64) {
 	t.Helper()
 	r.MustView(t, func(tx storage.Tx) {
@@ -188,6 +191,8 @@ func TestMerge_AgreesOnTheName(t *testing.T) {
 	b.close(t)
 }
 
+// FuzzDecodeGroup checks that decoding a group never panics, and that a group which has been
+// decoded and encoded once encodes to the same bytes again.
 func FuzzDecodeGroup(f *testing.F) {
 	f.Add([]byte("\x01\x03A-x\x0a\x05likes\x00\x01\x00\x02\x00"))
 	f.Add([]byte("\x01\x03A-x\x0b\x05likes\x00\x01\x00\x02\x01\x02"))

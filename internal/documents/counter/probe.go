@@ -16,9 +16,9 @@ type PartRef struct {
 	Part     countrow.Part
 }
 
-// SettledParts returns the live parts whose additions are all included in settled. It reads up to
-// groupsMax groups, starting at the key from, and returns the key to continue at, or nil at the
-// end.
+// SettledParts returns the live parts whose additions are all included in settled, the change
+// vector of the writes that every replica has. It reads up to groupsMax groups, starting at the
+// group key from, and returns the key to continue at, or nil after the last group.
 func (s *Store) SettledParts(
 	tx storage.Tx, from []byte, groupsMax int, settled changevector.Vector,
 ) (refs []PartRef, next []byte, err error) {
@@ -38,7 +38,8 @@ func (s *Store) SettledParts(
 		if err != nil {
 			return nil, nil, err
 		}
-		// The group's vector also covers parts that were imported or received from other databases.
+		// If the group's vector is settled, so is every part in it. That test is the only one that
+		// can succeed for parts that were imported or received from other databases.
 		order := changevector.Compare(vector.Local(), settled)
 		allSettled := order == changevector.Before || order == changevector.Equal
 		id := bytes.Clone(bytes.TrimSuffix(document, []byte{0}))
@@ -53,13 +54,16 @@ func (s *Store) SettledParts(
 	return refs, nil, nil
 }
 
+// isSettled reports whether settled includes the last addition of p, and therefore all its
+// additions.
 func isSettled(p countrow.Part, settled changevector.Vector) bool {
 	return slices.ContainsFunc(settled, func(e changevector.Entry) bool {
 		return p.Last <= e.Etag && p.Copy == e.Tag+"-"+e.DatabaseID
 	})
 }
 
-// HasPart reports whether any version of the part is stored, even a deleted one.
+// HasPart reports whether the counter in ref has a part of the same replica as ref.Part, even an
+// older, newer or deleted one.
 func (s *Store) HasPart(tx storage.Tx, ref PartRef) (bool, error) {
 	var w groupWrite
 	err := w.load(s, tx, ref.Document, ref.Name)

@@ -104,7 +104,7 @@ func (s *Store) Documents(tx storage.Tx) iter.Seq2[string, error] {
 func (s *Store) Groups(tx storage.Tx) int64 { return int64(s.groups.Count(tx)) }
 
 // findGroup returns the group that covers a lower-case name: the document's last group whose first
-// name is not greater than it.
+// name is not greater than name. document is the lower-case ID followed by a zero byte.
 func (s *Store) findGroup(tx storage.Tx, document, name []byte) (table.Row, bool, error) {
 	var buf [256]byte // longer keys are allocated on the heap
 	for row, err := range s.groups.Descend(tx, "", append(append(buf[:0], document...), name...)) {

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// replica is one replica of a database.
+// replica is one replica of a database, reduced to a storage environment with a counter store.
 type replica struct {
 	*storagetest.Env
 	id    string

@@ -23,7 +23,8 @@ type Store struct {
 	scratch   groupWrite // reused by the single writer
 }
 
-// New returns the counter store of the replica with the given ID; see Part.Copy.
+// New returns the counter store of the replica with the given ID. The ID has the form of
+// countrow.Part.Copy: the node tag, a hyphen and the database ID.
 func New(replicaID string) *Store {
 	invariant.Assert(replicaID != "", "a counter store needs a replica ID")
 	return &Store{replicaID: replicaID, writerID: func() string { return replicaID }, groups: newGroupsTable()}
@@ -131,8 +132,8 @@ func truncate(name string) string {
 	return string(bytes.ToValidUTF8([]byte(name[:min(len(name), shownBytes)]), nil)) + "…"
 }
 
-// groupWrite holds the state of one change. It copies everything that it reads from pages, because the
-// first write to the transaction invalidates them.
+// groupWrite holds one counter and its group while they are read or changed. It copies everything
+// that it reads from pages, because the first write to the transaction invalidates them.
 type groupWrite struct {
 	document  []byte  // the lower-case ID, followed by a zero byte
 	key       []byte  // the lower-case counter name
@@ -214,6 +215,8 @@ func (w *groupWrite) isChangedBy(op Op) bool {
 	return true
 }
 
+// stamp gives the group its new version: the next etag, and the old change vector merged with the
+// vector of this write.
 func (w *groupWrite) stamp(stamp Stamp) error {
 	etag, vector, err := stamp()
 	if err != nil {

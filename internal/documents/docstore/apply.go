@@ -34,8 +34,8 @@ type Incoming struct {
 	// InConflict is true if the version is in conflict on the sender. A concurrent local version
 	// then causes a conflict here too.
 	InConflict bool
-	// External is true if the version comes from outside the group. This replica's entry in its
-	// change vector is then new.
+	// External is true if the version comes from outside the group. The caller has then added a new
+	// entry of this replica to ChangeVector.
 	External bool
 	Sender   Sender // set if External is true
 }
@@ -73,7 +73,9 @@ func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vec
 	case decision.addsConflict:
 		return w.applyAsConflict(in)
 	case decision.result == ApplyStored:
-		if decision.vector != nil { // other replicas may have only one of two versions that were received separately
+		// Store the merged vector. If the versions were received separately, other replicas may
+		// have only one of them, and isMerged records that they may not reproduce this merge.
+		if decision.vector != nil {
 			vector, w.isMerged = decision.vector, !in.External
 		}
 		w.vector = vector.AppendText(w.vector[:0])
@@ -85,7 +87,7 @@ func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vec
 		w.merge(in, &decision)
 	}
 	if w.conflicted && !w.store.conflictPolicy.Load().Disabled {
-		w.restore.HasRevisions = true // the conflicting versions become revisions, which may exceed the limit
+		w.restore.HasRevisions = true // makes finishApply enforce retention on the saved versions
 	}
 	if decision.remoteWins {
 		w.applyRemote(in)
@@ -148,7 +150,7 @@ func (s *Store) readIncoming(tx *storage.WriteTx, in *Incoming) (*write, changev
 	return w, vector
 }
 
-// applyDecision holds the decision about an incoming version.
+// applyDecision is the result of decide. The zero value means that the version is skipped.
 type applyDecision struct {
 	result       ApplyResult
 	remoteWins   bool // the incoming version is stored; otherwise the local one is kept
@@ -294,8 +296,8 @@ func (s *Store) setConflictAttachments(tx *storage.WriteTx, id string, attachmen
 	return s.conflicts.Put(tx, fields)
 }
 
-// merge sets the change vector, time and origin of the winner, and saves the loser as a revision.
-// It also saves a winner that has beaten a delete but lost attachments to it.
+// merge sets the winner's change vector, time and origin, and saves the loser as a revision. A
+// winner over a delete is saved too if the delete has removed some of the winner's attachments.
 func (w *write) merge(in Incoming, decision *applyDecision) {
 	w.isMerged = true
 	w.vector = decision.vector.AppendText(w.vector[:0])

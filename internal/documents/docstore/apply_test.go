@@ -19,11 +19,13 @@ import (
 // replica is one replica of a database, with its own clock.
 type replica struct {
 	*docstore.Store
-	env        *storage.Env
-	id         string
-	now        time.Time
-	positions  []int64             // the etag up to which it has each other replica's changes, by replica index
-	advertised changevector.Vector // its known vector as other replicas last saw it
+	env *storage.Env
+	id  string
+	now time.Time
+	// for each other replica, by index, the etag up to which this replica has received its changes
+	positions []int64
+	// this replica's known vector after its last batch, which senders use to omit rows
+	advertised changevector.Vector
 	// each other replica's known vector when it sent its last batch, by replica index
 	peerKnown []changevector.Vector
 }
@@ -95,6 +97,9 @@ func (r *replica) readBatch(t *testing.T, receiver *replica, after int64, limit 
 	return b
 }
 
+// apply stores a batch from the replica with the index sender, and advances the known and settled
+// vectors. A write is settled when this replica and, by their last complete batches, all others
+// know it.
 func (r *replica) apply(t *testing.T, sender int, b batch) {
 	t.Helper()
 	err := r.env.Update(func(tx *storage.WriteTx) error {
@@ -138,6 +143,8 @@ type link struct {
 	inFlight []batch
 }
 
+// dump returns the replica's documents as text, for comparison with other replicas. It also checks
+// the store's consistency.
 func (r *replica) dump(t *testing.T) (text string) {
 	t.Helper()
 	err := r.env.View(func(tx *storage.ReadTx) error {
@@ -167,7 +174,8 @@ func parseVector(t *testing.T, text string) changevector.Vector {
 	return v
 }
 
-// wantStillDeleted fails if a document exists in a version that a delete had seen.
+// wantStillDeleted fails if a document exists in a version that a delete had seen. deleteVectors
+// holds the change vectors of all deletes, by document ID.
 func wantStillDeleted(t *testing.T, r *replica, deleted map[string][]changevector.Vector) {
 	t.Helper()
 	err := r.env.View(func(tx *storage.ReadTx) error {
@@ -232,7 +240,10 @@ func TestApply_ReplicasConverge(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					_ = r.env.Update(func(tx *storage.WriteTx) error { // a put into another collection is rejected
+					// About one put in eight is into the collection C1 instead of C0. The error is
+					// ignored, because a put that would move a document to another collection is
+					// rejected.
+					_ = r.env.Update(func(tx *storage.WriteTx) error {
 						_, err := r.Put(tx, docstore.Put{ID: id, Data: doc})
 						return err
 					})

@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A replica deletes the documents that are missing from these lists, so the lists must include
-// documents in conflict at every page size.
+// In a census, a replica deletes its documents that are missing from another replica's result of
+// IDs. That result must therefore include documents in conflict, at every page size.
 func TestIDs_ListsDocumentsInConflict(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
@@ -52,8 +52,9 @@ func TestIDs_ListsDocumentsInConflict(t *testing.T) {
 	})
 }
 
-// Each replica's index writes its own output, so another replica may lack it or have a concurrent
-// version. The index would not write a deleted output again until its group changes.
+// Each replica's index writes its own output, so another replica may lack an output document or
+// have a concurrent version of it. A census must not delete such a document, because the index
+// would not write it again until its reduce group changes.
 func TestFindOutdated_SkipsIndexOutput(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()

@@ -12,8 +12,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// The changes reported since an etag match a comparison of the states before and after, except that
-// a document that was deleted and recreated counts as changed.
+// After random writes, PrefixChanged and CollectionChanged report true exactly if one of the writes
+// since the etag was to the prefix or collection. A document's collection is the first letter of
+// its ID. Matches accepts a document's earlier state unless the document was written since; a
+// document that was missing and is missing again still matches.
 func TestChanged_MatchesComparison(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFixture(t)

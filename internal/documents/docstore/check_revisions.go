@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// checkRevisions checks the revision rows, and compares them with the three auxiliary trees.
+// checkRevisions checks the revision rows, and compares them with the trees of revision counts per
+// document, of counts and sizes per collection, and of delete revisions.
 func (c *checker) checkRevisions() {
 	perDocument, perCollection, deletes := map[string][]int64{}, map[string][]int64{}, map[string]string{}
 	for row, err := range c.store.revisions.Ascend(c.tx, "", nil) {
@@ -29,7 +30,6 @@ func (c *checker) checkRevisions() {
 	c.compareTree(deleteRevisionsTree, deletes)
 }
 
-// checkRevision checks one revision row.
 func (c *checker) checkRevision(row *table.Row) error {
 	if reason := docrow.LengthProblem(row); reason != "" {
 		return corruptRow(revisionsTable, row, reason)

@@ -28,7 +28,8 @@ func newRowTable(name string, kind uint8, fields int) *table.Table {
 }
 
 // userRowFields returns the fields of users/1 as a fixture's first write stores them, so that tests
-// can corrupt them.
+// can corrupt them. Tests refer to the fields by their documented numbers: 0 key, 1 ID, 2 etag, 3
+// change vector, 4 time, 5 flags, 6 collection key, 7 collection, 8 body.
 func userRowFields(t testing.TB, f *fixture) [][]byte {
 	t.Helper()
 	return [][]byte{
@@ -39,7 +40,9 @@ func userRowFields(t testing.TB, f *fixture) [][]byte {
 }
 
 // The stored rows match the format documentation: a table defined from it finds the expected value
-// in every field.
+// in every field. A collection record consists of its version, four 8-byte numbers (documents,
+// tombstones, document bytes, tombstone bytes) and the name. The state record consists of its
+// version, the last etag and the change vector.
 func TestFormat_MatchesDocumentation(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
@@ -153,6 +156,7 @@ func TestCheck_DetectsCorruption(t *testing.T) {
 	})
 }
 
+// treePut returns a function that stores value under key in the named tree.
 func treePut(name, key, value string) func(tx *storage.WriteTx) error {
 	return func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteTree(name)

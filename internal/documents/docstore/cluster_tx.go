@@ -48,8 +48,8 @@ func ClusterTxsUpTo(id string, index int64) changevector.Vector {
 // lastOrderEtag returns the highest etag that OrderTag can have in the transaction at index.
 func lastOrderEtag(index int64) int64 { return (index+1)*ClusterTxWritesMax - 1 }
 
-// appendClusterTxVector appends the change vector of a write in clusterTx that replaces previous,
-// which may be empty.
+// appendClusterTxVector appends the change vector of a write in clusterTx. previous is the vector
+// of the version that the write replaces, and may be empty.
 func appendClusterTxVector(dst, previous []byte, clusterTx ClusterTx) ([]byte, error) {
 	v, err := changevector.Parse(string(previous))
 	if err != nil {

@@ -67,8 +67,8 @@ func (w *write) compress(body []byte, useDictionary bool) storedBody {
 	return stored
 }
 
-// reuseOrCompress returns the stored form of body for a second row. It reuses stored if that was
-// compressed with the same settings.
+// reuseOrCompress returns the stored form of body for a second row, such as a revision. stored is
+// its form in the first row, and is reused if it was made with the same useDictionary.
 func (w *write) reuseOrCompress(stored storedBody, body []byte, useDictionary bool) storedBody {
 	if w.err != nil || stored.bytes == nil || stored.useDictionary != (useDictionary && w.store.compression != nil) {
 		return w.compress(body, useDictionary)

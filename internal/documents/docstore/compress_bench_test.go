@@ -18,7 +18,8 @@ func newArticle(b *testing.B, random *rand.Rand, textBytes int) jsondoc.Doc {
 	b.Helper()
 	var text strings.Builder
 	for text.Len() < textBytes {
-		n := int(1 / (random.Float64() + 1e-4)) // Zipf's law, up to 10,000 words
+		// n is a word's rank by Zipf's law, up to 10,000; the next loop spells it in base 21
+		n := int(1 / (random.Float64() + 1e-4))
 		for n = n*7919 + 1; n > 0; n /= 21 {
 			text.WriteByte("etaoinshrdlcumwfgypbv"[n%21])
 		}

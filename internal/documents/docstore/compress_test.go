@@ -180,7 +180,8 @@ func (o *orderStore) write(n int) {
 	}
 }
 
-// ratio returns the compression ratio of the next 200 orders.
+// measureRatio writes 200 more orders, and returns the factor by which compression shrank their
+// rows.
 func (o *orderStore) ratio() float64 {
 	o.t.Helper()
 	storedBefore, savedBefore := o.sizes("Orders")
@@ -250,7 +251,7 @@ func TestCompression_RetrainsWhenDataDrifts(t *testing.T) {
 	})
 	clear(o.texts)
 	o.Era = 2
-	o.train() // the training writes still use the second dictionary
+	o.train() // the orders that train writes use the second dictionary, which therefore stays
 	if ids := o.dictionaries(); !slices.Equal(ids, []uint64{2, 3}) {
 		t.Errorf("dictionaries = %d after deleting all documents that use the first, want [2 3]", ids)
 	}

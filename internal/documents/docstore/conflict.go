@@ -95,8 +95,8 @@ func (w *write) addConflict(v Version, rel versionRelation) (bool, error) {
 // versionRelation describes how a new version relates to the local ones.
 type versionRelation struct {
 	conflicts     bool
-	superseded    [][]byte // the etags of the versions that it replaces
-	flags         Flags    // the flags that it inherits from the replaced versions
+	superseded    [][]byte // the etags of the stored versions that the new one replaces
+	flags         Flags    // the flags that the new version inherits from the replaced ones
 	inheritsLists bool     // a replaced version carried the document's extension lists
 }
 
@@ -278,7 +278,7 @@ func (w *write) resolveConflict() {
 		}
 		w.dropVersion(etagKey(nil, found.Etag))
 		if key := collectionKey(found.Collection); !bytes.Equal(key, w.finalCollectionKey()) {
-			// only now is it certain that the document does not return to that collection
+			// Until the resolution, the document could still have returned to that collection.
 			w.recordDeparture(key, w.documentEtag)
 		}
 	}
@@ -304,7 +304,8 @@ func (w *write) versionExtensions(v *Version) Extensions {
 	return w.extensions
 }
 
-// saveVersion saves a version as a revision, unless it already was one before the conflict.
+// saveVersion saves a conflicting version as a revision, unless that revision exists or was
+// removed.
 func (w *write) saveVersion(v *Version) {
 	if w.isSavedOrRemoved([]byte(v.ChangeVector), timeToTicks(v.LastModified)) {
 		return

@@ -21,7 +21,7 @@ type Schedule uint8
 // The schedules.
 const (
 	Expiration Schedule = iota // @expires: the document is deleted
-	Refresh                    // @refresh: the property is removed, which changes the document once
+	Refresh                    // @refresh: the document is written again, without the property
 )
 
 // schedules has the metadata property of each schedule, and the tree that indexes documents by that

@@ -77,7 +77,6 @@ func (s *Store) decodeDocument(tx storage.Tx, row *table.Row, knownID string) (D
 	}, nil
 }
 
-// decodeTombstone decodes a tombstone row.
 func (s *Store) decodeTombstone(row *table.Row) (Tombstone, error) {
 	if err := checkLengths(tombstonesTable, row); err != nil {
 		return Tombstone{}, err

@@ -31,7 +31,7 @@ func TestPut_ExtendsVectorsOfAnotherDatabaseID(t *testing.T) {
 	if got, want := f.mustPut("users/1", userJSON).ChangeVector, localVector("1")+", B:3-"+otherID; got != want {
 		t.Errorf("put: got %q, want %q", got, want)
 	}
-	// the entries are in a different order
+	// The expected vector lists the same entries in a different order, and must still match.
 	if _, err := f.put("users/1", userJSON, docstore.At("B:3-"+otherID+", "+localVector("1"))); err != nil {
 		t.Error(err)
 	}
@@ -72,7 +72,8 @@ func TestStore_ListsNothingAfterTheLastEtag(t *testing.T) {
 	})
 }
 
-// There are more collections than the name cache holds.
+// Collections returns the right names even if there are more collections than the name cache holds
+// (namesMax, 1024).
 func TestCollections_ExceedNameCache(t *testing.T) {
 	const n = 1100
 	f := newFixture(t)

@@ -87,7 +87,7 @@ func (s *Store) NextEtag(tx storage.Tx) (int64, error) {
 	return st.etag + 1, err
 }
 
-// stateForWrite returns the state with the last etag raised to the beginning of the epoch.
+// stateForWrite reads the state, and raises its last etag to the After of the next write's epoch.
 func (s *Store) stateForWrite(tx storage.Tx) (state, error) {
 	st, err := readState(tx)
 	st.etag = max(st.etag, s.epochs.forWrite().After)
@@ -164,7 +164,7 @@ func (s *Store) Reissue(tx *storage.WriteTx, id string, end changevector.Entry) 
 	w.at = ticksToTime(int64(binary.BigEndian.Uint64(w.oldTicks[:])))
 	w.origin = w.oldOrigin
 	if origin, _ := changevector.Parse(w.origin.Vector); changevector.Compare(truncateVector(origin, end), origin) != changevector.Equal {
-		w.origin.Vector = string(w.vector) // the user's write is reissued with it
+		w.origin.Vector = string(w.vector) // the origin is among the truncated writes, so it is reissued too
 	}
 	w.keepLocal(Incoming{MergedAttachments: w.extensions.Attachments}, false)
 	return w.finishApply(w.wasDeleted)

@@ -20,9 +20,9 @@ func (s *Store) UpdateExtensions(tx *storage.WriteTx, id string, change func(*Ex
 	return s.UpdateExtensionsFrom(tx, id, nil, change)
 }
 
-// UpdateExtensionsFrom is like UpdateExtensions for a caller that has already changed counters or
-// time series. before holds their snapshots from before that change, for use if the current version
-// must be saved as a revision (see NeedsRevision). It is nil if no such revision is needed.
+// UpdateExtensionsFrom is like UpdateExtensions, for a caller that has already changed counters or
+// time series. previousSnapshot holds their earlier state, for the revision of the version that is
+// replaced (see NeedsRevision). It is nil if no such revision is needed.
 func (s *Store) UpdateExtensionsFrom(tx *storage.WriteTx, id string, before *Extensions, change func(*Extensions)) (Document, error) {
 	if s.verbatim {
 		return s.RewriteExtensions(tx, id, change)

@@ -97,8 +97,8 @@ func hasWrites(known, v changevector.Vector) bool {
 	return order == changevector.Before || order == changevector.Equal
 }
 
-// mergeStates merges the change vectors of two versions of a document. Of the entries with
-// changevector.HolderTag, it keeps only the ones whose fingerprint matches the result.
+// mergeStates merges the change vectors of two versions of a document. An entry with
+// changevector.HolderTag is kept only if its etag is the fingerprint of the merged version.
 func mergeStates(a, b changevector.Vector) changevector.Vector {
 	merged := changevector.Merge(a, b)
 	if !merged.HasExternalTag() {

@@ -80,15 +80,14 @@ func (a HiLoAllocator) Next(tx *storage.WriteTx, r HiLoRequest) (HiLoRange, erro
 	return HiLoRange{Low: used + 1, High: used + size, Size: size, At: now}, nil
 }
 
-// Return takes back the unused end of a client's last range: last is the highest number used, and
-// end is the range's High. It changes nothing unless the range is provably the last one that this
-// replica issued.
+// Return takes back the unused end of a client's last range: lastUsed is the highest number used,
+// and rangeHigh is the range's High. It changes nothing unless the range is provably the last one
+// that this replica issued.
 //
 // The two numbers do not identify the node that issued the range, and other nodes may have issued
 // the same numbers. So a replicated database never takes a range back. In an unreplicated database,
-// last must be inside the recorded range. Each range starts above the highest used number of all
-// earlier ranges, so a request that is repeated or arrives late cannot match a newer range with the
-// same end.
+// lastUsed must be inside the recorded range. Each range starts above the highest used number of
+// all earlier ranges, so a repeated or late request cannot match a newer range with the same High.
 func (a HiLoAllocator) Return(tx *storage.WriteTx, tag string, last, end int64) error {
 	h, err := a.load(tx, tag)
 	if err != nil || !h.exists {
@@ -221,7 +220,7 @@ type hiLoDocument struct {
 	data   jsondoc.Doc // points into a page
 }
 
-// load reads the HiLo document of tag. If the document does not exist, max is 0.
+// load reads the HiLo document of tag. If the document does not exist, maxIssued is 0.
 func (a HiLoAllocator) load(tx storage.Tx, tag string) (hiLoDocument, error) {
 	h := hiLoDocument{id: hiLoPrefix + tag}
 	if tag == "" {

@@ -22,6 +22,7 @@ func (f *fixture) nextHiLo(r docstore.HiLoRequest) (got docstore.HiLoRange, err 
 	return got, err
 }
 
+// wantRange requests a range, checks that it runs from low to high, and returns it.
 func (f *fixture) wantRange(r docstore.HiLoRequest, low, high int64) docstore.HiLoRange {
 	f.t.Helper()
 	got, err := f.nextHiLo(r)
@@ -90,7 +91,7 @@ func TestNextHiLo_RejectsInvalidDocumentsAndTags(t *testing.T) {
 	wantHiLoError(`{"Max":1.5}`)
 	wantHiLoError(`{"Max":9223372036854775807}`)
 	wantHiLoError(`{"Max":9223372036854775776}`)
-	f.mustPut("Raven/Hilo/users", `{"Max":9223372036854775775}`) // the last possible range
+	f.mustPut("Raven/Hilo/users", `{"Max":9223372036854775775}`) // MaxInt64-32, which leaves exactly one range
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, math.MaxInt64-31, math.MaxInt64)
 	for _, tag := range []string{"", "a\\b", strings.Repeat("t", 600)} {
 		if _, err := f.nextHiLo(docstore.HiLoRequest{Tag: tag}); !errors.As(err, new(*docstore.InvalidIDError)) {
@@ -126,7 +127,7 @@ func TestReturnHiLo_AcceptsOnlyLastIssuedRange(t *testing.T) {
 	checkReturn(34, 32, "64")
 	checkReturn(20, 32, "64")
 	checkReturn(64, 64, "64") // no unused numbers
-	checkReturn(99, 64, "64") // last is outside the range
+	checkReturn(99, 64, "64") // lastUsed is outside the range
 	checkReturn(-1, 64, "64")
 	checkReturn(34, 64, "34")
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 35, 66)
@@ -141,7 +142,7 @@ func TestReturnHiLo_IgnoresRepeatedRequest(t *testing.T) {
 	defer f.checkAndClose()
 	f.wantRange(docstore.HiLoRequest{Tag: "users", LastSize: 64, LastRangeAt: f.now.Add(-time.Minute)}, 1, 64)
 	f.returnHiLo("users", 32, 64)
-	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 33, 64) // Another client gets the same end.
+	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 33, 64) // Another client gets a range with the same High.
 	f.returnHiLo("users", 32, 64)
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 65, 96)
 }
@@ -176,7 +177,7 @@ func TestHiLo_ReplicaNeverRepeatsItsNumbers(t *testing.T) {
 			f.returnHiLo("users", 1, 32) // The client may have got these numbers from another node.
 			f.wantRange(docstore.HiLoRequest{Tag: "users"}, 33, 64)
 
-			// A node of an earlier build accepts a returned range.
+			// Simulate a node of an earlier build that accepts a returned range, and so lowers Max.
 			f.mustPut("Raven/Hilo/users", `{"Max":33,"@metadata":{"@collection":"@hilo"}}`)
 			f.wantRange(docstore.HiLoRequest{Tag: "USERS"}, 65, 96)
 		})

@@ -6,9 +6,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// DeleteOutput deletes a document that an index has written, and reports whether it did. A document
-// that a user has written under the same ID is kept, unless it is in collection, which the index
-// owns. The index of each replica deletes its own output, so that tombstone is not replicated.
+// DeleteOutput deletes a document that an index has written, and reports whether it did. The index
+// of each replica deletes its own output, so that tombstone is not replicated. A document that a
+// user has written is deleted only if it is in collection, the index's output collection.
 func (s *Store) DeleteOutput(tx *storage.WriteTx, id, collection string) (Tombstone, bool, error) {
 	w := s.startDelete(tx, id, Any())
 	switch {

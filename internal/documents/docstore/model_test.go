@@ -45,8 +45,8 @@ var (
 	collectionGen = rapid.SampledFrom([]string{"Users", "users", "Orders", "", "@empty"})
 )
 
-// nextVector returns the change vector of a write at the current etag. In the model, no other
-// replica writes.
+// currentVector returns the change vector of the write with the model's last etag. In the model, no
+// other replica writes.
 func (m *model) nextVector() string { return localVector(strconv.FormatInt(m.etag, 10)) }
 
 func (m *storeMachine) put(t *rapid.T, tx *storage.WriteTx) {
@@ -149,12 +149,14 @@ func (m *model) dropUnusedCollections() {
 	m.names = used
 }
 
+// drawExpected draws a precondition for a write of the document old, and reports whether the
+// document satisfies it.
 func (m *storeMachine) drawExpected(t *rapid.T, old docstore.Document, exists bool) (e docstore.Expected, satisfied bool) {
 	switch rapid.SampledFrom([]string{"any", "any", "missing", "right", "wrong"}).Draw(t, "expected") {
 	case "missing":
 		return docstore.Missing(), !exists
 	case "right":
-		return docstore.At(old.ChangeVector), true // At("") equals Missing, which matches here
+		return docstore.At(old.ChangeVector), true // for a missing document this is At(""), which equals Missing
 	case "wrong":
 		return docstore.At(localVector("0")), false
 	}
@@ -357,7 +359,7 @@ func TestStore_MatchesModel(t *testing.T) {
 				m.MustUpdate(t, func(tx *storage.WriteTx) error { m.applyRandomWrite(t, tx); return nil })
 			},
 			"several": func(t *rapid.T) { m.MustUpdate(t, func(tx *storage.WriteTx) error { applyWrites(t, tx); return nil }) },
-			"dropped": func(t *rapid.T) {
+			"rolled back": func(t *rapid.T) {
 				before := m.clone()
 				m.MustRollBack(t, func(tx *storage.WriteTx) { applyWrites(t, tx) })
 				m.model = before

@@ -90,7 +90,7 @@ func (s *Store) PurgeTombstones(tx *storage.WriteTx, upto int64, limit int) (Pur
 	return PurgeCounts{len(tombstones), len(departures)}, raiseEtag(tx, purgedKey, upto)
 }
 
-// completeDeletes completes the tentative deletes among tombstones, and returns the others.
+// completeDeletes completes the pending deletes among tombstones, and returns the other tombstones.
 func (s *Store) completeDeletes(tx *storage.WriteTx, tombstones []deletionMarker) ([]deletionMarker, error) {
 	for _, t := range tombstones {
 		if !t.deletePending {

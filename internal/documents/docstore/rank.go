@@ -22,7 +22,7 @@ type rank struct {
 	collection []byte
 	ticks      int64 // the time of the version itself
 
-	derived  bool // origin is stored, and is not the version itself
+	derived  bool // the version has a stored origin, so origin is not the version itself
 	obsolete bool // the writer of the other version had seen origin
 }
 
@@ -79,7 +79,8 @@ func (r *rank) compare(other *rank) int {
 	return cmp.Or(cmp.Compare(r.ticks, other.ticks), compareBools(r.origin.Tentative, other.origin.Tentative))
 }
 
-// supersedes reports whether r replaces other without a conflict.
+// supersedes reports whether r replaces other without a conflict: other is the output of an index,
+// or it is obsolete and does not outrank r.
 func (r *rank) supersedes(other *rank) bool {
 	return other.isIndexOutput || other.obsolete && r.compare(other) >= 0
 }

@@ -142,7 +142,6 @@ func (s *Store) Stats(tx storage.Tx) (Stats, error) {
 	return stats, nil
 }
 
-// decodeDocuments decodes a sequence of document rows.
 func (s *Store) decodeDocuments(tx storage.Tx, rows iter.Seq2[table.Row, error]) iter.Seq2[Document, error] {
 	return func(yield func(Document, error) bool) {
 		for row, err := range rows {
@@ -157,7 +156,6 @@ func (s *Store) decodeDocuments(tx storage.Tx, rows iter.Seq2[table.Row, error])
 	}
 }
 
-// decodeTombstones decodes a sequence of tombstone rows.
 func (s *Store) decodeTombstones(rows iter.Seq2[table.Row, error]) iter.Seq2[Tombstone, error] {
 	return func(yield func(Tombstone, error) bool) {
 		for row, err := range rows {

@@ -31,7 +31,6 @@ type RestoreOptions struct {
 	SetAttachments bool
 }
 
-// applyRestoreOptions applies the options of an import to the write.
 func (w *write) applyRestoreOptions(r RestoreOptions) {
 	w.restore = r
 	if w.err == nil && r.SetAttachments {

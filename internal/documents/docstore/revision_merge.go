@@ -12,9 +12,9 @@ import (
 // when it loses against a later one. The bodies are identical. The flags and extension lists are
 // merged, so that all replicas end up with the same single revision.
 
-// mergeRevision merges the flags and lists of the stored revision into in. same is true if in adds
-// nothing. Otherwise the caller must replace the stored revision, whose key is returned in
-// replaced.
+// mergeRevision merges the stored revision into in: the union of the flags, and of each extension
+// list the one that is greater in byte order, so that all replicas agree. same is true if in adds
+// nothing. Otherwise the caller must replace the stored revision, whose key is replacedKey.
 func mergeRevision(in *RestoredRevision, stored *table.Row) (replaced []byte, same bool) {
 	field := stored.Field(fieldFlags)
 	_, lists, _ := docrow.DecodeFlags(field)

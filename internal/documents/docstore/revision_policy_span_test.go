@@ -8,6 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
+// Earlier releases stored time spans that are now rejected as malformed, such as one with negative
+// hours or one that overflows. A configuration with such an age must still load.
 func TestParseRevisionPolicies_LoadsStoredAges(t *testing.T) {
 	for age, want := range map[string]time.Duration{"1.-5:00:00": 19 * time.Hour, "213503.23:34:35": timespan.Max} {
 		policy := `{"MinimumRevisionAgeToKeep":"` + age + `"}`

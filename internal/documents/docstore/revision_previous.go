@@ -53,9 +53,9 @@ func (w *write) readOldBody() {
 	w.err = err
 }
 
-// hasRevision reports whether a document has a revision with the given change vector. Such a
-// revision was usually created by the same write as the document and has the next etag, so
-// hasRevision tries likelyKey first.
+// hasRevision reports whether a document has a revision with the given change vector, or had one
+// that was explicitly removed. It first tries likelyKey: the lower-case ID and a 9-byte suffix (a
+// zero byte and the etag after the document's), where the document's own write puts the revision.
 func (s *Store) hasRevision(tx storage.Tx, likelyKey, vector []byte) (bool, error) {
 	row, ok, err := s.revisions.Get(tx, likelyKey)
 	if err != nil || ok && bytes.Equal(row.Field(fieldVector), vector) {

@@ -86,7 +86,7 @@ func (s *Store) DeleteRevisions(tx *storage.WriteTx, id string, filter RevisionF
 	})
 }
 
-// removeRevisions removes the first limit revisions for which shouldRemove returns true.
+// removeMatchingRevisions removes the first limit revisions for which shouldRemove returns true.
 func (s *Store) removeRevisions(tx *storage.WriteTx, id string, limit int, shouldRemove func(*table.Row) bool) (int, error) {
 	w := s.startWrite(tx, "DeleteRevisions", Any())
 	w.setID(id)

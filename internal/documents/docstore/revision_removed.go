@@ -20,9 +20,9 @@ import (
 //
 // Revisions that a retention policy removes leave no record, because every replica applies the same
 // policy. However, a replica that never received the explicitly removed revision has kept an older
-// one in its place. The record therefore also holds the time of the oldest revision on the removing
-// replica, and the versions that this replica knew. Known revisions from before that time are
-// removed too.
+// one in its place. The record therefore also holds the time of the removing replica's oldest
+// revision, and the versions that the removing replica knew. Revisions of those versions from
+// before that time are removed too.
 
 // RemovedRevision is the record of an explicitly removed revision.
 type RemovedRevision struct {
@@ -35,7 +35,7 @@ type RemovedRevision struct {
 // removalScope describes the revisions of a document that must not come back.
 type removalScope struct {
 	revision []byte // the change vector of the explicitly removed revision
-	before   int64  // revisions before these ticks are removed too, if known includes their version
+	before   int64  // older revisions are removed too, if known includes their version
 	known    changevector.Vector
 }
 
@@ -93,7 +93,7 @@ func (s *Store) isRemoved(tx storage.Tx, id, vector []byte, ticks int64) (bool, 
 	return false, nil
 }
 
-// currentTicks is the time used for a document's current version. It is later than any revision.
+// currentVersionTicks is the time used for a document's current version: later than any revision.
 const currentTicks = math.MaxInt64
 
 // recordRemoval writes the removal record for a revision that is removed locally, if one is needed.
@@ -284,7 +284,6 @@ func (s *Store) isVersionReplaced(tx storage.Tx, removed *table.Row) (bool, erro
 	return err == nil && (!ok || !isSameVersion(doc.Field(fieldVector), scope.revision)), err
 }
 
-// checkRemovals checks the removal records.
 func (c *checker) checkRemovals() {
 	for row, err := range c.store.removed.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {

@@ -25,7 +25,8 @@ type revisionMachine struct {
 	policy    *docstore.RevisionPolicy
 }
 
-// modelVersion is the model of a document or of a revision.
+// modelVersion is the model of a document or of a revision. The zero value, whose id is empty, is a
+// missing document.
 type modelVersion struct {
 	id, vector, text string
 	etag             int64

@@ -91,7 +91,7 @@ func (w *write) putDeleteRevision() {
 	case w.err != nil || w.policy == nil && !w.hadRevisions:
 	case w.policy != nil && w.policy.PurgeOnDelete:
 		if w.origin.Tentative {
-			return // see completeDelete
+			return // completeDelete removes the revisions, once the delete is final
 		}
 		w.recordsRemovals = true
 		w.removeRevisions(func(*table.Row) bool { return true })
@@ -249,7 +249,7 @@ func (w *write) purgeRevisions(p *RevisionPolicy) {
 	})
 }
 
-// removeRevisions removes revisions of the document, oldest first, until shouldRemove returns
+// removeOldestRevisions removes revisions of the document, oldest first, until shouldRemove returns
 // false.
 func (w *write) removeRevisions(shouldRemove func(*table.Row) bool) {
 	for w.err == nil {

@@ -36,7 +36,7 @@ type Store struct {
 	tombstones        *table.Table
 	revisions         *table.Table
 	conflicts         *table.Table
-	removed           *table.Table // records of removed revisions
+	removed           *table.Table // records of explicitly removed revisions
 	policies          atomic.Pointer[RevisionPolicies]
 	conflictPolicy    atomic.Pointer[RevisionPolicy]
 	keptConflicts     atomic.Pointer[KeptConflicts] // nil if no conflicts are kept
@@ -78,8 +78,8 @@ func New(o Options) *Store {
 // (docrow.BeginsCommand).
 func (s *Store) BeginCommand() { s.commandPending = s.hasPeers() }
 
-// takeBeginsFlag returns docrow.BeginsCommand for the first row that a command writes, and 0 for later
-// rows.
+// takeBeginsFlag returns docrow.BeginsCommand for the first row that a command writes, and 0 for
+// later rows.
 func (s *Store) takeBeginsFlag() Flags {
 	if !s.commandPending {
 		return 0

@@ -39,6 +39,8 @@ func newFixture(t rapid.TB) *fixture {
 	return f
 }
 
+// newStore replaces the fixture's store with a new one on the same environment, as after a restart.
+// seed determines the GUIDs that it generates.
 func (f *fixture) newStore(seed uint64) {
 	f.t.Helper()
 	if f.compressed {
@@ -116,6 +118,8 @@ func (f *fixture) mustPut(id, text string) docstore.Document {
 	return d
 }
 
+// delete deletes a document in its own transaction and returns the result. It fails the test if the
+// store has changed although no document was deleted.
 func (f *fixture) delete(id string, e docstore.Expected) (ts docstore.Tombstone, existed bool, err error) {
 	f.t.Helper()
 	f.MustUpdate(f.t, func(tx *storage.WriteTx) error {

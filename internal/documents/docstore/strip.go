@@ -33,7 +33,7 @@ type inputDocument struct {
 	dates      dates         // the schedule times in meta
 }
 
-// emptyName is EmptyCollection as bytes, allocated once.
+// emptyCollectionName is EmptyCollection as bytes, allocated once.
 var emptyName = []byte(EmptyCollection)
 
 // collectionName returns the document's collection, in the casing of the input.
@@ -119,8 +119,8 @@ func checkCollection(id string, name []byte) error {
 }
 
 // appendStripped appends the JSON text to store: the document without server-owned metadata, and
-// with name as its collection. If the metadata is the last property, where the server adds its own,
-// and is empty after stripping, it is omitted.
+// with collection as its @collection. If the metadata is the last property, where the server adds
+// its own, and is empty after stripping, it is omitted.
 func (d *inputDocument) appendStripped(dst []byte, name string) []byte {
 	text := d.data.Text()
 	start, end := d.meta.Span()

@@ -92,7 +92,7 @@ type Remains struct {
 }
 
 // inspectRemains returns what is left of the document of a tombstone. isSettled reports whether
-// every replica and consumer has a row.
+// every replica and every consumer of the change feed has received a given row.
 func (s *Store) inspectRemains(tx storage.Tx, tombstone *table.Row, isSettled RowFilter) (r Remains, err error) {
 	if !docrow.ReadOrigin(tombstone.Field(fieldFlags)).Tentative {
 		return r, nil

@@ -1,7 +1,7 @@
 package docstore
 
-// touchedSet holds the lower-case names of the collections that were written to. Only the writer
-// uses it.
+// touchedSet holds the lower-case names of the collections that were written to, or only the empty
+// name if there were more than touchedMax. Only the writer uses it.
 type touchedSet struct {
 	names []string
 	last  string // the first name of the previous set; it usually recurs, and reusing it saves an allocation

@@ -122,8 +122,9 @@ func (w *write) delete() (Tombstone, bool, error) {
 const verbSave = "SaveRevision"
 
 // SaveRevision saves the current version of a document as a revision, regardless of the policy.
-// saved is false if that revision already exists. A document without revisions gets the
-// HasRevisions flag, and with it a new etag, change vector and time.
+// saved is false if that revision already exists. A document that has no revisions, or whose
+// current revision was explicitly removed, is written again: it gets a new etag, change vector and
+// time.
 //
 // If the document does not exist, it returns an *UnsavedError and writes nothing. After any other
 // error, the caller must roll back tx.

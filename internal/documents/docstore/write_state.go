@@ -9,9 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// write holds the state of one write in progress, such as a Put or a Delete. Its buffers are
-// reused, so a warm store allocates little. It copies everything that it reads from pages, because
-// the first change to the transaction invalidates them.
+// write holds the state of one write in progress; verb is its kind, on which some steps branch. Its
+// buffers are reused, so a warm store allocates little. It copies everything that it reads from
+// pages, because the first change to the transaction invalidates them.
 type write struct {
 	store     *Store
 	tx        *storage.WriteTx
@@ -41,17 +41,17 @@ type write struct {
 	added         counts     // the change to the counts of collectionKey
 
 	policy        *RevisionPolicy // the collection's revision policy; nil if the write creates no revision
-	savesPrevious bool            // the stored version must have a revision
+	savesPrevious bool            // save the stored version as a revision, unless it has one
 	// previousSnapshot holds the counter and time series snapshots for that revision, if those
 	// extensions have already changed.
 	previousSnapshot *Extensions
 	hadRevisions     bool          // the deleted document had revisions
-	recordsRemovals  bool          // revisions are removed explicitly, not by a retention limit
+	recordsRemovals  bool          // record each removed revision; not set for retention limits
 	removalScope     *removalScope // computed when the first revision is removed; nil before that
 	oldTicks         [8]byte       // the time of the stored document
 	oldEtag          int64         // the etag of the stored document
 
-	automatic      bool   // the server decided on the write
+	automatic      bool   // the server started the write, not a user
 	origin         Origin // zero if the write is its own origin
 	oldOrigin      Origin // the origin of the stored document or tombstone
 	oldRankTicks   int64  // the time by which that row ranks; the highest of conflicting versions
@@ -81,7 +81,7 @@ type buffers struct {
 	oldBody          []byte // the body of the stored document
 	revisionKey      []byte // the key prefix of the document's revisions
 	revisionFlags    []byte // the flags field of the new revision
-	text, data       []byte // the document after its metadata was stripped
+	text, data       []byte // the stripped document, as JSON text and parsed
 	compressed       []byte // a compressed body
 	parser           jsondoc.Parser
 }

@@ -225,8 +225,9 @@ func (w *write) stampVector() {
 }
 
 // monotonicTime returns the time for a write at now. If other replicas also accept writes, the time
-// is later than the previous version's, whatever the clock shows. Of concurrent versions the latest
-// wins, and it must win on every replica.
+// is later than the previous version's, whatever the clock shows. Concurrent versions are ranked by
+// time, so a write that ranked below the version it replaces would make the winner depend on the
+// order in which the versions reach a replica.
 func (w *write) monotonicTime(now time.Time) time.Time {
 	if !w.replacesReplicated() {
 		return now
@@ -266,14 +267,12 @@ func (w *write) clearTombstone() {
 	}
 }
 
-// deleteRow removes the document.
 func (w *write) deleteRow() {
 	if w.releaseDictionary(w.oldDictionary); w.err == nil {
 		_, w.err = w.store.documents.Delete(w.tx, w.key)
 	}
 }
 
-// putTombstone stores the tombstone.
 func (w *write) putTombstone() {
 	if w.err != nil {
 		return

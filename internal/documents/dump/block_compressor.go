@@ -20,11 +20,14 @@ import (
 // Each goroutine compresses one block and exits, so an abandoned file leaks nothing. Only the
 // caller's goroutine writes to the file.
 type blockCompressor struct {
-	out     io.Writer
-	gzip    bool
+	out io.Writer
+	// gzip selects the format: gzip if true, zstd otherwise.
+	gzip bool
+	// started is true once the first block has been submitted for compression.
 	started bool
+	// filling is the block that receives the next text. It is nil if no block is partly filled.
 	filling *block
-	running []*block // oldest first
+	running []*block // submitted but not yet written, oldest first
 	spare   []*block
 	crc     uint32 // CRC-32 of the text
 	length  uint32 // length of the text, modulo 2^32
@@ -62,6 +65,8 @@ func (c *blockCompressor) Flush() error {
 	return c.writeUntil(0)
 }
 
+// Close writes the remaining blocks, and for gzip the trailer. A deflate stream always needs a
+// final block, even an empty one. zstd needs an empty frame only if the file has no other.
 func (c *blockCompressor) Close() error {
 	if c.gzip || c.filling != nil || !c.started {
 		c.start(true)
@@ -101,8 +106,7 @@ func (c *blockCompressor) start(last bool) {
 	}(c.gzip)
 }
 
-// writeUntil waits for the oldest blocks and writes them, until at most remaining blocks are
-// pending.
+// drainTo waits for the oldest pending blocks and writes them, until at most pendingMax are left.
 func (c *blockCompressor) writeUntil(remaining int) error {
 	for len(c.running) > remaining {
 		blk := c.running[0]

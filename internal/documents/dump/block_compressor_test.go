@@ -13,6 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
+// A text of several blocks decompresses to the plain text. The gzip reader has multistream support
+// turned off, which proves that the blocks form a single member.
 func TestWriter_CompressesLongTextsInOrder(t *testing.T) {
 	write := func(c dump.Compression) *bytes.Buffer {
 		var file bytes.Buffer

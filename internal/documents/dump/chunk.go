@@ -60,7 +60,7 @@ func (w *Writer) AddAttachment(hash string, size int64, content io.Reader) error
 	return nil
 }
 
-// abandon makes err the writer's sticky error, unless it has one, and returns err.
+// fail makes err the writer's sticky error, unless it has one, and returns err.
 func (w *Writer) abandon(err error) error {
 	if w.out.err == nil {
 		w.out.err = err

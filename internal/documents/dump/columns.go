@@ -152,6 +152,8 @@ func (c *Columns) objectColumn(path []string, object jsondoc.Value) (index int, 
 	return index, ok && !c.coversAll(object, path)
 }
 
+// coversAll reports whether every value in the object v, which is at path, would be written to some
+// column.
 func (c *Columns) coversAll(v jsondoc.Value, path []string) bool {
 	for name, value := range v.Fields() {
 		childPath := append(path, name)
@@ -187,7 +189,8 @@ func NewColumns(names ...string) (*Columns, error) {
 	c := &Columns{}
 	for _, name := range names {
 		path, err := parseColumn(name)
-		// the dot is punctuation, as in "No.", not a path separator
+		// A dot before a space or at the end, as in "No.", is punctuation, not a path separator.
+		// Unless the name has quotes, it is then taken as a single field name.
 		if !strings.Contains(name, "'") && strings.Contains(name+" ", ". ") {
 			path, err = []string{name}, nil
 		}

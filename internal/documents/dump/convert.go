@@ -12,7 +12,8 @@ import (
 type Attachment = foreign.Attachment
 
 // parseItem parses the text of an item into r.doc. If the item needs conversion, it sets item.Doc
-// to the result.
+// to the result. A JSON document with @metadata is left unconverted if the file's origin was
+// detected and not set by the user.
 func (r *Reader) parseItem(item *Item, body []byte) error {
 	err := r.parse(body)
 	if err != nil && r.isJSON() {
@@ -54,8 +55,9 @@ func convert(c *foreign.Converter, item *Item, v jsondoc.Value, key string) erro
 
 func (r *Reader) isJSON() bool { return r.format != Dump && r.format != CSV }
 
-// parseLenient retries a text that failed to parse with err, and accepts it if its meaning is
-// unambiguous. Otherwise it returns err, possibly with an added hint.
+// parseLenient retries a text that failed to parse with err. It accepts a trailing comma and, in a
+// MongoDB export, the syntax of the MongoDB shell, because their meaning is unambiguous. Otherwise
+// it returns err, with a hint if PostgreSQL's COPY seems to have doubled the backslashes.
 func (r *Reader) parseLenient(body []byte, err error) error {
 	bad, ok := errors.AsType[*badItemError](err)
 	if !ok {
@@ -85,6 +87,7 @@ func (r *Reader) parseLenient(body []byte, err error) error {
 // formatHints inspects unconverted documents for signs that the file should have been converted, so
 // that the report can suggest the right option.
 type formatHints struct {
+	// active is true while documents are being inspected.
 	active        bool
 	pathGiven     bool // the user has set ReadOptions.Path
 	documentCount int64
@@ -94,6 +97,9 @@ type formatHints struct {
 	notDoubled    bool          // some backslashes cannot have come from COPY
 }
 
+// observe inspects one parsed document. Inspection ends at a document with @metadata, after
+// Extended JSON has been reported, or after inspectedDocsMax documents of plain JSON if the first
+// one had no _id.
 func (h *formatHints) observe(item *Item, doc jsondoc.Value, origin Origin, log *foreign.Log) {
 	if hasMetadata(doc) {
 		h.active = false

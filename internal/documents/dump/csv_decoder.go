@@ -33,7 +33,8 @@ type csvDecoder struct {
 }
 
 func newCSVDecoder(t *window, opts *ReadOptions) *csvDecoder {
-	if opts.Origin == PostgreSQLCopy { // the rows reveal which COPY format the file has
+	// findLayout detects from the rows whether the file is in COPY's text or CSV format
+	if opts.Origin == PostgreSQLCopy {
 		opts.Origin = PostgreSQL
 	}
 	return &csvDecoder{text: t, opts: opts}

@@ -25,6 +25,7 @@ func (c *Columns) Exact() bool {
 // roundTripCheck tracks the values of columns that are not Exact, to find out whether type
 // inference would change any of them.
 type roundTripCheck struct {
+	// types holds the type of the last value in each column, or AutoType if it has had none.
 	types []ColumnType
 	// for each column, whether its name suggests that its integers are codes, such as postal codes
 	isCode     []bool
@@ -70,8 +71,10 @@ func (c *Columns) observeValues(v jsondoc.Value, path []string) {
 	}
 }
 
-// detectedType returns the type of v if a reader would infer that type for any column of such
-// values. Otherwise it returns Mixed.
+// inferredType returns the type of v if a reader would infer that type for any column of such
+// values, and read v back unchanged. Otherwise it returns Mixed: for example, for a string that
+// looks like a number, has surrounding spaces, or could be taken for a formula, a null or the label
+// of a row of totals.
 func (c *roundTripCheck) detectedType(v jsondoc.Value) ColumnType {
 	switch v.Kind() {
 	case jsondoc.String:

@@ -53,8 +53,9 @@ func fieldPaths(headers []string, exact bool) ([][]pathStep, error) {
 	return paths, nil
 }
 
-// findArrays turns the brackets in paths into array indexes. An array must have the index 0, or
-// both 1 and 2, so Population[1] and Sales[2024] remain plain names.
+// findArrays turns the brackets in paths into array indexes. Brackets count as indexes only if the
+// headers include the element 0 of that array, or both its elements 1 and 2. A lone Population[1]
+// or Sales[2024] therefore remains a plain name.
 func findArrays(headers []string, paths [][]pathStep) {
 	split := make([][]pathStep, len(paths))
 	elements := map[string]bool{}
@@ -195,7 +196,9 @@ func (d *csvDecoder) appendChildren(n *fieldNode) (hasValue bool, reason string)
 	return hasValue, ""
 }
 
-// appendNode appends the value of a field, and reports whether it has one.
+// appendNode appends the value of a field, and reports whether it has one. If both the field's own
+// column and its children have a value, it returns a reason to reject the row. The exception is a
+// null in the own column of a file that is not exact, which is ignored.
 func (d *csvDecoder) appendNode(n *fieldNode) (hasValue bool, reason string) {
 	if hasValue, reason = d.appendChildren(n); n.column == nil || reason != "" {
 		return hasValue, reason

@@ -42,9 +42,12 @@ func (r *row) hasTotalsLabel() bool {
 	return false
 }
 
-// isTotalsRow reports whether a row contains only a label and numbers, at least one of which is the
-// sum of its column in the rows above. The label alone is not enough: Total is also the name of a
-// company.
+// isTotalsRow reports whether the row totals contains only a label and numbers, at least one of
+// which is the sum of its column in the rows above. The label alone is not enough: Total is also
+// the name of a company.
+//
+// A sum counts only if it is not zero and has at least two terms. It may differ by 0.005, because
+// totals are usually rounded to two decimal places.
 func (d *csvDecoder) isTotalsRow(totals *row, above []byte) bool {
 	parseNumber := func(r *row, i int) (float64, bool) {
 		if i >= len(r.cells) || i >= len(d.columns) {

@@ -21,8 +21,9 @@ type column struct {
 	unnamed   bool       // neither the header nor the user has named the column
 	duplicate string     // the header, if an earlier column maps to the same field
 	givenType ColumnType // the type that the user has set
-	renamed   bool
-	isKey     bool // the column is @id or @collection
+	// renamed is true if the user has set the name.
+	renamed bool
+	isKey   bool // the column is @id or @collection
 	// integers of at least this length are codes, such as postal codes, not numbers; 0 unless the
 	// name suggests codes
 	codeBytesMin int
@@ -128,7 +129,7 @@ func (d *csvDecoder) nameColumns(headers []string) ([]*column, error) {
 
 // fieldNames generates unique field names for columns whose name is missing or already taken.
 type fieldNames struct {
-	all, taken map[string]bool // fields named by any header, and fields assigned so far
+	all, taken map[string]bool // the fields that any header names, and the fields that columns have got so far
 	lastSuffix map[string]int  // the last suffix used for each field
 }
 

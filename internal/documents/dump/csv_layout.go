@@ -30,6 +30,7 @@ type tableLayout struct {
 
 // rowShape summarizes one of the first rows of a file, for layout detection.
 type rowShape struct {
+	// off is the offset of the row in the sample.
 	off              int
 	line             int64
 	nonEmptyCells    int
@@ -153,8 +154,10 @@ func (d *csvDecoder) rowShapes(dial dialect, sample []byte, reachesEOF bool) []r
 	return result
 }
 
-// findDelimiter detects the delimiter. It prefers the most frequent one in the first line, unless
-// the rows contradict that choice.
+// findDelimiter detects the delimiter. A candidate qualifies if it splits the header into several
+// cells, and at least half of the rows below into the same number. The most frequent candidate of
+// the first line wins if it qualifies with that line as the header. Otherwise the qualifying
+// candidate with the widest header wins, or the most frequent one if none qualifies.
 func (d *csvDecoder) findDelimiter(sample []byte, reachesEOF bool) byte {
 	first := mostFrequentDelimiter(sample)
 	best, bestWidth := first, 1
@@ -209,7 +212,14 @@ func mostFrequentDelimiter(b []byte) byte {
 const valueKinds = cell.JSONNumbers | cell.Formatted | cell.LeadingZero | cell.Booleans | cell.Dates | cell.Structure | cell.Null
 
 // findHeader returns the index of the header row. That is the first row, unless the file starts
-// with a few sparse rows, such as a title, followed by a full row of words.
+// with a few sparse rows, such as a title, followed by a full row of words. A later row is taken as
+// the header if all of these hold:
+//   - It has more filled cells than any row above, and at least twice as many unless a blank line
+//     precedes it.
+//   - It has no values, such as numbers or dates. Years are allowed after a blank line or a title.
+//   - It has more than half as many filled cells as the fullest row below.
+//   - A blank line precedes it, or the rows above have one cell each and include a title, or the
+//     rows below have values.
 func (d *csvDecoder) findHeader(shapes []rowShape) int {
 	if d.opts.HeaderLine != 0 {
 		return 0

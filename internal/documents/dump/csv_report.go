@@ -110,7 +110,8 @@ func (d *csvDecoder) describeColumn(c *column) Column {
 		if column.Suggested = column.Type; column.Type == Mixed {
 			column.Reason = "the file gives each cell its own type"
 		}
-	case column.Type == AutoType && stats.types == 1<<Text: // setting the type would only turn null into a string
+	case column.Type == AutoType && stats.types == 1<<Text:
+		// all values became strings; suggesting a type would only turn null into a string
 		column.Type = Text
 	case column.Type == AutoType && stats.kinds&^noValue != 0:
 		column.Reason = "its first rows are empty"

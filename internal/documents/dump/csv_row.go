@@ -191,8 +191,8 @@ func (r *row) clone() *row {
 }
 
 // quotesMeanText reports whether quotes around a cell mark it as a string, whatever it looks like.
-// They do not if the cell needs them anyway: JSON contains quotes, and formatted numbers may
-// contain the delimiter.
+// They do not if the cell would need quotes for another reason: JSON may contain quotes, and a
+// formatted number may contain the delimiter. cell is the unquoted text, and must not be empty.
 func (d dialect) quotesMeanText(cell []byte) bool {
 	return cell[0] != '"' && cell[0] != '[' && cell[0] != '{' && bytes.IndexByte(cell, d.delimiter) < 0
 }

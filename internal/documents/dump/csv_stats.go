@@ -23,8 +23,9 @@ func (e cellExample) String() string { return fmt.Sprintf("%s in line %d", quote
 type columnStats struct {
 	kinds    cell.Kinds
 	examples []cellExample // the first cell of each kind, in file order
-	samples  []string
-	empty    int64
+	// samples holds the first distinct cells, at most samplesMax.
+	samples []string
+	empty   int64
 
 	misfits      cellExample // the first cell that did not fit the column's type, and the count of all such cells
 	types        uint        // if the sample had no values, one bit for each ColumnType that later cells were given
@@ -92,7 +93,9 @@ type rowStats struct {
 	reachedEOF bool
 }
 
-// recordRow adds the current row to d.rowStats.
+// recordRow adds the current row to d.rowStats. A row does not count as short if the first column
+// that it lacks has no name, because such a column usually comes from a surplus delimiter in the
+// header.
 func (d *csvDecoder) recordRow() {
 	if n := len(d.row.cells); n < d.layout.width && !d.columns[n].unnamed {
 		if d.rowStats.short.count++; d.rowStats.short.count == 1 {

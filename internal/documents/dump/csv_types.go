@@ -32,7 +32,9 @@ func (d *csvDecoder) findTypes() error {
 		sample, reachesEOF = sample[:min(len(sample), sniffBytes)], false
 	}
 	layout.quotesStrings, layout.quotesAll, layout.dateOrder = layout.quotedHeader, true, dateOrders[d.opts.DateOrder]
-	var totals *row // the latest row, if it has a totals label
+	// The latest row, if it has a totals label. It is held back from the evidence until another row
+	// follows, because only the last row of the file can be a row of totals.
+	var totals *row
 	for r := range d.rows(sample, d.text.line, reachesEOF) {
 		if reachesEOF && d.isFooter(sample[r.off:]) {
 			break
@@ -67,7 +69,8 @@ func (d *csvDecoder) findTypes() error {
 	return nil
 }
 
-// sampleRow adds a row of the sample to the evidence for the column types.
+// sampleRow adds a row of the sample to the evidence for the column types, and for the file's
+// quoting style: layout.quotesAll and layout.quotesStrings stay true until a cell contradicts them.
 func (d *csvDecoder) sampleRow(r *row) {
 	if len(r.cells) > len(d.columns) {
 		if n, _ := (&row{cells: r.cells[len(d.columns):]}).countNonEmptyCells(); n > 0 {
@@ -200,7 +203,9 @@ func (d *csvDecoder) numberKinds(k cell.Kinds) (decimal byte, numbers cell.Kinds
 	default:
 		numbers |= cell.Fraction
 	}
-	if k.Has(numbers & (cell.Fraction | cell.CommaFraction | cell.CommaGroups)) { // codes have no fractions
+	// Long runs of digits and values such as 1E5 could be codes. But a column with fractions holds
+	// no codes, so they are numbers there.
+	if k.Has(numbers & (cell.Fraction | cell.CommaFraction | cell.CommaGroups)) {
 		numbers |= cell.LongDigits | cell.Exponent
 	}
 	return decimal, numbers
@@ -222,7 +227,8 @@ func (d *csvDecoder) knownDecimal(k cell.Kinds) byte {
 	return '.'
 }
 
-// These patterns match the names of columns whose digits are codes, not quantities.
+// These patterns match the names of columns whose digits are codes, not quantities. wordStart finds
+// the word boundaries in a camel-case name.
 var (
 	postalName = regexp.MustCompile(`(^|[^a-z])(zip|plz|post(al)?[ _-]?code|zip[ _-]?code|postleitzahl)[ _-]?\d?$`)
 	serialName = regexp.MustCompile(`(^|[^a-z])((tele)?phone|telefon|tel|fax|ean|gtin|upc|isbn|imei|(mobile|account|card)[ _-]?(no|number))[ _-]?(no|number|\d+)?$`)

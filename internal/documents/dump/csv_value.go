@@ -9,7 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// isNull reports whether a cell is the null marker.
+// isNull reports whether a cell is a null marker: the one that the user has set, or COPY's \N. A
+// quoted marker is an ordinary string, except that the user's marker also counts in a file that
+// quotes every cell.
 func (d *csvDecoder) isNull(text []byte, quoted bool) bool {
 	if d.opts.Null != "" && string(cell.Trim(text)) == d.opts.Null {
 		return !quoted || d.layout.quotedHeader && d.layout.quotesAll
@@ -17,8 +19,10 @@ func (d *csvDecoder) isNull(text []byte, quoted bool) bool {
 	return string(text) == copyNull && !quoted && !d.layout.exact && d.opts.Origin != PlainJSON
 }
 
-// keepsEmptyStrings reports whether "" differs from an empty cell in this file. It does not if the
-// writing program quotes all strings.
+// keepsEmptyStrings reports whether a quoted empty cell ("") is an empty string in this file, as
+// opposed to no value. It is not if the writing program quotes all strings, or in a file with one
+// column, where the quotes only keep the row from being blank. An exact file writes the empty
+// string as JSON.
 func (d *csvDecoder) keepsEmptyStrings() bool {
 	return !d.layout.exact && !d.layout.quotedHeader && d.layout.width > 1
 }
@@ -178,8 +182,9 @@ func (d *csvDecoder) appendTyped(c *column, conv conversion, kind cell.Kinds, te
 	return ok
 }
 
-// appendNumber appends a number. NaN and the infinities have no JSON number, so they remain
-// strings, as in the JSON of PostgreSQL and .NET.
+// appendNumber appends a number, and reports whether the cell is one. NaN and the infinities have
+// no JSON number, so they remain strings, as in the JSON of PostgreSQL and .NET. If decimal is 0, a
+// formatted number is tried with both separators, and is rejected if they give different values.
 func (d *csvDecoder) appendNumber(c *column, decimal byte, kind cell.Kinds, text []byte) (ok bool) {
 	switch {
 	case kind == cell.NotANumber:

@@ -124,7 +124,9 @@ func (c *CSVWriter) appendCell(dst []byte, v jsondoc.Value) []byte {
 	return append(dst, content...)
 }
 
-// needsJSON reports whether a string must be written as a JSON string.
+// needsJSON reports whether a string must be written as a JSON string, because a reader would not
+// get it back otherwise: it is empty, is not plain text, or is itself valid JSON, such as 12 or
+// true.
 func needsJSON(content []byte, c *cell.Classifier) bool {
 	return len(content) == 0 || !isPlain(content) || c.IsJSON(content)
 }

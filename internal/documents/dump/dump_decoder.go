@@ -73,7 +73,7 @@ func (d *dumpDecoder) advance() (found bool, err error) {
 		return d.nextMember(c)
 	case atFirstItem, atItem:
 		return d.nextItem(c)
-	case atRecord: // the caller has failed to call consume
+	case atRecord: // next was called again without consume, so the window is still at the record
 		return true, nil
 	}
 	return false, nil

@@ -6,8 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// EmptyColumns finds the columns for which no document has a value. Their names are probably
-// misspelled.
+// EmptyColumns finds the requested export columns whose field no document has. Their names are
+// probably misspelled.
 type EmptyColumns struct{ remaining []emptyColumn }
 
 type emptyColumn struct {
@@ -26,8 +26,8 @@ func NewEmptyColumns(columns *Columns) *EmptyColumns {
 	return e
 }
 
-// Observe removes the columns for which doc has a value. It is called for each document that is
-// written.
+// Observe removes the columns whose field doc has, even if it is null. It is called for each
+// document that is written.
 func (e *EmptyColumns) Observe(doc jsondoc.Doc) {
 	e.remaining = slices.DeleteFunc(e.remaining, func(c emptyColumn) bool {
 		v, found := doc.Root(), true
@@ -40,7 +40,7 @@ func (e *EmptyColumns) Observe(doc jsondoc.Doc) {
 	})
 }
 
-// Names returns the columns that are empty so far.
+// Names returns the columns whose field no document has had so far.
 func (e *EmptyColumns) Names() (names []string) {
 	for _, c := range e.remaining {
 		names = append(names, c.name)

@@ -27,7 +27,9 @@ type textEncoding struct {
 }
 
 // initEncoding consumes a byte order mark, and sets up decoding according to that mark, or else to
-// the given encoding. The error is an *OptionError or a *FormatError.
+// the given encoding. Without a mark, it recognizes UTF-16 and its byte order by the zero bytes in
+// the first two characters, if no encoding or "utf-16" is given. The error is an *OptionError or a
+// *FormatError.
 func (wi *window) initEncoding(given string) error {
 	if given != "" {
 		e, err := htmlindex.Get(strings.NewReplacer("utf16", "utf-16", "latin-1", "latin1").Replace(strings.ToLower(given)))
@@ -101,7 +103,7 @@ func (c *countingDecoder) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int
 	return nDst, nSrc, err
 }
 
-// returnsToNewlines replaces each carriage return that is not followed by a newline with a newline.
+// crToNewline replaces each carriage return that is not followed by a newline with a newline.
 type returnsToNewlines struct{ transform.NopResetter }
 
 func (returnsToNewlines) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err error) {
@@ -164,14 +166,16 @@ func firstCodePageByte(b []byte) int {
 		}
 		i += n
 	}
-	// code page text is rarely valid UTF-8 by accident; a file that mixes both gets bad rows
+	// Text in a code page is rarely valid UTF-8 by accident, so require more than four invalid
+	// bytes for each valid character. A file with fewer is read as UTF-8, and its rows with invalid
+	// bytes are rejected.
 	if invalid <= 4*valid {
 		return -1
 	}
 	return first
 }
 
-// endsLineWithReturn reports whether the first line ends with a lone carriage return.
+// endsLineWithCR reports whether the first line ends with a lone carriage return.
 func endsLineWithReturn(b []byte) bool {
 	quoted := false
 	for i, c := range b {

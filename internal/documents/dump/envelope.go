@@ -19,6 +19,8 @@ type envelope struct {
 	identifiesOrigin func(first []byte) bool
 }
 
+// envelopes lists the known envelopes: the responses of CouchDB to _all_docs and to _changes, its
+// lists of "docs", and the response of DynamoDB to a scan or a query.
 var envelopes = []envelope{
 	{CouchDB, "rows", []string{"total_rows", "offset", "update_seq"}, "total_rows", isCouchRow},
 	{CouchDB, "results", []string{"last_seq", "pending"}, "last_seq", func(first []byte) bool {
@@ -53,6 +55,9 @@ func detectEnvelope(b []byte, given Origin) (envelope, bool) {
 	return envelope{}, false
 }
 
+// matches reports whether the object at the start of b is this envelope: it has the list and no
+// unknown members, and its first element, or emptyMarker for an empty list, identifies the origin.
+// If originGiven is true, the origin need not be identified.
 func (e *envelope) matches(b []byte, originGiven bool) bool {
 	var list []byte
 	for name, value := range members(b) {

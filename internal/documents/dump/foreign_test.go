@@ -16,7 +16,9 @@ import (
 
 // readResult is the result of reading a file.
 type readResult struct {
-	docs   []string // each prefixed with its ID if it has one, and with ~ if that ID is local
+	// Each document is prefixed with its ID if that was derived from a key, and with ~ if the key
+	// is unique only within its table (Item.LocalID).
+	docs   []string
 	report dump.Report
 	err    error
 }
@@ -41,7 +43,7 @@ func formatItem(item dump.Item) string {
 	return text
 }
 
-// convertFrom reads file from the given mark on, and calls afterItem with the mark and the number
+// readFromMark reads file from the given mark on, and calls afterItem with the mark and the number
 // of documents after each item.
 func convertFrom(file io.Reader, opts dump.ReadOptions, from dump.Mark, afterItem func(m dump.Mark, docs int)) (c readResult) {
 	r, err := dump.Open(file, opts)
@@ -65,8 +67,8 @@ func convertFrom(file io.Reader, opts dump.ReadOptions, from dump.Mark, afterIte
 	return c
 }
 
-// convert reads a file. It also checks that reading byte by byte, and resuming at each mark, yield
-// the same documents.
+// readAndCheckResume reads a file. It also checks that reading byte by byte, and resuming at each
+// mark, yield the same documents.
 func convert(t *testing.T, file string, opts dump.ReadOptions) readResult {
 	t.Helper()
 	marks := map[dump.Mark]int{}
@@ -85,6 +87,8 @@ func convert(t *testing.T, file string, opts dump.ReadOptions) readResult {
 	return uninterrupted
 }
 
+// wantDocs checks that file is read without error, is reported as coming from origin, and yields
+// the documents want, in the notation of readResult.docs.
 func wantDocs(t *testing.T, file string, opts dump.ReadOptions, origin dump.Origin, want ...string) readResult {
 	t.Helper()
 	c := convert(t, file, opts)
@@ -94,6 +98,8 @@ func wantDocs(t *testing.T, file string, opts dump.ReadOptions, origin dump.Orig
 	return c
 }
 
+// wantReported checks that the notes and warnings of c contain each text. A text that starts with
+// "warnings: " must be the start of the first warning.
 func wantReported(t *testing.T, c readResult, want ...string) {
 	t.Helper()
 	for _, text := range want {
@@ -305,6 +311,9 @@ func TestOpen_SuggestsOptionsForUnknownShape(t *testing.T) {
 	wantRejected(t, "\x6D\xE2\x99\x81", autoDetect, "archive of mongodump")
 }
 
+// ravenDump returns a dump as a RavenDB server writes it, with items of most kinds. Raw bytes
+// follow two of the items: content follows the attachment, and the three bytes "]} follow the time
+// series segment.
 func ravenDump(content string) string {
 	return `{"BuildVersion":54,"Docs":[{"@metadata":{"@export-type":"Attachment"},"Hash":"h","Size":` +
 		fmt.Sprint(len(content)) + `,"Tag":"d"}` + content + `,{"a":1}],` +

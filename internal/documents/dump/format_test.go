@@ -68,7 +68,8 @@ func TestFormat_DocumentationListsAllMembers(t *testing.T) {
 	}
 }
 
-// Line breaks between members and items do not matter.
+// A dump can be read even if its line breaks differ from the writer's: here, Docs follows
+// BuildVersion on the same line.
 func TestFormat_ReadsOtherLayouts(t *testing.T) {
 	const file = `{"BuildVersion":54117,"Docs":[
 {"Name":"Ada","@metadata":{"@collection":"Users","@change-vector":"A:1-2ZYfAzcv8Ee+U/12oFmTJQ","@id":"users/1","@last-modified":"2001-09-09T01:46:40.0000000Z"}},

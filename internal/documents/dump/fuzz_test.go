@@ -18,7 +18,9 @@ import (
 )
 
 // checkBytewiseRead reads file both at once and byte by byte, with a limit on bad items that is
-// never reached. It checks that both reads yield the same items and final error, and returns them.
+// never reached. It checks that both reads yield the same items and errors, and that a third reader
+// can skip to the final mark. It returns the items, the reader and the final error. The reader is
+// nil if Open fails.
 func checkBytewiseRead(t *testing.T, file []byte, opts dump.ReadOptions) ([]testItem, *dump.Reader, error) {
 	t.Helper()
 	opts.BadMax = 1 << 20
@@ -70,6 +72,8 @@ func itemErrorTexts(r *dump.Reader) []string {
 	return list
 }
 
+// FuzzOpen checks that reading any file in any format never panics, and does not depend on how the
+// input is split into reads.
 func FuzzOpen(f *testing.F) {
 	for _, seed := range []string{
 		`{"BuildVersion":1,"Docs":[{"a":1},{"b":"]}\""}],"X":{},"DatabaseRecord":{}}`, `[{},{"a":[1,{}]}]`, "{}\n{\"a\":1}\n", "{\n}", "a,b.c\n1,\"x\ny\"\n",
@@ -89,8 +93,8 @@ func FuzzOpen(f *testing.F) {
 	})
 }
 
-// A file that encoding/json accepts may or may not be a valid dump, but reading it never loses an
-// item.
+// FuzzDump compares the reader with encoding/json. The reader must not accept invalid JSON without
+// reporting anything, and it must not lose a document of a file that both accept.
 func FuzzDump(f *testing.F) {
 	f.Add([]byte(`{"BuildVersion":1,"Docs":[{"a":1},{"b":"]}\""}],"X":{},"DatabaseRecord":{},"Indexes":null}`))
 	for _, wrong := range []string{`{"BuildVersion":1,"Docs":nul}`, `{"BuildVersion":+1}`, `{"BuildVersion":01}`} {
@@ -144,7 +148,8 @@ func FuzzLines(f *testing.F) {
 	})
 }
 
-// The reader accepts what encoding/csv accepts, with the same number of rows.
+// FuzzCSV checks that the reader finds as many rows as encoding/csv in a plain file that both
+// accept. The reader may skip blank rows.
 func FuzzCSV(f *testing.F) {
 	f.Add([]byte("a,b\n1,\"x\"\"y\n\"\n\n3,4\r\n"))
 	f.Fuzz(func(t *testing.T, file []byte) {

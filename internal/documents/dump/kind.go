@@ -81,10 +81,10 @@ func kindOfMember(name []byte) (Kind, bool) {
 // Kinds is a set of kinds. The zero value is empty.
 type Kinds uint32
 
-// KindsDefault is the set of kinds that clients request by default.
+// KindsDefault is the set of kinds that clients request by default: all kinds before Tombstones.
 const KindsDefault = Kinds(1)<<Tombstones - 1
 
-// kindsInDumps is the set of kinds that a dump has members for.
+// kindsInDumps is the set of protocol kinds that a dump has members for: all kinds before Counters.
 const kindsInDumps = Kinds(1)<<Counters - 1
 
 // KindsAll is the set of all kinds.

@@ -13,10 +13,11 @@ const (
 	// ColumnsMax limits the columns of a CSV file. With more, rows of mostly empty cells become
 	// larger than the documents.
 	ColumnsMax = 4096
-	// BadKept limits the errors of bad items that a report keeps. Further ones are only counted.
-	BadKept = 1000
-	// UnknownKept limits the names of unknown members that a report keeps. Further ones are only
+	// BadItemsKept limits the errors of bad items that a report keeps. Further ones are only
 	// counted.
+	BadKept = 1000
+	// UnknownMembersKept limits the names of unknown members that a report keeps. Further ones are
+	// only counted.
 	UnknownKept = 100
 	// OptionsBytesMax limits the JSON text of Options, which may contain scripts.
 	OptionsBytesMax = 4 << 20
@@ -61,8 +62,8 @@ const (
 	// writeBufferBytes is how much text a writer buffers before it passes the text to the
 	// compressor.
 	writeBufferBytes = 64 << 10
-	// Text is compressed in independent blocks of blockBytes, at most blocksMax at a time. More
-	// would take CPU time away from requests.
+	// Text is compressed in independent blocks of blockBytes, at most blocksMax at a time.
+	// Compressing more blocks at once would take CPU time away from requests.
 	blockBytes = 512 << 10
 	blocksMax  = 4
 )

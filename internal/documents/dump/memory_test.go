@@ -77,7 +77,7 @@ func TestReader_MemoryIsBounded(t *testing.T) {
 			return err == nil
 		})
 		if r.Progress().TextBytes < size || grown > heapMax/2 {
-			t.Errorf("%s: read %d bytes, the heap grew by %d, want the entire dump read with a growth of at most heapMax/2", c, r.Progress().TextBytes, grown)
+			t.Errorf("%s: read %d bytes, the heap grew by %d, want the entire dump read with a growth of at most heapBytesMax/2", c, r.Progress().TextBytes, grown)
 		}
 		t.Logf("%s: %d items, %d MiB of text, heap + %d KiB", c, items, r.Progress().TextBytes>>20, grown>>10)
 		file.Close()
@@ -122,7 +122,7 @@ func TestReader_UnterminatedValuesUseBoundedMemory(t *testing.T) {
 			}
 		})
 		if used > heapMax {
-			t.Errorf("%s: allocated %d bytes, want at most heapMax", format, used)
+			t.Errorf("%s: allocated %d bytes, want at most heapBytesMax", format, used)
 		}
 	}
 	for _, head := range []string{`{"X":"`, `{"`, ` `} { // an unknown member, a name, white space
@@ -137,7 +137,7 @@ func TestReader_UnterminatedValuesUseBoundedMemory(t *testing.T) {
 			}
 		})
 		if used > heapMax {
-			t.Errorf("%q: allocated %d bytes, want at most heapMax", head, used)
+			t.Errorf("%q: allocated %d bytes, want at most heapBytesMax", head, used)
 		}
 	}
 }

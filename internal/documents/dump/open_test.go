@@ -254,7 +254,7 @@ func TestCSVWriter_WritesOnlySelectedColumns(t *testing.T) {
 	}
 	for _, names := range [][]string{{"a", "'a'"}, {"@x"}, {""}, make([]string, dump.ColumnsMax+1)} {
 		if _, err := dump.NewColumns(names...); err == nil {
-			t.Errorf("ColumnsOf() with the %d columns %.20q succeeded, want an error", len(names), names)
+			t.Errorf("NewColumns() with the %d columns %.20q succeeded, want an error", len(names), names)
 		}
 	}
 	if _, err := dump.NewCSVWriter(&file, dump.CSVOptions{}); err == nil {

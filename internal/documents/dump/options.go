@@ -46,7 +46,8 @@ var recordParts = []string{
 	"QueueSinks", "DataArchival", "RemoteAttachments", "SchemaValidation", kindNone,
 }
 
-// recordPartsDefault is the number of recordParts that clients send by default.
+// defaultRecordPartCount is the number of leading recordParts, up to "Refresh", that clients send
+// by default.
 const recordPartsDefault = 27
 
 // DefaultOptions returns the options that an empty JSON object represents.

@@ -50,7 +50,8 @@ var otherFormats = []struct {
 func rejectOtherFormats(w *window) error {
 	b := w.lookAhead(sniffBytes)
 	b = b[:min(len(b), sniffBytes)]
-	if hasPrefix(b, []byte("\xD0\xCF\x11\xE0")) { // a regular expression cannot match invalid UTF-8
+	// the signature of an OLE2 file; it is not valid UTF-8, so a regular expression cannot match it
+	if hasPrefix(b, []byte("\xD0\xCF\x11\xE0")) {
 		return &FormatError{
 			Msg: "the file is an Excel workbook (.xls, or .xlsx with a password), which cannot be imported", Hint: hintSaveAsCSV,
 		}
@@ -63,7 +64,8 @@ func rejectOtherFormats(w *window) error {
 	return nil
 }
 
-// rejectBinary returns a *FormatError if the file is not text. A few control characters after the
+// rejectBinary returns a *FormatError if the file is not text, that is, if it has a control
+// character in its first line or many of them later. Up to about 3% of control characters after the
 // first line are tolerated as cell content.
 func rejectBinary(w *window) error {
 	b := w.lookAhead(sniffBytes)

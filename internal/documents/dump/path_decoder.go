@@ -29,6 +29,7 @@ type pathDecoder struct {
 	key     string      // key of the current document
 }
 
+// container is an array or object that a pathDecoder has entered.
 type container struct {
 	closer     byte
 	list       bool // the container holds the documents
@@ -117,6 +118,8 @@ func (d *pathDecoder) push(closer byte, list bool) {
 	}
 }
 
+// pop consumes the closing bracket of the innermost container. It returns a *SyntaxError if that
+// bracket ends a page in which the path was not found.
 func (d *pathDecoder) pop() error {
 	closer := d.open[len(d.open)-1].closer
 	if d.open = d.open[:len(d.open)-1]; closer == '}' {

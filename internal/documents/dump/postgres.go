@@ -28,7 +28,8 @@ var wrappingNotes = [...]string{
 }
 
 // psqlHeader matches psql's column header: any name above a horizontal rule or, without a rule, the
-// name of a function that returns JSON.
+// name of a function that returns JSON. Its first submatch starts after the header, at the JSON or
+// at "(0 rows)".
 var psqlHeader = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^\s*(?:[^\n|{\[]+\n(?:-|─){3,}|(?:row_to_json|to_jsonb?|jsonb?_agg|array_to_json|jsonb?_build_object))[ \r]*\n(\s*(?:[{\[]|\(0 rows\)))`)
 })
@@ -66,8 +67,9 @@ func isJSON(b []byte) bool {
 	return err == nil
 }
 
-// isWellFormed reports whether b, which may be truncated, is a sequence of objects or arrays of
-// objects.
+// isWellFormed reports whether b is a sequence of objects or arrays of objects. b may be the start
+// of a longer file, so an incomplete last object is accepted if b is long, and no further object
+// starts on a line after it.
 func isWellFormed(b []byte) bool {
 	maybeTruncated := len(b) >= sniffBytes/2
 	for {
@@ -99,8 +101,9 @@ func isCopyText(b []byte) bool {
 }
 
 // checkDoubledBackslashes checks whether COPY may have doubled the backslashes of a valid document.
-// suspect is true if they all come in pairs that would be valid JSON escapes, such as \n, when
-// halved. refuted is true if some do not.
+// suspect is true if there are backslashes, and halving each run of them would leave valid JSON
+// escapes, such as \n. refuted is true if some run has an odd length or would leave an invalid
+// escape.
 func checkDoubledBackslashes(b []byte) (suspect, refuted bool) {
 	for {
 		i := bytes.IndexByte(b, '\\')

@@ -56,7 +56,9 @@ func (d *ravenDecoder) peekBlobHeader() (hash string, size int64, n int, hasBlob
 }
 
 // begin is called before each item of a member of the given kind. It returns the item's actual
-// kind.
+// kind. If the item announces the raw bytes of an attachment, begin consumes it, and the following
+// items are that attachment's chunks. Raw bytes without a hash are not an attachment, and consume
+// skips them.
 func (d *ravenDecoder) begin(kind Kind) (Kind, error) {
 	d.content = Chunk{}
 	hash, size, n, hasBlob := d.peekBlobHeader()

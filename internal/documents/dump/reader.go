@@ -70,14 +70,14 @@ type Report struct {
 	Read    [kindCount]int64 // items that Next returned
 	Skipped [kindCount]int64 // items of unselected kinds, and items skipped by SkipTo
 	Bad     int64
-	Errors  []*ItemError // the first BadKept collected errors
+	Errors  []*ItemError // the first BadItemsKept collected errors
 
 	Origin   Origin   // as detected or given; AnyOrigin for CSV and Rookery's own dumps
 	Notes    []string // the conversions that were applied, with counts
 	Warnings []string // results that the user may not want, each with the option that changes it
 
 	BuildVersion  int64           // a dump's BuildVersion; 0 until it has been read
-	Unknown       []UnknownMember // a dump's first UnknownKept unknown members
+	Unknown       []UnknownMember // a dump's first UnknownMembersKept unknown members
 	UnknownCount  int64
 	MembersInFile []string // names of a dump's known members, in file order
 
@@ -210,7 +210,8 @@ func (r *Reader) countSkipped(item Item) {
 	r.report.Skipped[item.Kind]++
 }
 
-// collect adds the error of a bad item to the report. It returns false if BadMax is exceeded.
+// collectBadItem adds the error of a bad item to the report. It returns false, and adds nothing, if
+// there have been more than BadMax bad items.
 func (r *Reader) collect(bad *ItemError) bool {
 	if r.report.Bad > int64(r.opts.BadMax) {
 		return false

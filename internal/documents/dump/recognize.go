@@ -10,6 +10,9 @@ import (
 
 // rejectNativeFormats returns a *FormatError if the file is in an internal format of another
 // database. The error explains how to get a readable export.
+//
+// BSON has no signature. It is recognized by its layout: a little-endian 4-byte length below 32
+// MiB, a type byte, and the name of the first field, _id.
 func rejectNativeFormats(w *window) error {
 	const export = "export each collection with mongoexport"
 	b := w.lookAhead(10)
@@ -52,7 +55,8 @@ func (r *Reader) jsonDecoder() decoder {
 			return &bulkDecoder{linesDecoder{text: w, limit: opts.ItemBytesMax}}
 		}
 	}
-	// a PostgreSQL column of type json keeps its line breaks
+	// PostgreSQL's output is not read line by line, because a column of type json keeps its line
+	// breaks.
 	if r.format == Lines && r.report.Origin != PostgreSQL {
 		return &linesDecoder{text: w, limit: opts.ItemBytesMax}
 	}
@@ -84,9 +88,9 @@ func (r *Reader) recognize() {
 	r.hints.active = r.opts.Origin != PlainJSON && r.report.Origin == PlainJSON || r.report.Origin == PostgreSQL && r.wrapping == unwrapped
 }
 
-// tableConverter returns the converter that assigns IDs to CSV rows, as for JSON. It returns nil
-// unless the user has set the keys or the origin, because cells alone are only a hint that
-// PostgreSQL wrote the file.
+// csvConverter returns the converter that assigns IDs to CSV rows, as for JSON. It returns nil
+// unless the user has set the keys or the origin PostgreSQL. An origin detected from the cells is
+// not enough, because it is only a guess.
 func (r *Reader) tableConverter() *foreign.Converter {
 	c := &foreign.Converter{Dialect: foreign.Plain, Log: &r.log, Keys: r.opts.Keys, NoIDs: r.opts.NoIDs}
 	switch {
@@ -98,6 +102,8 @@ func (r *Reader) tableConverter() *foreign.Converter {
 	return c
 }
 
+// detectOrigin returns the database that wrote the sample documents, or PlainJSON if there is no
+// sign of one or any document has @metadata.
 func detectOrigin(sample []jsondoc.Value) Origin {
 	switch {
 	case slices.ContainsFunc(sample, hasMetadata):

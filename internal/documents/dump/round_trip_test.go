@@ -69,6 +69,8 @@ var drawName = rapid.OneOf(
 	rapid.SampledFrom([]string{"", "@id", "@x", "a.b", "'", "it's", " a", "a,b", "x;y", "\"", "é", "a\nb", "𝄞"}),
 )
 
+// drawValue generates JSON values with up to depth levels of nesting. Many of its strings look like
+// numbers, booleans or JSON, or need quoting in CSV.
 func drawValue(depth int) *rapid.Generator[any] {
 	leaf := rapid.OneOf(
 		rapid.Just[any](nil), rapid.Map(rapid.Bool(), toAny[bool]), rapid.Map(rapid.Int32(), toAny[int32]),
@@ -161,6 +163,7 @@ func TestDump_RoundTrip(t *testing.T) {
 	})
 }
 
+// check fails the test if err is not nil.
 func check(t interface{ Fatal(...any) }, err error) {
 	if err != nil {
 		t.Fatal(err)

@@ -74,6 +74,9 @@ func startsFormula(text []byte) bool {
 	return false
 }
 
+// isAutoConverted reports whether a spreadsheet would convert text to another type, and
+// appendConstant can prevent that. Only "true" and "false" are converted without containing a
+// digit, so longer texts without digits skip the regular expression.
 func isAutoConverted(text []byte) bool {
 	const longest = 255 // maximum length of a string in a formula
 	if len(text) > longest || len(text) > len("false") && !bytes.ContainsAny(text, "0123456789") {

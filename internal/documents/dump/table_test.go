@@ -50,8 +50,9 @@ func wantTable(t *testing.T, file string, opts options, want, warning string) du
 	return report
 }
 
-// wantColumn checks the values of a file with one column of interest. Cells and values are
-// separated by |.
+// wantColumn reads a file with the columns a and b, in which a has the given cells and b is empty.
+// It checks that the documents have the given JSON values in a. Cells and values are separated by
+// |. warning is as for wantTable.
 func wantColumn(t *testing.T, delimiter, cells string, opts options, values, warning string) {
 	t.Helper()
 	file := "a" + delimiter + "b\n" + strings.ReplaceAll(cells, "|", delimiter+"\n") + delimiter + "\n"
@@ -228,7 +229,8 @@ func TestTable_MapsHeadersToFields(t *testing.T) {
 	}
 }
 
-// The rows are as PostgreSQL 15 writes them.
+// The rows are as PostgreSQL 15 writes them: rows in the CSV format of COPY, and text in its text
+// format.
 func TestTable_FromPostgreSQL(t *testing.T) {
 	const (
 		header = "ok,note,at,atz,tags,grid,j,b\n"
@@ -263,8 +265,9 @@ func TestTable_ReadsSpreadsheetExport(t *testing.T) {
 	}
 }
 
-// fileWithRowsAfterSample returns a file with two rows after the sample from which the types are
-// inferred.
+// fileWithRowsAfterSample returns a file whose first rows are padded to fill the sample from which
+// the types are inferred. In those rows, n is a number and e is empty. The two rows after them have
+// a leading zero, one in each column.
 func fileWithRowsAfterSample() (file string, firstRows int) {
 	const rows = 32
 	return "n,e,pad\n" + strings.Repeat("1,,"+strings.Repeat("x", 100<<10)+"\n", rows) + "007,5,\n2,05,\n", rows

@@ -23,8 +23,9 @@ type WriteOptions struct {
 // stay readable, whatever happens later. Without Close the file is truncated: a Reader returns all
 // complete items, and then a *TruncatedError.
 type Writer struct {
-	out         *sink
-	kind        Kind // kind of the open member; Unknown if no member is open
+	out  *sink
+	kind Kind // kind of the open member; Unknown if no member is open
+	// startedKinds is the set of kinds whose member has been opened.
 	written     Kinds
 	memberEmpty bool // the open member has no items yet
 	count       [kindCount]int64

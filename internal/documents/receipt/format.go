@@ -14,7 +14,8 @@ const (
 	etagIndex = "etag"
 )
 
-// The fields of a row.
+// The fields of a row: the writer's name, the etag, the time at which the receipt was stored (Unix
+// seconds), Receipt.Position, and the result of AppendOutcome.
 const (
 	fieldWriter = iota
 	fieldEtag
@@ -59,7 +60,8 @@ func (r *Receipt) AppendOutcome(dst []byte) []byte {
 	return append(dst, r.Response...)
 }
 
-// Decode builds a receipt from its stored parts, and reports whether they are valid. The response
+// Decode builds a receipt from its stored parts, and reports whether they are valid. position must
+// be a change vector with exactly one entry, and outcome the result of AppendOutcome. The response
 // points into outcome.
 func Decode(writer, position string, outcome []byte) (r Receipt, ok bool) {
 	if writer == "" || len(writer) > WriterBytesMax || len(outcome) < 8 {

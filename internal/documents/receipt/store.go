@@ -55,7 +55,9 @@ func (s *Store) Expired(tx storage.Tx, now time.Time, limit int) (writers []stri
 		}
 		stored := int64(binary.BigEndian.Uint64(row.Field(fieldStoredAt)))
 		if stored > now.Unix() {
-			continue // the clock was set back, so expired rows may follow
+			// The row is from the future, because the clock was set back since. Rows with higher
+			// etags may be older, so the scan must not stop here.
+			continue
 		}
 		if stored >= cutoff || len(writers) == limit {
 			break

@@ -14,10 +14,11 @@ import (
 
 // contentIndex reassembles attachment contents from their chunks.
 //
-// It does not need the rows that map a content to its chunks: it reads all chunks with the same
-// content number in order, and their hash identifies the content. A content that lacks a chunk gets
-// a hash that no document refers to. The chunks are read twice, once to hash the content and once
-// to write it, so that no content has to fit into memory.
+// It does not need the rows that map a content's hash to its number: it reads all chunks with the
+// same content number in order, and computes the hash. A content with a gap between its chunks is
+// dropped, and one that lacks its last chunks gets a hash that no document refers to. The chunks
+// are read twice, once to hash the content and once to write it, so that no content has to fit into
+// memory.
 type contentIndex struct {
 	chunks   *sorter
 	finder   *rowFinder
@@ -28,7 +29,9 @@ type contentIndex struct {
 
 // content is an attachment content whose chunks were found without a gap.
 type content struct {
-	hash      blobrow.Hash
+	hash blobrow.Hash
+	// number is the content number that the keys of the chunks share. It is 0 for the empty
+	// content.
 	number    uint64
 	sizeBytes int64
 	wantedBy  outputSet
@@ -61,7 +64,7 @@ func (c *contentIndex) hashAll() error {
 	var last rowRef
 	err := c.chunks.forEach(func(ref *rowRef) error {
 		if ref.samePart(&last) {
-			return nil // an older version
+			return nil // an older version of the previous chunk
 		}
 		if last = *ref; ref.group.Lo != current.number {
 			finishContent()

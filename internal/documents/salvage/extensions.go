@@ -25,9 +25,10 @@ import (
 // rows are in use.
 type extensionWriter struct {
 	*exporter
-	finder  *rowFinder
+	finder *rowFinder
+	// documentHash is the hash of the ID of the document whose references are being processed.
 	group   xxh3.Uint128
-	last    rowRef // the previous reference in the group
+	last    rowRef // the previous reference of that document
 	owner   *owner
 	orphans []rowRef // rows in use whose document was not found
 }
@@ -46,11 +47,13 @@ type owner struct {
 // extensionState holds the recovered state of one counter or time series of a document.
 type extensionState struct {
 	name   string // in its original casing
-	listed bool   // the document lists it; otherwise it was written after the document
-	found  bool
-	etag   int64 // etag of the counter's group
-	total  int64
-	live   bool
+	listed bool   // the document's row lists it; if not, it was written after that row
+	// found is true if a row of the counter or series was recovered.
+	found bool
+	etag  int64 // etag of the counter's group
+	total int64
+	// counterLive is false if the counter is deleted in that group.
+	live bool
 }
 
 func (e *exporter) writeExtensions() error {
@@ -90,7 +93,7 @@ func (e *extensionWriter) add(ref *rowRef) error {
 		return e.addSegment(ref, samePart)
 	}
 	if samePart {
-		return nil // an older version of the group
+		return nil // an older version of the previous counter group
 	}
 	return e.addCounterGroup(ref)
 }
@@ -150,8 +153,9 @@ func parseNameList(list []byte) map[string]extensionState {
 
 func foldName(name string) string { return string(docrow.AppendFolded(nil, name)) }
 
-// addCounterGroup processes a group of counters. After data loss a name can occur in several
-// groups, and then the newest group wins.
+// addCounterGroup processes a group of counters. A counter that the document does not list is
+// skipped, unless the document is live and the group is newer than the document's row. After data
+// loss a name can occur in several groups, and then the newest group wins.
 func (e *extensionWriter) addCounterGroup(ref *rowRef) error {
 	r, err := e.finder.readRow(ref)
 	if err != nil {
@@ -242,8 +246,9 @@ func (e *extensionWriter) reportMissing(o *owner, what string, names map[string]
 	}
 }
 
-// reportOrphans reports rows whose document was not found. A group in which all counters are
-// deleted needs no document, and is not reported.
+// reportOrphans reports, once for the current document ID, that its extension rows were found but
+// the document was not. A group in which all counters are deleted needs no document, and does not
+// count.
 func (e *extensionWriter) reportOrphans() error {
 	defer func() { e.orphans = e.orphans[:0] }()
 	for i := range e.orphans {
@@ -285,7 +290,7 @@ func (e *extensionWriter) addSegment(ref *rowRef, samePart bool) error {
 		}
 	}
 	if samePart && o.currentSeries != nil && o.currentSeries.kind == timeseries.Plain {
-		return nil // an older version
+		return nil // an older version of the previous segment
 	}
 	r, err := e.finder.readRow(ref)
 	if err != nil {
@@ -301,7 +306,7 @@ func (e *extensionWriter) addSegment(ref *rowRef, samePart bool) error {
 		o.currentSeries = o.openSeries(ref.kind, s.name)
 	}
 	if !o.currentSeries.listed && (!o.out.live || ref.etag() < o.etag) {
-		return nil // deleted before the document was written
+		return nil // the document does not list the series, and the segment is not a later write to a live document
 	}
 	if !samePart {
 		if err := o.currentSeries.resolvePending(); err != nil {

@@ -18,8 +18,8 @@ const (
 	// finderWindowBytes is the size of a read when rows are looked up individually. Their neighbors
 	// are rarely needed.
 	finderWindowBytes = 32 << 10
-	// contentsMax limits the attachment contents that are indexed, at 56 bytes each. An import
-	// accepts half as many in one file.
+	// contentsMax limits the attachment contents that are indexed, at 56 bytes each. That is twice
+	// as many as an import accepts in one file.
 	contentsMax = 2 << 20
 	// orphansMax is how many extension rows of a missing document are examined to find its ID.
 	orphansMax = 1000

@@ -24,7 +24,9 @@ type output struct {
 	parts [dump.Unknown]*part // nil for a kind without items
 	live  bool                // the file for live documents, as opposed to possibly deleted ones
 
-	counters, series, contents int64 // how many were written, which differs from the number of items
+	// how many counters, series and attachment contents were written; these are not numbers of
+	// items
+	counters, series, contents int64
 }
 
 // outputOrder is the order in which an import needs the members.

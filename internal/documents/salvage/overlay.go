@@ -44,7 +44,8 @@ type pageVersion struct {
 	lastVerified blob   // the last verified content, if current is not verified
 }
 
-// blob is page content that is in memory, spilled to the temporary file, or absent.
+// pageContent is the content of a page or run. It is in memory, spilled to the temporary file, or
+// absent.
 type blob struct {
 	bytes   []byte
 	spilled bool

@@ -31,8 +31,9 @@ type usageTracker struct {
 
 // sectionInfo describes the section whose header was seen last.
 type sectionInfo struct {
-	no          page.No // page number of the header
-	pages       page.No
+	no    page.No // page number of the header
+	pages page.No
+	// initialized is the number of data pages after the header that the section has used so far.
 	initialized page.No
 	tx          uint64
 }
@@ -66,6 +67,10 @@ func (t *usageTracker) observe(no page.No, data []byte) {
 
 // classify returns the usage of page no. data is the page's verified content, or nil if the page is
 // damaged.
+//
+// A page is unused if the bitmap marks it as free, or if it is within a section but is not one of
+// that section's initialized data pages. Either test counts only if the bitmap or the section
+// header is at least as new as the page. Otherwise the page is in use if the bitmap marks it so.
 func (t *usageTracker) classify(no page.No, data []byte) pageUsage {
 	if no < freespace.FirstPage {
 		return unused

@@ -16,8 +16,8 @@ func newPage(no page.No, kind page.Kind, tx uint64, owner page.No) []byte {
 	return p
 }
 
-// newBitmapPage returns the first bitmap page, which marks only itself and the given pages as in
-// use.
+// newBitmapPage returns the first bitmap page, which is page 2 and describes the pages from 2 on.
+// It marks only itself and the given pages as in use.
 func newBitmapPage(tx uint64, inUse ...page.No) []byte {
 	p := newPage(2, page.Bitmap, tx, 0)
 	for _, no := range append(inUse, 2) {

@@ -11,9 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// part holds the items of one kind for an output file. It is one compressed member of the dump, and
-// is kept in a temporary file until the output is assembled. Each part has a goroutine that
-// compresses its blocks, and that finish stops.
+// outputPart holds the items of one kind for an output file. It is one compressed member of the
+// dump, and is kept in a temporary file until the output is assembled. Each part has a goroutine
+// that compresses its blocks; finish stops it.
 type part struct {
 	fs    vfs.FS
 	name  string

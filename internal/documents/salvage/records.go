@@ -162,9 +162,9 @@ func mostFrequentEnv(records []recordRef) (env journal.EnvID, others int) {
 	return env, len(records) - best
 }
 
-// orderRecords returns the records of env after the given transaction, in transaction order, with
-// one record per transaction. Among several records of one transaction it prefers the record that
-// is chained to the previous one, and otherwise the record that was written last.
+// orderRecords returns the records of env after the transaction afterTx, in transaction order, with
+// one record per transaction. Among several records of one transaction, it prefers the record whose
+// prevHash matches the record chosen before it, and otherwise the record in the newest journal.
 func orderRecords(records []recordRef, env journal.EnvID, after uint64) []recordRef {
 	records = slices.DeleteFunc(slices.Clone(records), func(r recordRef) bool { return r.env != env || r.tx <= after })
 	slices.SortFunc(records, func(a, b recordRef) int {

@@ -74,7 +74,7 @@ type RowReport struct {
 	// Unknown counts the rows of kinds that this version does not know, by kind. They are not
 	// written.
 	Unknown map[string]Count `json:"unknownKinds,omitempty"`
-	// Superseded counts the documents for which a newer version exists.
+	// Superseded counts the document rows that were not written because a newer version exists.
 	Superseded int64 `json:"superseded"`
 	// Uncertain counts the written documents on pages that are not known to be in use.
 	Uncertain int64 `json:"uncertain"`
@@ -89,7 +89,7 @@ type Count struct {
 
 func (c *Count) add(bytes int) { c.Count++; c.Bytes += int64(bytes) }
 
-// count adds a row that is neither a document nor a tombstone.
+// addOtherKind counts a row that is neither a document nor a tombstone.
 func (r *RowReport) count(kind uint8, bytes int) {
 	if kind == docrow.RemovedKind || kind == receiptKind {
 		return // bookkeeping for replicas and retries, which holds no user data

@@ -22,7 +22,7 @@ import (
 // parts of one object are adjacent. Among several versions of one part the best comes first: a
 // version in use, and then the newest.
 type rowRef struct {
-	group xxh3.Uint128 // the object: a document's ID hash, an attachment content's number, or a revision's etag
+	group xxh3.Uint128 // the hash of a document's ID, an attachment content's number, or a revision's etag
 	kind  uint64       // documentRef, countersRef, deletedRangeRef, or the hash of a series' or revision's key
 	// a chunk's index, a segment's start time, a document's ordinal, a deleted range's etag, or the
 	// hash of a counter group's first name
@@ -44,7 +44,8 @@ const (
 )
 
 // versionRank returns a sort key that is lower for rows in use, and among rows of equal usage is
-// lower for newer rows.
+// lower for newer rows. etag is the row's etag or, for revisions and chunks, the transaction of its
+// page. The top bit of the key is unusedRank, and the other bits are the complement of etag.
 func versionRank(etag uint64, u pageUsage) uint64 {
 	rank := ^etag &^ unusedRank
 	if u == unused {
@@ -58,7 +59,7 @@ const unusedRank = 1 << 63
 // unused reports whether the row was found in unused space.
 func (r *rowRef) unused() bool { return r.rank&unusedRank != 0 }
 
-// etag returns the row's etag.
+// etag returns the etag that was passed to versionRank.
 func (r *rowRef) etag() int64 { return int64(^r.rank &^ unusedRank) }
 
 // samePart reports whether r and o refer to versions of the same part.
@@ -276,11 +277,12 @@ func (s *sorter) close() error { return s.temp.close() }
 type sortedRun struct {
 	file      *tempFile
 	off       int64
-	remaining int // references not yet read into buf
+	remaining int // references not yet read from the file
 	block     []byte
-	buf       []byte
-	head      rowRef
-	done      bool
+	// unread is the part of block that next has not decoded yet.
+	buf  []byte
+	head rowRef
+	done bool
 }
 
 // next advances head to the next reference.

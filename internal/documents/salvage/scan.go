@@ -17,13 +17,13 @@ type scan struct {
 	opener       Opener        // nil unless encrypted
 	images       *pageImages   // nil unless encrypted
 	dictionaries *dictionaries // receives the dictionaries found in the pages
-	// An image from a flush up to this transaction may be older than the damaged page of the data
-	// file that it replaces.
+	// syncedTx is the transaction up to which the data file is known to be complete. A page image
+	// from a flush up to it may be older than the damaged page of the data file that it replaces.
 	syncedTx uint64
 	report   *Report // receives the counts of pages and rows, and the damage
 	nextPage page.No // pages from this number on were never used; 0 if unknown
-	// No record after this transaction is missing, so overlay pages written by it or later are
-	// current.
+	// No journal record after this transaction is missing, so overlay pages written by it or later
+	// are current.
 	gaplessFromTx uint64
 	onRow         func(foundRow) error // receives documents, tombstones and conflicting versions
 	refs          *rowRefs             // receives the extension rows; nil to ignore them
@@ -74,6 +74,10 @@ func (s *scan) run() error {
 
 // visit handles position no. It uses the newer of the overlay's version and the data file's
 // version, and falls back to a page image if the file's version is damaged.
+//
+// The chosen version counts as possibly outdated in three cases: it is an image from a flush up to
+// syncedTx; it comes from the overlay and precedes a gap in the journals; or a journal record has
+// changed the page later, but its result could not be verified.
 func (s *scan) visit(no page.No) error {
 	s.position = no
 	data, err := s.overlay.load(no, &s.overlayFrame)

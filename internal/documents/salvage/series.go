@@ -71,8 +71,9 @@ func (w *seriesWriter) add(s segment) {
 	}
 }
 
-// resolvePending writes each segment up to the start of the pending segment that follows it. A
-// pending segment that overlaps a newer one is dropped.
+// resolvePending processes the pending segments in key order. For each, it writes the current
+// segment up to that segment's start, and makes that segment the current one. A pending segment is
+// dropped instead if it overlaps the current one and is older.
 func (w *seriesWriter) resolvePending() error {
 	slices.SortFunc(w.pending, func(a, b segment) int { return strings.Compare(a.key.Tag, b.key.Tag) })
 	for i := range w.pending {

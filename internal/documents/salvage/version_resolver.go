@@ -28,7 +28,7 @@ type versionResolver struct {
 type versionEntry struct {
 	id   xxh3.Uint128 // hash of the lowercase ID
 	etag int64
-	bits uint64 // the row's ordinal shifted left by flagBits, plus the bits below
+	bits uint64 // the row's ordinal shifted left by flagBits, plus the flag bits such as tombstoneBit
 }
 
 const (
@@ -169,7 +169,7 @@ func decide(rows []versionEntry, result dispositions) {
 // decideID sets the dispositions for the rows of one ID, which are sorted newest first.
 func decideID(rows []versionEntry, result dispositions) {
 	deleted := false      // a newer tombstone was seen
-	choseDeleted := false // a possibly deleted document was chosen, and one is enough
+	choseDeleted := false // a possibly deleted version was chosen; each ID has at most one
 	for i, e := range rows {
 		switch {
 		case e.bits&(conflictBit|unusedBit) == conflictBit && !deleted:

@@ -43,7 +43,8 @@ func (s *Store) ApplySegment(tx *storage.WriteTx, r *table.Row, collection strin
 	w := s.resetWriter(tx, id)
 	if key, old, err := w.AtOrBefore(first); err != nil {
 		return WriteResult{}, err
-	} else if old != nil && key == first && incoming.Extends(old) { // only the new entries need to be rolled up
+	} else if old != nil && key == first && incoming.Extends(old) {
+		// The incoming segment extends a local one, so only its new entries need to be rolled up.
 		segment, _ := timeseries.Open(old)
 		touched.from = segment.End()
 	}
@@ -54,13 +55,17 @@ func (s *Store) ApplySegment(tx *storage.WriteTx, r *table.Row, collection strin
 	if err != nil || result.Removed {
 		return result, err
 	}
-	if result.Created { // the record now holds the name
+	// The new record holds the name, so the note that MergeName may have left no longer needs it.
+	if result.Created {
 		if err := updateNote(tx, seriesKey, func(n *note) { n.name = "" }); err != nil {
 			return result, err
 		}
 	}
 	if !result.Changed && changevector.IsReceived(vector) {
-		return result, nil // each arrival from another cluster has a new vector, and merging it would echo forever
+		// A segment from another cluster has a new vector on each arrival. Merging that vector
+		// without a change of the entries would be a write, and the clusters would send it back and
+		// forth forever.
+		return result, nil
 	}
 	vectorsChanged, err := s.mergeVectors(tx, id, first, last, vector)
 	result.Changed = result.Changed || vectorsChanged
@@ -109,7 +114,7 @@ func (s *Store) mergeVectors(tx *storage.WriteTx, id SeriesID, first, last times
 
 // ApplyDeletedRange applies a deleted range from another replica. The row must have passed
 // seriesrow.DeletedProblem. The range is also stored, because entries in it may still arrive from a
-// third replica.
+// third replica. If a stored range already covers it, only their change vectors are merged.
 func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, r *table.Row, collection string) (WriteResult, error) {
 	seriesKey := bytes.Clone(r.Field(seriesrow.FieldSeriesKey))
 	document, name, _ := seriesrow.SplitSeriesKey(seriesKey)

@@ -26,7 +26,8 @@ func (t *rangeTombstone) covers(o *rangeTombstone) bool {
 }
 
 // addTombstone stores a range that was deleted on this replica, replacing the recent tombstones
-// that it covers. It does not affect the entries written from now on, which have a later round.
+// that it covers. The range does not affect entries that are written afterwards, because they have
+// a later round.
 func (s *Store) addTombstone(tx *storage.WriteTx, seriesKey []byte, deleted span, round uint32, stamp Stamp) error {
 	etag, vector, err := stamp(tx)
 	if err != nil {
@@ -40,8 +41,8 @@ func (s *Store) addTombstone(tx *storage.WriteTx, seriesKey []byte, deleted span
 	return s.putTombstone(tx, seriesKey, &tombstone, tombstones)
 }
 
-// putTombstone stores tombstone, replacing each of the given tombstones that it covers, and starts
-// the series' next round.
+// putTombstone stores tombstone, and starts the series' next round. It removes each of the existing
+// tombstones that the new one covers, and merges their change vectors into it.
 func (s *Store) putTombstone(tx *storage.WriteTx, seriesKey []byte, tombstone *rangeTombstone, tombstones []rangeTombstone) (err error) {
 	for i := range tombstones {
 		if !tombstone.covers(&tombstones[i]) {

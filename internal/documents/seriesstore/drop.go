@@ -104,7 +104,9 @@ func hasRollups(tx storage.Tx, seriesKey []byte) (bool, error) {
 	return c.Seek(prefix) && bytes.HasPrefix(c.Key(), prefix), c.Err()
 }
 
-// dropSegments deletes the segments of all series whose keys start with prefix.
+// dropSegments deletes the segments of all series whose keys start with prefix. It raises
+// s.writer.round to the highest round in those segments, so that a deleted range stored afterwards
+// covers all their entries.
 func (s *Store) dropSegments(tx *storage.WriteTx, prefix []byte) error {
 	for {
 		var keys [][]byte // collected first, because the table must not change during iteration
@@ -113,7 +115,7 @@ func (s *Store) dropSegments(tx *storage.WriteTx, prefix []byte) error {
 				return err
 			}
 			keys = append(keys, append(bytes.Clone(row.Field(seriesrow.FieldSeriesKey)), row.Field(seriesrow.FieldKey)...))
-			// a corrupt segment can be deleted too
+			// A corrupt segment is deleted too; only its round is unknown.
 			if segment, err := timeseries.Open(row.Field(seriesrow.FieldData)); err == nil {
 				s.writer.round = max(s.writer.round, segment.Round())
 			}

@@ -23,7 +23,8 @@ const (
 //	  1      8  number of entries; 0 while a deletion awaits its rollup
 //	  9      8  time of the first entry, in milliseconds since 1970, signed
 //	 17      8  time of the last entry
-//	 25      8  first time changed since the last rollup; after the next field if there is none
+//	 25      8  first time changed since the last rollup; if nothing has changed, it is
+//	            greater than the next field
 //	 33      8  last time changed since the last rollup
 //	 41      4  fingerprint of the rule of the last rollup; 0 if there was none
 //	 45      2  length of the lowercase collection name

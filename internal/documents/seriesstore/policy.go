@@ -8,7 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// IsDue reports whether ApplyPolicy would have work to do for r's series at time now.
+// IsDue reports whether ApplyPolicy would have work to do for r's series at time now. The record of
+// a series without entries is due if its deletion can be rolled up now, or if the series has no
+// rollup, so that the record can be dropped.
 func (r *Record) IsDue(config *timeseries.CollectionConfiguration, now timeseries.Instant) bool {
 	rule, ok := config.Rule(r.Name)
 	if !ok || r.Entries == 0 {
@@ -81,8 +83,8 @@ func (s *Store) ApplyPolicy(
 	return result, err
 }
 
-// rollUp computes the rollup entries for the changed range of r's series, and shrinks r.touched by
-// the part that it has completed.
+// rollUp computes the rollup entries for the changed range of r's series, and shrinks
+// r.changedSinceRollup by the part that it has completed.
 func (s *Store) rollUp(tx *storage.WriteTx, id SeriesID, r *Record, rule timeseries.Rule, now timeseries.Instant) (WriteResult, error) {
 	pending := r.pendingRollup(rule)
 	source, next := s.View(tx, id.Document, id.Name), pending.from

@@ -66,7 +66,7 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, id SeriesID, probed timeserie
 	}
 	touched := span{from: probed.Start(), to: probed.End()}
 	return s.applyChange(tx, id, touched, modeRepair, func(series *timeseries.Series) (timeseries.Change, error) {
-		s.writer.remoteVector = []byte{} // not nil, so that segments keep their change vectors
+		s.writer.remoteVector = []byte{} // empty but not nil, so that Put adds no local write to the change vectors
 		change, err := series.RemoveMissing(probed, bitmap)
 		if err == nil && change.Segments > 0 {
 			err = s.writer.rewriteAround(touched)

@@ -120,7 +120,9 @@ func TestDelete_StoresDeletedRanges(t *testing.T) {
 	}
 }
 
-// Check detects missing, malformed and wrong records.
+// Check detects missing, malformed and wrong records. The damaged bytes follow the record layout in
+// format.go: byte 0 is the version, byte 8 ends the number of entries, byte 45 starts the length of
+// the collection name, and the series' name comes last.
 func TestCheck_DetectsInconsistencies(t *testing.T) {
 	const key = "users/1\x00hr\x00"
 	wantProblem := func(want string, damage func(tx *storage.WriteTx) error) {

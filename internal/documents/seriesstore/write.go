@@ -22,8 +22,9 @@ type Store struct {
 	segments, deleted *table.Table
 	stamp             Stamp
 	writer            segmentWriter // reused by the environment's single writer
-	series            [2]*timeseries.Series
-	recordBuf         []byte // scratch buffer for an encoded record
+	// series holds a reusable timeseries.Series over writer for each timeseries.Kind.
+	series    [2]*timeseries.Series
+	recordBuf []byte // scratch buffer for an encoded record
 }
 
 // New returns a store whose rows get their etags from stamp.
@@ -133,7 +134,8 @@ func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, touched span, mode
 	}
 	if mode.onlyRemoves() {
 		touched.to = min(touched.to, r.End)
-		// retention is not clamped, as it also removes the dead entries before the first live one
+		// Only a delete is clamped to the first live entry. Retention must also remove the dead
+		// entries before it.
 		if mode == modeDelete {
 			touched.from = max(touched.from, r.Start)
 		}
@@ -171,7 +173,8 @@ func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, touched span, mode
 	}
 	if r.Entries == 0 {
 		err := s.finishEmptySeries(tx, w.seriesKey, &r, mode)
-		// the dead entries that would have replicated the deletion were removed too
+		// A rollup replicates its deletions as dead entries. Those were just dropped with the
+		// segments, so store a deleted range in their place.
 		if err == nil && mode == modeRollup {
 			err = s.addTombstone(tx, bytes.Clone(w.seriesKey),
 				span{from: timeseries.InstantMin, to: timeseries.InstantMax}, w.round, s.stamp)
@@ -190,7 +193,7 @@ func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, touched span, mode
 func (s *Store) loadOrInitRecord(tx storage.Tx, seriesKey []byte, id SeriesID, touched span) (r Record, exists bool, err error) {
 	r, known, err := s.loadRecord(tx, seriesKey)
 	if id.Collection != "" && err == nil {
-		r.Collection = id.Collection // the collection was unknown while the series had no document
+		r.Collection = id.Collection // the stored collection is empty if the series arrived before its document
 	}
 	if err != nil || known && r.Entries > 0 {
 		return r, true, err
@@ -266,8 +269,8 @@ type segmentWriter struct {
 	writeTx *storage.WriteTx
 	etag    [8]byte
 	vector  []byte // change vector of the last segment written
-	// change vector of the last segment replaced or deleted, whose entries go into the next one
-	// written
+	// change vector of the last segment that was replaced or deleted; that segment's entries go
+	// into the next segment written
 	replacedVector []byte
 	remoteVector   []byte // change vector of the remote row being merged; nil for local writes
 	round          uint32 // round for new entries; see timeseries.Series.Round

@@ -95,7 +95,8 @@ func TestSummary_MinAndMaxIgnoreNaN(t *testing.T) {
 	}
 }
 
-// allMeasures has one measure of each kind.
+// allMeasures has one measure of each kind. The first seven can be computed from rollups, and the
+// last of those, at index 6, is Count. The other three need raw entries.
 var allMeasures = []timeseries.Measure{
 	{Kind: timeseries.Min},
 	{Kind: timeseries.Max},
@@ -109,7 +110,7 @@ var allMeasures = []timeseries.Measure{
 	{Kind: timeseries.StandardDeviation},
 }
 
-// naiveMeasures computes all measures of one column naively.
+// naiveMeasures computes allMeasures for one column naively, in the same order.
 func naiveMeasures(entries []timeseries.Entry, column int, scale float64) []float64 {
 	var values []float64
 	var times []timeseries.Instant

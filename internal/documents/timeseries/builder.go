@@ -151,6 +151,9 @@ func (b *Builder) add(e Entry, tag int, tagFound bool) {
 	}
 }
 
+// writeRound writes a round marker if round differs from the previous entry's. The marker has the
+// form of a shape, with roundCode in place of the number of values. A round of longRound or more
+// follows it in 32 bits.
 func (b *Builder) writeRound(round uint32) {
 	if round == b.header.lastRound {
 		return
@@ -162,6 +165,8 @@ func (b *Builder) writeRound(round uint32) {
 	b.header.hasRounds, b.header.lastRound, b.header.maxRound = true, round, max(b.header.maxRound, round)
 }
 
+// writeShape writes the entry's number of values and its tag index, or a single zero bit if both
+// equal the previous entry's.
 func (b *Builder) writeShape(values, tag int) {
 	if values == b.header.lastValues && tag == b.header.lastTag {
 		b.bits.write(0, 1)
@@ -171,6 +176,9 @@ func (b *Builder) writeShape(values, tag int) {
 	b.header.lastValues, b.header.lastTag = values, tag
 }
 
+// writeTime writes the difference between this entry's time step and the previous step: a zero bit
+// if there is none, and otherwise a prefix that selects the smallest sufficient width in timeBits,
+// followed by the difference.
 func (b *Builder) writeTime(at Instant) {
 	step := int64(at - b.header.end())
 	invariant.Assert(step >= 0, "entries of a segment are out of order")

@@ -128,6 +128,8 @@ func (c *Cursor) readTime() {
 	c.entry.At = at
 }
 
+// readValue decodes the next value of a column. The cases are the prefixes in format.go: 0 for the
+// same value, 10 for the current window, 110 for a new window, and 111 for a decimal step.
 func (c *Cursor) readValue(state *columnState) float64 {
 	switch {
 	case !c.bits.readBit():

@@ -51,7 +51,8 @@ func findDecimalStep(before, after float64) (decimalStep, bool) {
 		if math.Float64bits(s.apply(before)) != math.Float64bits(after) {
 			continue
 		}
-		magnitude := s.units ^ s.units>>63 // the bits that two's complement needs, without the sign bit
+		// complement a negative number, so that Len64 counts its bits without the sign
+		magnitude := s.units ^ s.units>>63
 		need := 1 + bits.Len64(uint64(magnitude))
 		for need > unitBits[s.class] {
 			if s.class++; s.class == len(unitBits) {

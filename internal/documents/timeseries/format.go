@@ -92,8 +92,10 @@ const (
 	shapeTagBits    = 7
 	shapeBits       = 1 + shapeValuesBits + shapeTagBits
 
-	// an escape code in the values field, which is otherwise at most ValuesMax
-	roundCode    = 1<<shapeValuesBits - 1
+	// roundCode is an escape code in the values field of a shape, which is otherwise at most
+	// ValuesMax. It means that the tag field holds a round.
+	roundCode = 1<<shapeValuesBits - 1
+	// longRound, as the round in the tag field, means that the actual round follows in 32 bits.
 	longRound    = 1<<shapeTagBits - 1
 	roundBitsMax = shapeBits + 32
 

@@ -14,7 +14,7 @@ type Incoming struct {
 	entries []Entry // nil if no entry had to be marked
 }
 
-// OpenIncoming opens a segment that another replica has stored under key. isTaskDeleted, if not nil,
+// OpenIncoming opens a segment that another replica has stored under key. isDeleted, if not nil,
 // reports whether a live entry was deleted on this replica. The error is a *CorruptError.
 func OpenIncoming(kind Kind, key Key, data []byte, isDeleted func(Entry) bool) (Incoming, error) {
 	segment, err := Open(data)
@@ -45,8 +45,10 @@ func (in *Incoming) Keys(kind Kind) (first, last Key) {
 	return in.key, foundSegment{segment: in.Segment}.lastKey(kind)
 }
 
-// MergeIncoming is like Merge, for the entries of in. As an optimization, it stores the segment
-// without re-encoding it if it extends the local segment, or overlaps none.
+// MergeIncoming is like Merge, for the entries of in. Two cases need no decoding, provided that no
+// entry of in was marked as dead. If the local segment with the same key already starts with all
+// entries of in, nothing is written. If in extends that segment or overlaps none, and does not
+// reach the next segment, it is stored as it is.
 func (s *Series) MergeIncoming(in *Incoming) (Change, error) {
 	first, last := in.Keys(s.kind)
 	target, err := seekSegment(s.store, first)

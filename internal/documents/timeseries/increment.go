@@ -62,7 +62,8 @@ func addIncrement(old, added Entry) Entry {
 		added.Round = max(added.Round, old.Round+1)
 		return added
 	}
-	added.Round = old.Round // a concurrent delete in this round also removes the increments that it has not seen
+	// keep the round, so that a concurrent delete also removes increments that it has not seen
+	added.Round = old.Round
 	added.Values = addValues(append([]float64(nil), old.Values...), added.Values)
 	return added
 }
@@ -144,7 +145,8 @@ func (s *Sum) add(e Entry) {
 		*s = Sum{Entry: Entry{At: e.At, Tag: sumTag}, Nodes: map[string][]float64{}}
 	}
 	s.Values = addValues(s.Values, e.Values)
-	// tags from earlier releases have no database ID
+	// After its prefix, the tag has the node tag, a hyphen and the database ID. Tags from earlier
+	// releases end after the node tag.
 	node, _, _ := strings.Cut(e.Tag[min(len(incrementTag), len(e.Tag)):], "-")
 	s.Nodes[node] = addValues(s.Nodes[node], e.Values)
 }

@@ -30,11 +30,11 @@ const (
 	// PoliciesMax limits the policies of a collection, all of which are scanned whenever policies
 	// are applied.
 	PoliciesMax = 64
-	// rollupBatch is how many rollup entries, of about 300 bytes each, are buffered before they are
-	// written.
+	// rollupBatchMax is how many rollup entries, of about 300 bytes each, are buffered before they
+	// are written.
 	rollupBatch = 4096
-	// rollupEntriesMax is how many entries a rollup reads before it lets other writes run, which
-	// takes a few milliseconds. A frame is never split.
+	// rollupReadEntriesMax is how many entries a rollup reads before it lets other writes run.
+	// Reading them takes a few milliseconds. A frame is never split, so a rollup may read more.
 	rollupEntriesMax = 1 << 17
 	// PolicyNameBytesMax limits the name of a policy, which must fit into a key together with a
 	// series name and a document ID.

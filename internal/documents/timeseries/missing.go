@@ -48,7 +48,7 @@ func (k Kind) search(entries []Entry, key Key) (int, bool) {
 	return slices.BinarySearchFunc(entries, key, func(e Entry, key Key) int { return k.key(e).Compare(key) })
 }
 
-// supersedes reports whether a is live, and merging it with b yields a.
+// supersedes reports whether a is live, and merging it with b yields a. b then adds nothing to a.
 func (k Kind) supersedes(a, b Entry) bool {
 	merge := winner
 	if k == Incremental {

@@ -9,8 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// An entry is removed if the source lacks it and it was not changed after the probe. Times are so
-// far apart that the two replicas have different segment bounds.
+// The replica sends copies of its segments (probes) to the source. It then removes the entries that
+// the source lacks, unless it has changed them since it made the copy. Times are so far apart that
+// the two replicas have different segment bounds.
 func TestRemoveMissing_KeepsSharedAndLaterEntries(t *testing.T) {
 	const days = 24 * 3600 * second
 	slots := rapid.SliceOfN(rapid.IntRange(0, 12), 0, 10)

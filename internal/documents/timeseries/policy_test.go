@@ -111,7 +111,7 @@ func TestConfiguration_RejectsInvalidPolicies(t *testing.T) {
 	wantError(&timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"X": {RawPolicy: timeseries.RawPolicy{Name: "x"}}}},
 		"must have 'rawpolicy'")
 	wantError(newConfiguration(noRawPolicy, make([]timeseries.Policy, timeseries.PoliciesMax+1)...), "at most 64")
-	// Valid configurations.
+	// Valid configurations, for which the expected error text is empty.
 	wantError(newConfiguration(months(1), policy("By27Days", unlimited, days(27))), "")
 	wantError(newConfiguration(seconds(4), policy("A", seconds(4), seconds(1)), policy("B", seconds(8), seconds(2)), policy("C", unlimited, seconds(4))), "")
 	wantError(newConfiguration(noRawPolicy, policy("ByDay", days(32), days(1)), policy("ByMonth", unlimited, months(1))), "")
@@ -249,7 +249,8 @@ func TestFrame_FollowsTheCalendar(t *testing.T) {
 	}
 	wantFrame(seconds(3600).Frame(), "2024-05-06T07:08:09.123", "2024-05-06T07:00:00", "2024-05-06T08:00:00")
 	wantFrame(days(1).Frame(), "1960-02-29T23:59:59.999", "1960-02-29T00:00:00", "1960-03-01T00:00:00")
-	wantFrame(days(7).Frame(), "2024-05-05T12:00:00", "2024-04-29T00:00:00", "2024-05-06T00:00:00") // Monday to Monday
+	// Monday to Monday
+	wantFrame(days(7).Frame(), "2024-05-05T12:00:00", "2024-04-29T00:00:00", "2024-05-06T00:00:00")
 	wantFrame(months(1).Frame(), "2024-02-29T12:00:00", "2024-02-01T00:00:00", "2024-03-01T00:00:00")
 	wantFrame(months(3).Frame(), "2024-12-31T12:00:00", "2024-10-01T00:00:00", "2025-01-01T00:00:00")
 	wantFrame(months(12).Frame(), "0001-01-01T00:00:00", "0001-01-01T00:00:00", "0002-01-01T00:00:00")

@@ -120,7 +120,9 @@ func (r Rule) Run(source View, target *Series, from, to, now Instant) (RollupRes
 		result.Next = openFrameStart
 	}
 	gapStart := max(from, firstComplete)
-	// write only after all reading, because both series may share a store
+	// Write only after all reading, because both series may share a store. First delete the
+	// target's frames in the gaps between the new entries: they have no live source entries left.
+	// The extra entry at end closes the last gap.
 	for _, e := range append(batch, Entry{At: end}) {
 		if gapStart < e.At {
 			change, err := target.Delete(gapStart, e.At-1)

@@ -55,7 +55,9 @@ func TestRollup_ChainedRollupsMatchDirectRollup(t *testing.T) {
 		}
 		for _, e := range list {
 			if e.At == extra {
-				return // this entry was deleted together with the extra one
+				// The extra entry had the time of a real one, which was deleted with it, so list is
+				// no longer the expected content.
+				return
 			}
 		}
 		for _, p := range c.Policies {
@@ -184,7 +186,8 @@ func TestConfiguration_DerivesRulesAndCutoffs(t *testing.T) {
 	wantRule("HR", minute, "2024-05-06T00:00:00", "2024-05-05T23:58:30")
 	month := timeseries.Rule{Retention: days(30), IsRollup: true, SourceFrame: minute.Frame, Target: "HR@ByMonth", Frame: timeseries.Frame{Months: 1}}
 	wantRule("HR@byminute", month, "2024-05-06T00:00:00", "2024-04-06T00:00:00")
-	// a second of that minute is not too old yet
+	// the last second of the minute that starts at the cutoff is not too old yet, so that minute's
+	// rollup is kept
 	wantRule("HR@byminute", month, "2024-05-06T00:00:59", "2024-04-06T00:00:00")
 	wantRule("HR@byminute", month, "2024-05-31T12:00:00", "2024-05-01T00:00:00") // the month is not over yet
 	wantRule("HR@ByMonth", timeseries.Rule{}, "", "")

@@ -16,7 +16,8 @@ import (
 
 const second = 1000
 
-// start is a time in which no field is zero.
+// start is the time at which the tests' series begin: 2024-01-02T03:04:05.678Z. None of its parts,
+// from the year to the millisecond, is zero.
 const start timeseries.Instant = 1_704_164_645_678
 
 // buildSegment encodes entries into one segment, and fails the test if they do not fit.
@@ -227,6 +228,9 @@ func TestBuilder_RejectsEntriesBeyondLimits(t *testing.T) {
 	}
 }
 
+// A flipped bit never causes a panic or an error other than a *CorruptError, although it may go
+// unnoticed, because a segment has no checksum. A truncated segment or an invalid header field is
+// always rejected.
 func TestOpen_RejectsCorruption(t *testing.T) {
 	data := buildSegment(t,
 		timeseries.Entry{At: start, Values: []float64{1, 2}, Tag: "a"}, timeseries.Entry{At: start + 5, Values: []float64{3}})
@@ -247,7 +251,9 @@ func TestOpen_RejectsCorruption(t *testing.T) {
 			t.Errorf("Open() of the first %d bytes succeeded, want an error", i)
 		}
 	}
-	// Open itself checks these header fields.
+	// Open itself checks the header fields. The map has an invalid byte for each of these offsets:
+	// 0 version, 1 columns, 2 entries, 4 live entries, 12 start, 17 span, 18 step, 22 values of the
+	// last entry, 23 its tag, 24 tags, 25 length of the stream.
 	for off, value := range map[int]byte{0: 2, 1: 33, 2: 200, 4: 9, 12: 0x7f, 17: 0xff, 18: 99, 22: 3, 23: 2, 24: 3, 25: 0} {
 		bad := slices.Clone(data)
 		bad[off] = value
@@ -258,7 +264,7 @@ func TestOpen_RejectsCorruption(t *testing.T) {
 }
 
 // With a valid header, a random stream yields entries in order, followed by a *CorruptError or no
-// error.
+// error. The stream follows the header of 27 bytes and a block of 44 bytes for each column.
 func TestCursor_StopsAtCorruptStream(t *testing.T) {
 	var b timeseries.Builder
 	for i := range 20 {

@@ -58,7 +58,9 @@ func openFoundSegment(key Key, data []byte, err error) (foundSegment, error) {
 	return foundSegment{key: key, segment: segment, ok: err == nil}, err
 }
 
-// seekSegment returns the first segment that can contain entries at or after key.
+// seekSegment returns the segment in which a search for key begins: the last segment whose key is
+// at most key or, if there is none, the first segment of the series. That segment may end before
+// key.
 func seekSegment(s Source, key Key) (foundSegment, error) {
 	f, err := openFoundSegment(s.AtOrBefore(key))
 	if f.ok || err != nil {

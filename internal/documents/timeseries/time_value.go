@@ -106,11 +106,11 @@ func (v TimeValue) compare(o TimeValue) (int, error) {
 	return 0, v.incomparableError(o)
 }
 
-// coversFrame reports whether a retention of v keeps entries until a frame of length o can be
-// rolled up. For a frame in months, a retention in days is enough if it is as long as the shortest
-// possible frame, because in longer months the entries are kept until the frame ends (Rule.Cutoff).
-// A retention in months is compared strictly with a frame in days, as clients expect, and can cause
-// the same error as compare.
+// coversFrame reports whether a retention of v keeps entries until a frame of the given length can
+// be rolled up. For a frame in months, a retention in days is enough if it is as long as the
+// shortest possible frame, because in longer months the entries are kept until the frame ends
+// (Rule.Cutoff). A retention in months is compared strictly with a frame in days, as clients
+// expect, and can cause the same error as compare.
 func (v TimeValue) coversFrame(o TimeValue) (bool, error) {
 	if v.Unit == Second && o.Unit == Month {
 		minSeconds, _ := o.bounds()
@@ -125,8 +125,8 @@ func (v TimeValue) incomparableError(o TimeValue) error {
 }
 
 // String formats v in words. Months are written like "2 years 3 months". Seconds are written as
-// days, hours, minutes and seconds, where a unit is used only for more than one of it, so that one
-// minute is "60 seconds".
+// days, hours, minutes and seconds. A unit is used only if the remaining time is longer than that
+// unit, so 60 seconds is "60 seconds", and 61 is "1 minute 1 second".
 func (v TimeValue) String() string {
 	switch v.Unit {
 	case Second:

@@ -44,8 +44,8 @@ func (v View) Range(from, to Instant) iter.Seq2[Entry, error] {
 }
 
 // Page yields up to size entries of Range, or of Sums for an incremental series, after skipping the
-// first start entries. A negative size means no limit. In a plain series, whole segments are
-// skipped by reading only their headers.
+// first skip entries. A negative size means no limit. In a plain series, whole segments are skipped
+// by reading only their headers.
 func (v View) Page(from, to Instant, start, size int) iter.Seq2[Entry, error] {
 	if size < 0 {
 		size = math.MaxInt
@@ -129,8 +129,9 @@ func (v View) Count(from, to Instant) (int, error) {
 	return n, nil
 }
 
-// BatchEnd returns until, or an earlier time before which the series has about the given number of
-// segments.
+// BatchEnd splits work on the entries before until into batches. It returns the time at which the
+// first batch of about the given number of segments ends, exclusively, or until if there are no
+// more segments than that.
 func (v View) BatchEnd(until Instant, segments int) (Instant, error) {
 	first, n := until, 0
 	for f, err := range v.segments(InstantMin, until-1) {
@@ -164,7 +165,7 @@ func (v View) segments(from, to Instant) iter.Seq2[foundSegment, error] {
 	}
 }
 
-// paginate skips the first start entries of seq, and yields up to size of the following ones.
+// paginate skips the first skip entries of seq, and yields up to size of the following ones.
 func paginate(seq iter.Seq2[Entry, error], start, size int) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		if size == 0 {
@@ -218,7 +219,7 @@ func (v View) StartOfLastN(n int) (Instant, bool, error) {
 	remaining := max(n, 1)
 	f, err := openFoundSegment(v.source.AtOrBefore(Key{At: InstantMax, Tag: "\xff"}))
 	if f.ok && remaining == 1 && f.segment.header.lastValues > 0 {
-		return f.segment.End(), true, nil // the common case
+		return f.segment.End(), true, nil // the common case: only the last entry is wanted, and it is live
 	}
 	for err == nil && f.ok && remaining > 0 {
 		if v.kind == Plain && f.segment.Live() < remaining && f.segment.Live() == f.segment.Entries() {

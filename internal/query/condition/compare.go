@@ -52,7 +52,7 @@ func (b *builder) comparisonRange(f field, op rql.CompareOp, v jsondoc.Value, at
 }
 
 // bound returns v as a bound. It returns nil for an unbounded end, which is written as null or as
-// the string that clients send for it.
+// the string unbounded. Clients send "*" for no lower bound and "NULL" for no upper bound.
 func (b *builder) bound(v jsondoc.Value, at rql.Value, unbounded string, inclusive bool) *bound {
 	switch v.Kind() {
 	case jsondoc.Null:

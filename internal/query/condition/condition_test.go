@@ -33,6 +33,7 @@ func parse(t testing.TB, text string) jsondoc.Doc {
 }
 
 // newChecker returns a function that checks a condition against doc, which has the ID orders/1-A.
+// Its optional last argument is a JSON object with the query parameters.
 func newChecker(t *testing.T, doc string) func(want bool, where string, params ...string) {
 	t.Helper()
 	d := parse(t, doc)
@@ -89,7 +90,8 @@ func TestHolds_Strings(t *testing.T) {
 	check(no, "exact(regex(Name, 'R.* A'))")
 	check(no, "startsWith(None, '') or regex(None, '')")
 	check(yes, "o.Name = 'ärger am see' and Address.City = 'ulm' and o.Address.City = 'ulm'")
-	check(no, "Name = $p", `{"p":["Ärger am See"]}`) // no value of a field is an array
+	// arrays in documents are compared item by item, so an array never matches
+	check(no, "Name = $p", `{"p":["Ärger am See"]}`)
 }
 
 func TestHolds_Dates(t *testing.T) {
@@ -153,7 +155,8 @@ func TestHolds_BooleanOperators(t *testing.T) {
 	check(no, "(A = 1 or A = 2) and B = 3")
 	check(yes, "true and not (A = 2 or B = 1)")
 	check(yes, "boost(A = 1, 0) and intersect(A = 1, B = 2)")
-	// the right operand determines the kind of comparison
+	// The right operand determines the kind of comparison: B = C compares texts, whereas C = B
+	// requires C to be a number.
 	check(yes, "A < B and B > A and A != B and B = C and not C = B")
 	check(no, "A >= B or A = Gone or Gone != A")
 	check(no, "false")

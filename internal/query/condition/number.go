@@ -36,8 +36,9 @@ func (n number) compare(m number) int {
 	if c := cmp.Compare(n.toFloat64(), m.toFloat64()); c != 0 {
 		return c
 	}
-	// Either both are equal floats, or one is 2^63 and the other is an integer that was rounded up
-	// to it.
+	// The values are equal as float64. Either both are the same float, or one is the float 2^63 and
+	// the other is a smaller integer that was rounded up to it. That integer has float == 0, so it
+	// compares as less.
 	return cmp.Compare(n.float, m.float)
 }
 

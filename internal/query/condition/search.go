@@ -44,7 +44,7 @@ func tokenize(v jsondoc.Value) []token {
 	return tokens
 }
 
-// hasWord reports whether terms contains w, which may be a phrase or have wildcards.
+// hasWord reports whether tokens contains w, which may be a phrase or have wildcards.
 func hasWord(terms []token, w text.Word) bool {
 	if len(w.Terms) > 1 {
 		return hasPhrase(terms, w.Terms)
@@ -63,7 +63,7 @@ func hasWord(terms []token, w text.Word) bool {
 	})
 }
 
-// hasPhrase reports whether terms contains the terms of the phrase at the same relative positions.
+// hasPhrase reports whether tokens contains the terms of the phrase at the same relative positions.
 func hasPhrase(terms []token, phrase []text.Term) bool {
 	present := map[token]bool{}
 	for _, t := range terms {

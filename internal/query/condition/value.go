@@ -19,7 +19,9 @@ const (
 // Text returns the text by which conditions and orderings compare v. ok is false if v has none.
 func Text(v jsondoc.Value) (text string, ok bool) { return comparisonText(v, ignoreCase) }
 
-// comparisonText returns the text of v in the given mode. ok is false if v has none.
+// comparisonText returns the text of v in the given mode. Dates and numbers are converted to their
+// canonical form, so that different notations compare equal. ok is false if v has no text, as for
+// null and arrays.
 func comparisonText(v jsondoc.Value, mode compareMode) (text string, ok bool) {
 	if mode == asID {
 		return strings.ToLower(v.Str()), v.Kind() == jsondoc.String
@@ -58,8 +60,8 @@ type valueSet struct {
 	texts   map[string]bool
 }
 
-// add adds v, a value from the query, to the set. An array adds nothing, because no value of a
-// field is an array.
+// add adds v, a value from the query, to the set. An array adds nothing: arrays in documents are
+// compared item by item, so an array can never match.
 func (s *valueSet) add(v jsondoc.Value) {
 	if v.IsNull() {
 		s.null = true
@@ -112,8 +114,8 @@ func (r *valueRange) has(v jsondoc.Value) bool {
 	return (r.low == nil || r.low.admits(v, r.mode, 1)) && (r.high == nil || r.high.admits(v, r.mode, -1))
 }
 
-// admits reports whether v is on the inner side of the bound. sign is 1 for a lower bound and -1
-// for an upper bound.
+// admits reports whether v satisfies the bound. sign is 1 for a lower bound and -1 for an upper
+// bound.
 func (b *bound) admits(v jsondoc.Value, mode compareMode, sign int) bool {
 	c, ok := compare(v, b.value, mode)
 	return ok && (c == sign || c == 0 && b.inclusive)

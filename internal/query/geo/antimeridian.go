@@ -28,7 +28,8 @@ func (s *Shape) OnGlobe() *Shape {
 }
 
 // unwrapLongitudes returns path with longitudes that continue beyond ±180 degrees instead of
-// wrapping around. crosses is false if the path does not cross the antimeridian.
+// wrapping around. If the path does not cross the antimeridian, or is a ring around a pole (closed,
+// but with a net offset), it returns path unchanged and crosses is false.
 func unwrapLongitudes(path []Point) (_ []Point, crosses bool) {
 	offset := 0.0
 	var out []Point
@@ -59,7 +60,9 @@ func shiftLongitudes(path []Point, degrees float64) []Point {
 	return out
 }
 
-// splitPolygon splits a polygon that crosses the antimeridian.
+// splitPolygon splits a polygon that crosses the antimeridian. ring has unwrapped longitudes; each
+// copy of it that is shifted by -360, 0 or 360 degrees is clipped to the valid range, and becomes a
+// part.
 func splitPolygon(ring []Point, holes [][]Point) (parts []part) {
 	var clippedHoles [][]Point
 	for _, degrees := range [...]float64{-360, 0, 360} {
@@ -105,7 +108,8 @@ func pointAtLongitude(a, b Point, x float64) Point {
 	return Point{x, a.Y + (b.Y-a.Y)*(x-a.X)/(b.X-a.X)}
 }
 
-// splitLine splits a line that crosses the antimeridian one or more times.
+// splitLine splits a line that crosses the antimeridian one or more times. path has unwrapped
+// longitudes. Each segment becomes one part, or two if it crosses.
 func splitLine(path []Point) (parts []part) {
 	wrapOffset := func(x float64) float64 { return math.Floor((x+180)/360) * 360 }
 	for i := 1; i < len(path); i++ {

@@ -106,7 +106,8 @@ func TestShape_OnGlobe(t *testing.T) {
 	wantRelations("LINESTRING (-170 -18, 170 -18)", fiji, false, true)
 	wantRelations("POLYGON ((178 -19, -178 -19, -178 -17, 178 -17, 178 -19))", fiji, true, true)
 	wantRelations("ENVELOPE (176, -176, -17, -19)", fiji, true, true)
-	wantRelations("POINT (0 0)", "ENVELOPE (-170, 170, 10, -10)", true, true) // an envelope is never wrapped
+	// an envelope with minX < maxX is not wrapped, however wide
+	wantRelations("POINT (0 0)", "ENVELOPE (-170, 170, 10, -10)", true, true)
 	wantRelations("POINT (175 0)", "ENVELOPE (-170, 170, 10, -10)", false, false)
 	wantRelations("POINT (0 0)", "POLYGON ((-180 -90, 180 -90, 180 90, -180 90, -180 -90))", true, true)
 	if got := parse(t, fiji).OnGlobe().Center(); got != (geo.Point{X: 180, Y: -15}) {
@@ -130,7 +131,8 @@ func TestSpace_Distance(t *testing.T) {
 	}
 }
 
-// Every point of a shape is in the cells from Cover and in the cells from CellsAround.
+// Every point of a shape is in the cells from Cover and in the cells from CellsAround. The test
+// draws a circle and a point near its center; 111.19 converts kilometers to degrees.
 func TestGrid_CoversTheShape(t *testing.T) {
 	longitude, latitude := rapid.Float64Range(-180, 180), rapid.Float64Range(-90, 90)
 	rapid.Check(t, func(t *rapid.T) {

@@ -37,6 +37,8 @@ func (g Grid) At(p Point) uint64 {
 	return spreadBits(cellIndex(p.X, g.Box.MinX, g.Box.MaxX))<<1 | spreadBits(cellIndex(p.Y, g.Box.MinY, g.Box.MaxY))
 }
 
+// cellIndex returns the position of the leaf cell that contains v, on an axis that runs from low to
+// high. Values outside the axis are clamped.
 func cellIndex(v, low, high float64) uint64 {
 	const cells = 1 << gridBits
 	i := math.Floor((v - low) / (high - low) * cells)
@@ -80,7 +82,7 @@ const coverMax = 24
 // expanded by epsilon, because the spatial relations treat points that close to a border as being
 // on it.
 func (g Grid) Cover(boxes []Box) []Cell {
-	var areas [][4]uint64 // first and last cell index on each axis
+	var areas [][4]uint64 // leaf cell indexes of each box: first x, last x, first y, last y
 	for _, b := range boxes {
 		areas = append(areas, [4]uint64{
 			cellIndex(b.MinX-epsilon, g.Box.MinX, g.Box.MaxX), cellIndex(b.MaxX+epsilon, g.Box.MinX, g.Box.MaxX),
@@ -94,7 +96,7 @@ func (g Grid) Cover(boxes []Box) []Cell {
 	var done, queue []square
 	queue = append(queue, square{})
 	for len(queue) > 0 && len(queue)+len(done) < coverMax {
-		s := queue[0] // breadth first, so this is the largest
+		s := queue[0] // the traversal is breadth first, so this is the largest remaining cell
 		queue = queue[1:]
 		half := uint64(1) << (gridBits - s.Level - 1)
 		for i := range uint64(4) {

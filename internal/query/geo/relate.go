@@ -45,7 +45,8 @@ func (s Space) partWithin(p, q *part) bool {
 	if slices.ContainsFunc(p.points, func(pt Point) bool { return !q.contains(pt) }) {
 		return false
 	}
-	// All vertices of p are in q, so an edge of p can leave q only by crossing its boundary.
+	// All vertices of p are in q, but an edge of p may still leave q: by crossing its boundary, or
+	// between two points on the boundary, which the test of the midpoint looks for.
 	for a, b := range p.segments() {
 		if !q.contains(Point{(a.X + b.X) / 2, (a.Y + b.Y) / 2}) {
 			return false

@@ -44,8 +44,8 @@ func (s *Shape) Point() (p Point, ok bool) {
 	return s.parts[0].points[0], true
 }
 
-// InUnits returns s with the radius of each circle multiplied by km, the number of kilometers per
-// unit.
+// InUnits returns s with the radius of each circle converted to kilometers, given the number of
+// kilometers in the unit that the radius is written in.
 func (s *Shape) InUnits(km float64) *Shape {
 	parts := slices.Clone(s.parts)
 	for i := range parts {
@@ -94,7 +94,8 @@ const (
 	degreeKM    = earthRadius * degree
 	MileKM      = 1.609344 // kilometers per mile
 	boxSlack    = 1e-9     // in degrees; absorbs rounding errors
-	epsilon     = 1e-12
+	// epsilon is the distance within which points count as equal, or as being on an edge.
+	epsilon = 1e-12
 )
 
 // Distance returns the distance between two points: in kilometers on the Earth, and in the plane's

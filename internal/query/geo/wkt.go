@@ -75,6 +75,7 @@ func (p *parser) list(item func()) {
 	p.expect(')')
 }
 
+// word consumes ASCII letters and returns them in upper case.
 func (p *parser) word() string {
 	p.skipSpace()
 	start := p.pos
@@ -187,7 +188,7 @@ func (p *parser) envelope() part {
 	p.expect(')')
 	minX, maxX, maxY, minY := n[0], n[1], n[2], n[3]
 	box := Box{minX, minY, maxX, maxY}.part()
-	if minX < maxX { // midpoints keep a wide box from being taken to cross the antimeridian
+	if minX < maxX { // add midpoints, so that OnGlobe does not treat a wide box as crossing the antimeridian
 		middle := (minX + maxX) / 2
 		box.points = slices.Insert(box.points, 3, Point{middle, maxY})
 		box.points = slices.Insert(box.points, 1, Point{middle, minY})

@@ -107,7 +107,8 @@ func (s *Set) FilterChanged(list []*Definition) (changed []*Definition, err erro
 		switch {
 		case current == nil:
 		case current.Equal(d), current.LockMode == LockIgnore, current.LockMode == LockError && current.SameEntries(d):
-			// an application puts the same definitions again on every start
+			// applications put the same definitions again on every start, which must not fail on a
+			// locked index
 			continue
 		case current.LockMode == LockError:
 			return nil, &LockedError{Name: current.Name}

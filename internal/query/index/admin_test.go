@@ -43,7 +43,8 @@ func TestResetSideBySide_KeepsServingQueries(t *testing.T) {
 	db.indexes.Pause() // also pauses the replacement, which is created afterwards
 	must(t, db.indexes.ResetSideBySide("a"))
 	must(t, db.indexes.ApplyDefinitions([]byte(record), nil)) // an equivalent record changes nothing
-	must(t, db.indexes.ResetSideBySide("a"))                  // replaces the replacement
+	// A second reset discards the first replacement and starts another.
+	must(t, db.indexes.ResetSideBySide("a"))
 	current, err := db.indexes.Index("A")
 	must(t, err)
 	replacement, err := db.indexes.Index(index.ReplacementPrefix + "A")
@@ -66,7 +67,9 @@ func TestResetSideBySide_KeepsServingQueries(t *testing.T) {
 	if st.Entries != 2 || len(db.indexes.All()) != 1 {
 		t.Errorf("got %d entries in %d indexes, want 2 entries in 1 index", st.Entries, len(db.indexes.All()))
 	}
-	db.wantLines(listedNames(t, list), "A", "ReplacementOf/A") // an old list shows neither a duplicate name nor an error
+	// A list from before the swap keeps the names that it had, and its indexes still return their
+	// statistics.
+	db.wantLines(listedNames(t, list), "A", "ReplacementOf/A")
 }
 
 func listedNames(t *testing.T, list []index.Listed) (names []string) {

@@ -42,7 +42,8 @@ func (s *Set) adopt(dir string) error {
 		return err
 	}
 	return errors.Join(env.Update(func(tx *storage.WriteTx) error {
-		// the index was copied before it was initialized
+		// Without a database ID, the index was copied before it was initialized, and there is
+		// nothing to reassign.
 		if oldID, err := getMeta(tx, databaseKey); err != nil || oldID == nil {
 			return err
 		}

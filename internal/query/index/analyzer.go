@@ -103,7 +103,7 @@ func (analyzers customAnalyzers) resolve(sp spec) spec {
 	if len(used) == 0 {
 		return sp
 	}
-	text, err := json.Marshal(used) // Marshal sorts the keys
+	text, err := json.Marshal(used) // Marshal sorts the keys, so the text is deterministic
 	if err != nil {
 		panic("BUG: cannot marshal analyzer recipes: " + err.Error())
 	}
@@ -141,9 +141,9 @@ func isBuiltIn(analyzer string) bool {
 	return ok
 }
 
-// analyzer translates an analyzer name in the definition to the name that the inverted index uses:
-// a built-in name is unchanged, and a custom analyzer becomes its recipe. It returns false for an
-// unknown analyzer.
+// resolveAnalyzer translates an analyzer name in the definition to the name that the inverted index
+// uses: a built-in name is unchanged, and a custom analyzer becomes its recipe. It returns false
+// for an unknown analyzer.
 func (s spec) analyzer(name string) (string, bool) {
 	if name == "" || isBuiltIn(name) {
 		return name, true

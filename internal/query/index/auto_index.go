@@ -26,8 +26,8 @@ type AutoDefinition struct {
 
 // newAutoDefinition returns the definition of an index that provides exactly req.
 func newAutoDefinition(req Requirements) *AutoDefinition {
-	// Any index of the collection could serve a query on IDs alone, but the collection has none
-	// yet.
+	// A query on IDs alone requires no fields, and any existing index of the collection would serve
+	// it. A new index needs at least one field, so it gets the ID.
 	if req = req.canonical(); len(req.Fields) == 0 {
 		req.Fields = []RequiredField{{Path: inverted.FieldID}}
 	}
@@ -88,8 +88,9 @@ func (f RequiredField) displayName() string {
 	return name
 }
 
-// sortKey returns the key by which fields are sorted. If the path of one point field is a prefix of
-// the path of another, the shorter path comes first.
+// sortKey returns the key by which fields are sorted. It replaces the "|" between the two paths of
+// a point field with a space, which sorts before letters. If the first path of one point field is a
+// prefix of that of another, the shorter path therefore comes first.
 func (f RequiredField) sortKey() string {
 	return strings.ReplaceAll(foldName(f.displayName()), "|", " ")
 }
@@ -170,7 +171,7 @@ func mergeAutoDefinitions(req Requirements, others []*AutoDefinition) *AutoDefin
 		if !req.sameGranularity(other.Requirements) {
 			continue
 		}
-		req.Collection = other.Requirements.Collection // keep the casing of the first index
+		req.Collection = other.Requirements.Collection // keep the casing that the existing index uses
 		wider := req
 		wider.Fields = slices.Clone(req.Fields)
 		for _, f := range other.Requirements.Fields {

@@ -13,7 +13,8 @@ import (
 type autoMap struct {
 	collection string
 	fields     []autoMapPath
-	names      []string
+	// names holds the names of all fields that entries can have.
+	names []string
 
 	row        [1]entry.Entry
 	values     []jsondoc.Value // backing array for the values of all fields

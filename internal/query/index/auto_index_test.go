@@ -100,7 +100,8 @@ func TestAutoDefinition_MergeServesEarlierQueries(t *testing.T) {
 				}
 			}
 		}
-		for i, a := range existing { // of any two indexes, at least one must survive
+		// A superseded index is deleted, so two indexes must never supersede each other.
+		for i, a := range existing {
 			for _, b := range existing[:i] {
 				if a.supersededBy(b) && b.supersededBy(a) {
 					t.Fatalf("%s and %s supersede each other", a.Name, b.Name)

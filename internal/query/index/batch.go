@@ -41,7 +41,7 @@ type batch struct {
 
 	onMapped func(document string, rows []entry.Entry) // if set, receives the output of the maps
 
-	exchangeIndex   uint64 // compare-exchange change number to persist; see compare_exchange.go
+	exchangeIndex   uint64 // the value of Index.storedExchangeIndex after this batch; see compare_exchange.go
 	indexedExchange uint64 // all compare-exchange changes up to this number are indexed or irrelevant
 }
 
@@ -150,7 +150,9 @@ func (b *batch) processTombstones(ctx context.Context, tx *storage.ReadTx) error
 				return nil
 			}
 		}
-		// a new index needs none of the tombstones that were already purged; see checkConsistency
+		// If no document of the collection has been indexed yet, the purged tombstones do not
+		// matter. Move the cursor past them, so that checkConsistency does not conclude that the
+		// index has missed them.
 		if c.documentEtag == 0 {
 			purged, err := b.x.set.store.CollectionPurgedEtag(tx, c.collection)
 			if err != nil {
@@ -232,9 +234,12 @@ func (b *batch) countItemAndCheckFull(ctx context.Context) bool {
 	case b.pipeline.bytes+b.x.sink.bytes() >= b.x.set.opts.BatchBytesMax:
 		end = EndBytes
 	case b.itemCount%clockCheckInterval == 1, b.itemCount < clockCheckInterval && bits.OnesCount(uint(b.itemCount)) == 1:
-		// check the clock more often at first: a map may take a second per document
+		// Check the clock every clockCheckInterval items, and at powers of two before that, because
+		// a map may take a second per document. This also starts timing the next read; see
+		// stepTimer.
 		b.timer.readStart = b.timer.now()
-		// always make progress, however slow the machine is
+		// never stop after the first item, so that a batch makes progress however slow the machine
+		// is
 		if b.itemCount > 1 && b.timer.readStart.Sub(b.stats.Started) > batchTimeMax {
 			end = EndTime
 		}

@@ -94,6 +94,8 @@ type mapRate struct {
 // mapRateWindow is the time constant of the moving average.
 const mapRateWindow = time.Minute
 
+// add records a batch that mapped the given number of documents in elapsed and ended at now. The
+// weight of the batch grows with the time since the previous one, and is at least 0.1.
 func (r *mapRate) add(now time.Time, documents int64, elapsed time.Duration) {
 	if documents == 0 {
 		return

@@ -9,7 +9,8 @@ import (
 )
 
 // BenchmarkBuild builds an index on the same four fields in each language. It includes the cost of
-// reading documents and writing entries.
+// reading documents and writing entries. The case "engine" is JavaScript with a local variable,
+// written so that it has to run in the script engine.
 func BenchmarkBuild(b *testing.B) {
 	const documents = 20_000
 	db := openDatabase(b)

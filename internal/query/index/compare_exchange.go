@@ -41,9 +41,11 @@ type CompareExchangeSnapshot interface {
 	Get(key string) (object jsondoc.Doc, index uint64, found bool, err error)
 }
 
+// exchangePrefix distinguishes references to compare-exchange keys from references to documents.
 const exchangePrefix = "\x01"
 
-// key in metaTree: the number of the last indexed compare-exchange change, 8 bytes
+// exchangeKey is the key in metaTree of the number of the last indexed compare-exchange change,
+// which is stored in 8 bytes.
 var exchangeKey = []byte("exchange")
 
 // readsCompareExchange reports whether the source of the definition mentions compare-exchange
@@ -85,7 +87,9 @@ func (b *batch) withCompareExchange(fn func() error) error {
 }
 
 // findChangedValues finds the items whose maps read a compare-exchange value that has changed, and
-// schedules them to be mapped again.
+// schedules them to be mapped again. A value has changed if it was created, deleted or written
+// since the last indexed change. If the snapshot's change number is lower than the indexed one, the
+// numbers cannot be compared, and every value counts as changed.
 func (b *batch) findChangedValues(ctx context.Context, _ *storage.ReadTx) error {
 	b.exchangeIndex = b.x.exchangeIndex
 	snapshot := b.x.mapCtx.exchange

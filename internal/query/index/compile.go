@@ -174,7 +174,8 @@ const (
 	gramMaxSetting = "Indexing.Analyzers.NGram.MaxGram"
 )
 
-// ngramAnalyzer returns the analyzer that the name NGram denotes with the settings of d.
+// ngramAnalyzer returns the analyzer that the name NGram denotes with the settings of d: the
+// built-in analyzer for the default gram lengths, 2 to 6, and a recipe otherwise.
 func (d *Definition) ngramAnalyzer() (string, error) {
 	bounds := [2]int{2, 6}
 	for i, setting := range []string{gramMinSetting, gramMaxSetting} {

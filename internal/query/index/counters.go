@@ -12,8 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// mapDocumentCounters compares the counters of a document with the indexed ones, and maps the
-// counters that differ. A batch reads one snapshot, so it does this at most once per document.
+// mapDocumentCounters compares the counters of a document with the indexed ones, maps the counters
+// that differ, and removes the entries of counters that no longer exist. document is a lowercase
+// ID. A batch reads one snapshot, so it does this at most once per document.
 func (b *batch) mapDocumentCounters(ctx context.Context, document string) error {
 	if b.extensions.fullyMapped[document] {
 		return nil

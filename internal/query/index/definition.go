@@ -168,7 +168,8 @@ func (d *Definition) fingerprint() string {
 	}
 	for name, o := range canonical.Fields {
 		canonical.Fields[name] = o.canonical()
-		// "No" is not the default for counters and time series
+		// canonical clears Storage "No" as the default. Restore it for counters and time series,
+		// whose fields are stored by default.
 		if o.Storage == "No" && d.SourceType != SourceDocuments {
 			o = canonical.Fields[name]
 			o.Storage = "No"

@@ -30,9 +30,10 @@ type directory struct {
 // environment under a valid name.
 const removedSuffix = ".removed"
 
-// readableBytes is the maximum length of the readable part of a directory name.
+// readableBytesMax is the maximum length of the readable part of a directory name.
 const readableBytes = 40
 
+// shortHash returns a hash of text as 16 hexadecimal digits.
 func shortHash(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return hex.EncodeToString(sum[:8])

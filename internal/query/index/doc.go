@@ -28,8 +28,8 @@
 // built side by side, in a directory of its own (directory.go). The replacement takes over once it
 // has caught up.
 //
-// Fields that no document has are kept out of auto-indexes (absent.go), or get a short-lived index
-// on this node only (provisional.go).
+// Fields that no document has are kept out of auto-indexes (absent_fields.go), or get a short-lived
+// index on this node only (provisional.go).
 //
 // # Diagnostics
 //

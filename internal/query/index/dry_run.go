@@ -37,8 +37,8 @@ type MappedDocument struct {
 // Sample selects the documents for a dry run.
 type Sample struct {
 	IDs []string // case-insensitive
-	// used if IDs is nil: this many least recently written documents, divided evenly among the
-	// sources
+	// Count is used if IDs is nil. It selects this many documents, divided evenly among the
+	// sources, starting with the least recently written.
 	Count int
 }
 

@@ -29,8 +29,9 @@ const extensionItemsTree = "parts"
 type extensionState struct {
 	changes []itemChange    // in the order in which they were made
 	emptied map[string]bool // documents whose previously indexed items were all removed in this batch
-	// for series, the keys that are mapped from the start; for counters, the documents that were
-	// compared
+	// fullyMapped prevents mapping all items twice in one batch. For series, it holds the key
+	// prefixes of the series that are mapped from their start. For counters, it holds the documents
+	// whose counters were compared with the index.
 	fullyMapped map[string]bool
 }
 
@@ -84,7 +85,8 @@ func extensionItemID(itemKey string) string {
 }
 
 // forEachIndexedItem yields the key and value of each item that the index had before this batch and
-// whose key starts with prefix, beginning at from.
+// whose key starts with prefix, beginning at from. It yields nothing if this batch has already
+// removed all items of the document.
 func (b *batch) forEachIndexedItem(prefix, from string, yield func(itemKey string, value []byte) (more bool)) error {
 	tree, ok := b.indexTx.Tree(extensionItemsTree)
 	if document, _, _ := strings.Cut(prefix, "\x00"); !ok || b.extensions.emptied[document] {
@@ -291,4 +293,5 @@ func (p *program) readsExtension(collection, name string) bool {
 	return false
 }
 
+// encodeTotal returns the total of a counter as it is stored in extensionItemsTree.
 func appendTotal(total int64) []byte { return binary.AppendVarint([]byte{}, total) }

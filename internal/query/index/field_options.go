@@ -38,7 +38,7 @@ const defaultUnits = "Kilometers"
 const (
 	geohashLevel = 9
 	quadLevel    = 23
-	levelMax     = 50 // cells at this level are smaller than an atom
+	levelMax     = 50 // highest MaxTreeLevel accepted; its cells are smaller than an atom
 )
 
 // canonical returns the options with default values replaced by zero values.

@@ -6,7 +6,8 @@ import (
 )
 
 // Find returns the auto-index that serves a query with the requirements req. If there is none,
-// missing is the definition to create, which also serves earlier queries.
+// missing is the definition to create. It includes the fields of the existing auto-indexes that it
+// will replace.
 //
 // An index that has not finished its initial build is returned only if no other index qualifies. A
 // caller that needs non-stale results waits for it.
@@ -38,7 +39,8 @@ func findCovering(indexes []*Index, req Requirements) (best *Index) {
 }
 
 // compareSuitability returns a positive number if a is the better choice. It prefers an index that
-// is healthy and fully built, and then the one with more fields, which will outlive the other.
+// is healthy and fully built, then the one with more fields, because a narrower index is removed
+// once a wider one supersedes it, and then the first by name.
 func compareSuitability(a, b *Index) int {
 	rank := func(x *Index) int {
 		status, _ := x.currentStatus()

@@ -10,8 +10,8 @@ type Follower struct {
 	Status string // Running, Paused, Disabled, or Error
 }
 
-// Followers returns the position of each index in the snapshot documents, sorted by name. known is
-// false until ApplyDefinitions has been called.
+// Followers returns the position of each index, sorted by name, relative to documents, which is a
+// snapshot of the document store. known is false until ApplyDefinitions has been called.
 func (s *Set) Followers(documents storage.Tx) (list []Follower, known bool, err error) {
 	lastEtag, err := s.store.LastEtag(documents)
 	if err != nil {
@@ -39,8 +39,8 @@ func (s *Set) Followers(documents storage.Tx) (list []Follower, known bool, err 
 // unprocessed tombstones of the collections that it follows, so an idle or disabled index does not
 // hold back tombstones of other collections.
 //
-// The caller must have opened documents before the call. A batch that starts afterwards then has a
-// snapshot that is at least as new, and cannot come to need an earlier tombstone.
+// The caller must have opened the snapshot documents before the call. A batch that starts
+// afterwards then has a snapshot that is at least as new, and so never needs an earlier tombstone.
 func (x *Index) tombstoneHorizon(documents storage.Tx, lastEtag int64) (int64, error) {
 	x.mu.Lock()
 	p, inBatch, indexedEtag := x.progress, x.inBatch, x.indexedEtag

@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// interceptedDocuments runs a hook once, after a batch has read the documents and before it
-// commits.
+// interceptedDocuments calls afterRead once, after the first View that can see orders/1. A batch
+// has then read the documents, but has not committed yet.
 type interceptedDocuments struct {
 	*testDatabase
 	afterRead func()

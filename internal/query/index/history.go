@@ -89,7 +89,8 @@ func (h *history) seal() {
 	h.current = BatchStats{}
 }
 
-// merge adds the statistics of the next batch to b if both are small, and reports whether it did.
+// merge adds the statistics of the next batch to b, and reports whether it did. It does so only if
+// both ended with EndDone and together span at most mergedDurationMax.
 func (b *BatchStats) merge(next *BatchStats) bool {
 	if b.End != EndDone || next.End != EndDone || next.Ended.Sub(b.Started) > mergedDurationMax {
 		return false
@@ -133,7 +134,8 @@ type stepTimer struct {
 	sampledCount int
 }
 
-// lap ends step s.
+// lap ends step s. It attributes the estimated time of the document reads to StepRead, and the rest
+// of the elapsed time to s.
 func (t *stepTimer) lap(s Step) {
 	now := t.now()
 	elapsed := now.Sub(t.last)

@@ -41,23 +41,26 @@ type Index struct {
 	progress      *progress     // written with mu held, so other goroutines may read it under mu
 	hasReferences bool          // the maps have loaded other documents
 	outputCleaned bool          // see removeStaleOutput
-	exchangeIndex uint64        // see compare_exchange.go
+	exchangeIndex uint64        // number of the last indexed compare-exchange change, as committed to metaTree
 	urgent        bool          // see setUrgent
 	backoff       time.Duration // see waitToRetry
 
-	isReplacement     atomic.Bool  // the index is waiting to replace the one with the same name
-	wakeOnAnyWrite    atomic.Bool  // it depends on more collections than its named sources
+	isReplacement atomic.Bool // the index is waiting to replace the one with the same name
+	// every write wakes the loop: the maps read all collections, or load other documents
+	wakeOnAnyWrite    atomic.Bool
 	queriedAt         atomic.Int64 // Unix nanoseconds; 0 means never
 	maxEntriesPerItem atomic.Int64 // the most entries that one item has produced
-	irrelevant        atomic.Pointer[etagRange]
-	lastChangeTx      atomic.Uint64 // the last transaction that changed entries, or is about to; see etag
+	// irrelevantExtensions is the cache of hasExtensionChangesAfter.
+	irrelevant   atomic.Pointer[etagRange]
+	lastChangeTx atomic.Uint64 // the last transaction that changed entries, or is about to; see etag
 
 	batchMu sync.Mutex // held during a batch, so that Pause can wait for it; acquired before mu
 
 	mu sync.Mutex // guards the following fields; held only briefly
 	indexStatus
 	changed chan struct{} // closed and replaced whenever indexStatus changes
-	inBatch bool          // a batch has, or is about to take, a snapshot and has not committed yet; see follower.go
+	// a batch has taken or is about to take a snapshot, and has not committed yet; see follower.go
+	inBatch bool
 }
 
 // indexStatus is the state of an index as seen by waiters and by monitoring.

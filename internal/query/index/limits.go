@@ -9,9 +9,10 @@ const (
 	// batchBytesMax is the default limit on the size of a batch's entries. It is large enough that
 	// a frequent term is written once for thousands of documents.
 	batchBytesMax = 16 << 20
-	// chunkDocuments is the number of documents that are written while the next ones are mapped. It
-	// equals the number of rows in a posting block, so that few blocks are written twice. With a
-	// small batch limit, a chunk has one document per chunkBytesPerDocument of that limit.
+	// chunkDocuments is the number of documents in a chunk. The entries of one chunk are written
+	// while the next chunk is mapped (pipeline.go). The number equals the rows in a posting block,
+	// so that few blocks are written twice. If the size limit of a batch is small, a chunk has only
+	// one document for every chunkBytesPerDocument bytes of that limit.
 	chunkDocuments        = 8192
 	chunkBytesPerDocument = 256
 	// batchTimeMax limits how long a batch holds one snapshot of the documents, during which
@@ -34,7 +35,7 @@ const (
 	dryRunBytesMax = 2 << 20
 
 	// pointInTimeDurationMax and pointInTimeBytesMax limit the in-memory build of an index for an
-	// older snapshot. They allow for a typical collection of an application, not for its largest.
+	// older snapshot. They are enough for a typical collection, but not for a very large one.
 	pointInTimeDurationMax = 5 * time.Second
 	pointInTimeBytesMax    = 64 << 20
 

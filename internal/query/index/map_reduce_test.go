@@ -25,12 +25,13 @@ import (
 type testDatabase struct {
 	outputWrites chan int     // receives the number of documents in each output write
 	clockStep    atomic.Int64 // nanoseconds by which the clock advances on each read
-	elapsed      atomic.Int64
-	t            testing.TB
-	env          *storage.Env
-	store        *bundle.Store
-	indexes      *index.Set
-	close        func()
+	// nanoseconds by which the clock has advanced so far
+	elapsed atomic.Int64
+	t       testing.TB
+	env     *storage.Env
+	store   *bundle.Store
+	indexes *index.Set
+	close   func()
 }
 
 func (db *testDatabase) View(fn func(tx *storage.ReadTx) error) error { return db.env.View(fn) }
@@ -231,8 +232,9 @@ func testStaticMapReduce(t *testing.T, texts string) {
 	db.wantLines(db.reduceResults(x, inverted.All{}, byTotal), `{"Product":"p/1","Count":1,"Total":100}`)
 }
 
-// totalsDefinition returns a definition that sums Total over the collection from, grouped by a
-// field, and writes the results to the collection output.
+// totalsDefinition returns `"name":{definition}`, a property for a database record. The index sums
+// Total over the collection source, grouped by groupField, and writes the results to the collection
+// output.
 func totalsDefinition(name, from, by, output string) string {
 	return fmt.Sprintf(`"%s":{"Name":"%[1]s","OutputReduceToCollection":"%[4]s",
 		"Maps":["from o in docs.%[2]s select new { o.%[3]s, o.Total }"],
@@ -250,7 +252,8 @@ func TestMapReduce_OutputDocuments(t *testing.T) {
 	<-db.outputWrites
 	db.wantLines(db.collectionLines("Totals"), `{"Company":"b","Total":3`+end)
 
-	// A new definition takes over and deletes the output documents that it does not produce.
+	// A new definition takes over. It first writes its own output documents, and in a second write
+	// deletes the old ones that it does not produce.
 	must(t, db.indexes.ApplyDefinitions([]byte("{"+totalsDefinition("A", "Orders", "City", "Totals")+"}"), nil))
 	<-db.outputWrites
 	<-db.outputWrites

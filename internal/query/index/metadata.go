@@ -29,7 +29,7 @@ var (
 type Failure struct {
 	Timestamp time.Time
 	Document  string
-	Action    string // Map or Reduce
+	Action    string // Map, Reduce, or Open for an index that could not be opened
 	Error     string
 }
 

@@ -60,7 +60,7 @@ func (m *nullFillingMap) Map(ctx context.Context, item entry.Item, mapCtx entry.
 		row := &m.rows[i]
 		for _, name := range m.Fields() {
 			if !slices.ContainsFunc(row.Fields, func(f entry.Field) bool { return f.Name == name }) {
-				// the spare capacity belongs to the next entry
+				// Clip, because the spare capacity of the slice belongs to the next entry.
 				row.Fields = append(slices.Clip(row.Fields), entry.Field{Name: name, Value: m.null})
 			}
 		}

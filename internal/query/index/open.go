@@ -37,10 +37,10 @@ func (s *Set) storageOptions(dir string) storage.Options {
 // database.
 var errMismatch = errors.New("the index is of other documents")
 
-// openIndex opens the index in dir with the spec sp. If sp is zero, the index is about to be
-// replaced, and its spec is read from the directory.
+// openIndex opens the index in dir with the spec sp. The caller passes a zero sp for an index that
+// is about to be replaced; its spec is then read from the directory.
 //
-// An unusable index is returned too. It reports its error to every query.
+// If opening fails, openIndex still returns an Index, which reports the error to every query.
 func (s *Set) openIndex(sp spec, dir string) *Index {
 	x := &Index{
 		set: s, dir: dir, wakeCh: make(chan struct{}, 1), stopped: make(chan struct{}), changed: make(chan struct{}),

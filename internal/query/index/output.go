@@ -33,16 +33,19 @@ type OutputWriter interface {
 type OutputDocument struct {
 	ID   string
 	Data jsondoc.Doc // nil means that the document is deleted
-	// Collection is the index's collection for this ID. A delete spares a user's document in any
-	// other collection, and every user's document if Collection is empty.
+	// Collection is the collection that the index writes this document to. If a user has written a
+	// document with the same ID, a delete removes it only if it is in Collection, and so never if
+	// Collection is empty.
 	Collection string
 	Err        error
 }
 
 const (
-	// maps the lowercase ID of each output document to the ID of its reference document, if any
+	// outputTree maps the lowercase ID of each output document to the ID of the reference document
+	// that lists it, or to an empty value.
 	outputTree = "made"
-	// maps the ID of each document to write to its group name; empty for reference documents
+	// pendingOutputTree has a key for each document that has yet to be written or deleted. The key
+	// is the document's ID. The value is the name of its group, or empty for a reference document.
 	pendingOutputTree = "made-due"
 
 	// outputBatchMax limits the number of documents in one write, which other writers have to wait
@@ -56,7 +59,7 @@ const (
 type pendingOutput struct {
 	id, group string
 	exists    bool
-	refID     string // ID of the reference document that lists it
+	refID     string // ID of the reference document that lists this document; empty for none
 }
 
 // newPendingOutput derives the ID of a group's output document from the group key, so that the ID
@@ -66,6 +69,8 @@ func newPendingOutput(collection string, c *reduce.Change) pendingOutput {
 	return pendingOutput{id: collection + "/" + hex.EncodeToString(hash[:16]), group: c.Group.String(), exists: c.Row != nil}
 }
 
+// putPendingOutput queues the documents for writePendingOutput, and updates the record of which
+// output documents exist and which reference document lists each.
 func putPendingOutput(tx *storage.WriteTx, pendingDocs []pendingOutput) error {
 	if len(pendingDocs) == 0 {
 		return nil
@@ -228,8 +233,8 @@ func (x *Index) findStaleOutput(collection string, isOwn func(id string) (bool, 
 	return list, err
 }
 
-// checkOutput validates the output settings of d. Most importantly, the index must not index its
-// own output, directly or through other indexes.
+// checkOutput validates the output settings of d, and sets p.outputRefs. Most importantly, the
+// index must not index its own output, directly or through other indexes.
 func (s *Set) checkOutput(p *program, d *Definition) error {
 	reject := func(reason string, args ...any) error {
 		return &DefinitionError{Name: d.Name, Reason: fmt.Sprintf("OutputReduceToCollection: "+reason, args...)}
@@ -259,8 +264,8 @@ func (s *Set) checkOutput(p *program, d *Definition) error {
 	return nil
 }
 
-// checkOutputCollectionEmpty rejects a new definition whose output collection already contains
-// other documents.
+// checkOutputCollectionEmpty rejects a definition whose output collection is not empty, unless an
+// existing index with the same name already writes to that collection.
 func (s *Set) checkOutputCollectionEmpty(d *Definition) error {
 	if d.OutputReduceToCollection == "" {
 		return nil
@@ -289,8 +294,9 @@ func (p *program) reads(collection string) bool {
 	return slices.ContainsFunc(p.sources, func(s *source) bool { return s.Collection == "" || s.Collection == foldName(collection) })
 }
 
-// findDependencyPath returns a path along which the documents of collection reach the index of d,
-// possibly through the output of other indexes. It returns nil if there is none.
+// findDependencyPath returns a path along which the documents of collection reach the index that d
+// defines and p implements, possibly through the output of other indexes. It returns nil if there
+// is none. prefix is the path that the search has followed so far.
 func (s *Set) findDependencyPath(p *program, d *Definition, collection string, prefix []dependencyEdge) []dependencyEdge {
 	if p.reads(collection) {
 		return append(prefix, dependencyEdge{collection, d.Name})
@@ -308,7 +314,8 @@ func (s *Set) findDependencyPath(p *program, d *Definition, collection string, p
 }
 
 // producesCollection reports whether the documents of the collection derive from the output of x,
-// directly or through other indexes.
+// directly or through other indexes. collection must be lowercase. An empty name means any
+// collection, for which the result is always true.
 func (x *Index) producesCollection(collection string) bool {
 	reached := []string{foldName(x.program.output)}
 	if pattern := x.program.outputRefs; pattern != nil {

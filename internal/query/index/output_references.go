@@ -102,8 +102,8 @@ func outputRefKey(refID, result string) []byte {
 	return append(append([]byte(foldName(refID)), 0), result...)
 }
 
-// moveOutputRef moves a result from one reference document to another, and marks both as pending.
-// An empty ID means no document.
+// moveOutputRef moves the entry for an output document from one reference document to another, and
+// queues both reference documents to be rewritten. An empty reference ID means no document.
 func moveOutputRef(tx *storage.WriteTx, result, from, to string) error {
 	if from == to {
 		return nil

@@ -22,7 +22,7 @@ const daysRecord = `{"Days":{"Name":"Days","OutputReduceToCollection":"Days","Pa
 	"Maps":["from o in docs.Orders select new { o.Day, o.Total }"],
 	"Reduce":"from r in results group r by r.Day into g select new { Day = g.Key, Total = g.Sum(x => x.Total) }"}}`
 
-// waitForOutput waits for output writes until check reports no problem.
+// waitForOutput calls check after each output write until check returns "", which means no problem.
 func (db *testDatabase) waitForOutput(check func() string) {
 	db.t.Helper()
 	ctx, cancel := context.WithTimeout(db.t.Context(), time.Minute) // only a broken index takes this long
@@ -40,7 +40,8 @@ func (db *testDatabase) waitForOutput(check func() string) {
 	}
 }
 
-// checkDays compares the output documents of daysRecord with the stored orders.
+// checkDays compares the output and reference documents of daysRecord with what the stored orders
+// should produce. It returns the difference, or "" if there is none.
 func (db *testDatabase) checkDays() string {
 	days, months := map[string]int64{}, map[string][]string{}
 	var want, got []string

@@ -10,8 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-// With this limit, a chunk has 129 documents. New fields appear in late chunks, and the second
-// round replaces all entries.
+// A batch that writes its entries in chunks produces the right index. With a batch limit of 32 KiB,
+// a chunk has 129 documents. The dynamic fields F0 to F19 each cover 100 consecutive orders, so new
+// fields keep appearing in late chunks. One order in four has N = 1, and the second round shifts
+// which ones do.
 func TestBatch_WritesChunksWhileMapping(t *testing.T) {
 	db := openDatabaseOn(t, memfs.New(memfs.WithoutCrashes()), func(o *index.Options) { o.BatchBytesMax = 32 << 10 })
 	t.Cleanup(db.close)

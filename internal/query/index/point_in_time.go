@@ -27,10 +27,10 @@ func (s *Set) openInMemory(sp spec, documents DocumentSource) (*Index, error) {
 }
 
 // OpenSnapshotAt is like OpenSnapshot for a point in time: the result has exactly the entries that
-// the definition produces from the snapshot documents. Usually these are the current entries of the
-// index. If the index's sources have changed since, or the index does not catch up in time, the
-// documents are indexed again in memory. That is limited in time and size, and fails with a
-// *PointInTimeError. Compare-exchange values are always the current ones.
+// the definition produces from documents, which is a snapshot of the database. Usually these are
+// the current entries of the index. If the index's sources have changed since, or the index does
+// not catch up in time, the documents are indexed again in memory. If that exceeds its time or size
+// limit, the error is a *PointInTimeError. Compare-exchange values are always the current ones.
 func (x *Index) OpenSnapshotAt(ctx context.Context, documents *storage.ReadTx) (*Snapshot, error) {
 	last, err := x.set.store.LastEtag(documents)
 	if err != nil {

@@ -19,7 +19,8 @@ type progress struct {
 // attemptCounts counts attempts and the failures among them.
 type attemptCounts struct{ attempts, failures int64 }
 
-// exceedsErrorRate reports whether too many attempts have failed. complete means that the index has
+// exceedsErrorRate reports whether too many attempts have failed. Fewer than failureSampleMin
+// attempts are too small a sample to judge, unless complete is set, which means that the index has
 // processed everything that exists.
 func (c attemptCounts) exceedsErrorRate(complete bool) bool {
 	if c.failures == 0 || c.attempts < failureSampleMin && !complete {
@@ -28,12 +29,12 @@ func (c attemptCounts) exceedsErrorRate(complete bool) bool {
 	return c.failures*100 >= c.attempts*failurePercentMax
 }
 
-// cursor is the position of an index in one collection. The index has processed all changes that a
-// snapshot had up to these etags.
+// cursor is the position of an index in one collection. The index has processed the collection's
+// documents up to documentEtag, and its tombstones up to tombstoneEtag.
 type cursor struct {
 	collection                  string // lowercase; empty for all documents
 	referenced                  bool   // maps load the documents of the collection, rather than run on them
-	documentEtag, tombstoneEtag int64  // etags of the last processed document and tombstone
+	documentEtag, tombstoneEtag int64
 }
 
 // progressVersion is the version of the encoded progress; see docs/format/index.md. Version 1 had
@@ -101,7 +102,8 @@ func (d *decoder) varint() int64 {
 	return n * d.advance(size)
 }
 
-// advance consumes size bytes and returns 1, or returns 0 if they are not available.
+// advance consumes size bytes and returns 1. If they are not available, it sets failed and returns
+// 0, so that varint can zero an invalid value by multiplying it with the result.
 func (d *decoder) advance(size int) int64 {
 	if d.failed || size <= 0 || size > len(d.src) {
 		d.failed = true

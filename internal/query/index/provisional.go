@@ -14,7 +14,9 @@ import (
 func (s *Set) Provisional(req Requirements) (*Index, error) {
 	a := newAutoDefinition(req)
 	a.Requirements.Collection = foldName(a.Requirements.Collection)
-	// index names are case-insensitive, but wrong casing is the most likely typo
+	// The name includes a hash of the requirements. Index names are case-insensitive and field
+	// names are not, so without the hash, fields that differ only in case (the most likely typo)
+	// would share an index.
 	sum := sha256.Sum256(fmt.Appendf(nil, "%+v", a.Requirements))
 	a.Requirements.Collection, a.Name = req.Collection, shortenName(fmt.Sprintf("%s/Provisional-%x", a.Name, sum[:4]))
 	name := foldName(a.Name)
@@ -50,9 +52,9 @@ func (s *Set) provisionalSpecsLocked() map[string]spec {
 	return specs
 }
 
-// DropProvisional removes the provisional indexes that have not been queried for a while. If a
-// dropped index is needed again, an application is using it and it is not a typo, so it is then
-// kept as long as any other auto-index.
+// DropProvisional removes the provisional indexes that have not been queried for idleAfter. If an
+// index was dropped before and has been needed again, an application is using it and it is not a
+// typo, so it is kept for deletedAfter, like any other auto-index.
 func (s *Set) DropProvisional() error {
 	now := s.opts.Now().UnixNano()
 	return s.dropProvisionalIf(func(x *Index, name string) bool {

@@ -105,7 +105,7 @@ func (s *Set) reconcileLocked() error {
 	return nil
 }
 
-// matchesSpec reports whether x holds the entries that this version of the program produces for sp.
+// matchesSpec reports whether x was built from sp with the current entry.Version.
 func (x *Index) matchesSpec(sp spec) bool {
 	d, ok := parseDirectory(x.dir)
 	return ok && d.fingerprintHash == shortHash(sp.fingerprint())
@@ -120,9 +120,10 @@ func (s *Set) ensureIndex(indexes []*Index, name string, sp spec) []*Index {
 			continue
 		}
 		exists = true
-		if x.spec.Load().contentKey() == sp.contentKey() { // two indexes match during a side-by-side reset
+		// During a side-by-side reset, both the index and its replacement have this content key.
+		if x.spec.Load().contentKey() == sp.contentKey() {
 			x.updateSpec(sp)
-			// an index from another version is rebuilt only once it is enabled
+			// An index that another entry.Version built is rebuilt only once it is enabled.
 			satisfied = satisfied || x.matchesSpec(sp) || sp.disabled()
 		}
 	}
@@ -133,7 +134,7 @@ func (s *Set) ensureIndex(indexes []*Index, name string, sp spec) []*Index {
 	if exists {
 		listedName = ReplacementPrefix + listedName
 	}
-	s.publishEvent(changes.IndexAdded, listedName) // before the index reports its first batch
+	s.publishEvent(changes.IndexAdded, listedName) // The event must precede the one for the index's first batch.
 	x := s.createIndex(sp)
 	x.isReplacement.Store(exists)
 	return append(indexes, x)

@@ -45,7 +45,8 @@ func (b *batch) recordReferences(refs itemReferences) {
 	refs.id, refs.loaded = string(docstore.Folded(refs.id)), slices.Clone(refs.loaded)
 	b.references = append(b.references, refs)
 	for _, r := range refs.loaded {
-		// the map has already seen all changes up to the snapshot
+		// The cursor of a newly referenced collection starts at the batch's snapshot: the map
+		// loaded the document from that snapshot, so only later changes matter.
 		if !r.isCompareExchange() && !b.next.follows(r.collection, true) {
 			c := b.next.ensureCursor(r.collection, true)
 			c.documentEtag, c.tombstoneEtag = b.snapshotEtag, b.snapshotEtag
@@ -110,6 +111,8 @@ func appendString(dst []byte, text string) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(text))), text...)
 }
 
+// referrerKey returns a key of the referrers tree. The value of such a key is empty, or one byte if
+// referenced is a compare-exchange value that did not exist.
 func referrerKey(referenced, referrer string) []byte {
 	return append(append(append(make([]byte, 0, len(referenced)+1+len(referrer)), referenced...), 0), referrer...)
 }
@@ -166,8 +169,9 @@ func (b *batch) scheduleReferrers(id string) error {
 	return err
 }
 
-// setRemap records the last referrer of a document, or the last segment of a series, that has been
-// mapped.
+// setRemap records how far the remapping of target has come. target is a changed document or a
+// series. position is the last referrer or segment that has been mapped, "" if none has, or
+// remapDone.
 func (b *batch) setRemap(target, position string) {
 	if b.remap == nil {
 		b.remap = map[string]string{}

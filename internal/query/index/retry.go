@@ -16,8 +16,8 @@ import (
 // isOpenDeferred reports whether opening the index failed with a transient error.
 func (x *Index) isOpenDeferred() bool { return x.env == nil && vfs.IsTransient(x.openError) }
 
-// hasDeferredOpen reports whether the index in dir is already listed as deferred, so that its error
-// has been logged.
+// hasDeferredOpen reports whether the index in dir is already listed as deferred, in which case its
+// error has been logged before.
 func (s *Set) hasDeferredOpen(dir string) bool {
 	return slices.ContainsFunc(s.list.Load().all, func(x *Index) bool { return x.dir == dir && x.isOpenDeferred() })
 }
@@ -78,8 +78,8 @@ func nextBackoff(previous time.Duration) time.Duration {
 }
 
 // waitToRetry waits after a failed write and then discards the buffered entries. It always waits
-// for retryMin, and then until the loop is woken or the growing backoff expires. more is false if
-// ctx is canceled, or if the index cannot continue, in which case err is set.
+// for retryMin, and then until the loop is woken or the growing backoff expires. shouldRetry is
+// false if ctx is canceled, or if the index cannot continue, in which case err is set.
 func (x *Index) waitToRetry(ctx context.Context) (more bool, err error) {
 	x.backoff = nextBackoff(x.backoff)
 	for {

@@ -66,8 +66,9 @@ func (b *batch) mapDocumentSeries(ctx context.Context, d docstore.Document, docu
 	return err
 }
 
-// indexedSeries returns the key prefixes of the document's series that have indexed segments. It
-// reads one segment per series.
+// indexedSeries returns the key prefixes of a document's series that have indexed segments.
+// documentPrefix is the start of the document's item keys, including the zero byte. It reads one
+// segment per series.
 func (b *batch) indexedSeries(document string) (prefixes []string, err error) {
 	from := document
 	for more := true; more && err == nil; {
@@ -78,7 +79,8 @@ func (b *batch) indexedSeries(document string) (prefixes []string, err error) {
 			return false
 		})
 		if more {
-			from = prefixes[len(prefixes)-1] + "\xff" // no segment key starts with this byte
+			// Skip the rest of this series: no segment key starts with this byte.
+			from = prefixes[len(prefixes)-1] + "\xff"
 		}
 	}
 	return prefixes, err
@@ -132,7 +134,8 @@ func (b *batch) mapNextSegment(ctx context.Context, seriesKey, after string) (st
 }
 
 // mapWrittenSegment maps a segment that was written, and removes the indexed segments that it has
-// replaced.
+// replaced. If the segment shares its first time with the previous segment (see timeseries.Piece),
+// that segment is mapped again too. A series that is not indexed yet is mapped entirely.
 func (b *batch) mapWrittenSegment(ctx context.Context, seriesKey string, at timeseries.Key) error {
 	if b.extensions.fullyMapped[seriesKey] {
 		return nil

@@ -83,7 +83,7 @@ type Set struct {
 	maintenanceCh chan struct{} // capacity 1; wakes the maintenance goroutine
 
 	presence  *schema.Presence
-	watchesMu sync.Mutex // serializes updates of watches
+	watchesMu sync.Mutex // serializes changes to the watches field
 	watches   atomic.Pointer[[]*FieldWatch]
 
 	builtCh       chan struct{}   // capacity 1; see Built
@@ -216,7 +216,7 @@ func (s *Set) publish(indexes []*Index) {
 		}
 	}
 	s.list.Store(l)
-	wakeUp(s.builtCh) // an index may have finished building before it was listed
+	wakeUp(s.builtCh) // Signal Built, because an index may have finished building before it was listed.
 }
 
 // publishEvent publishes a change notification for the named index.

@@ -92,8 +92,8 @@ func (sn *Snapshot) Inspector() *reduce.Inspector {
 // Close releases the snapshot and invalidates everything that was read from it.
 func (sn *Snapshot) Close() { sn.tx.Close() }
 
-// IsStale reports whether documents has changes that the index has not processed. documents must
-// have been opened after the index snapshot.
+// IsStale reports whether documents, a snapshot of the database, has changes that the index has not
+// processed. documents must have been opened after the index snapshot.
 func (sn *Snapshot) IsStale(documents storage.Tx) (bool, error) {
 	if tree, ok := sn.tx.Tree(remapTree); ok && tree.Entries() > 0 {
 		return true, nil
@@ -150,8 +150,10 @@ func (x *Index) currentExchangeIndex() uint64 {
 	return x.set.opts.Values.LastChange()
 }
 
+// waitFor blocks until the index has processed the writes up to etag and the compare-exchange
+// changes up to exchangeIndex.
 func (x *Index) waitFor(ctx context.Context, etag int64, exchangeIndex uint64) error {
-	x.wake() // writes to other collections do not wake the loop, but it must advance indexedEtag
+	x.wake() // Writes to other collections do not wake the loop, so wake it here to advance indexedEtag past them.
 	for {
 		status, changed := x.currentStatus()
 		switch {

@@ -14,10 +14,10 @@ import (
 type spec struct {
 	static      *Definition
 	automatic   *AutoDefinition
-	temporary   bool // automatic is not in the database record yet; see Set.CreateTemporary
-	provisional bool // automatic will never be in the database record; see Set.Provisional
-	// recipes of the custom analyzers that static uses, as a JSON object by lowercase name; empty
-	// for none
+	temporary   bool // the auto-index is not in the database record yet; see Set.CreateTemporary
+	provisional bool // the auto-index will never be in the database record; see Set.Provisional
+	// analyzers holds the recipes of the custom analyzers that the static definition uses, as a
+	// JSON object by lowercase name. It is empty if there are none.
 	analyzers string
 }
 
@@ -34,7 +34,8 @@ func (s spec) name() string {
 // fingerprint returns a string that is equal for specs whose indexes have the same contents.
 func (s spec) fingerprint() string { return strconv.Itoa(entry.Version) + " " + s.contentKey() }
 
-// contentKey returns the part of the fingerprint that comes from the definition.
+// contentKey returns the part of the fingerprint that comes from the definition. The prefix "parts"
+// marks an index on counters or time series. Changing any of these strings rebuilds the indexes.
 func (s spec) contentKey() string {
 	if s.static != nil && s.static.SourceType != SourceDocuments {
 		return "parts " + s.static.fingerprint() + s.analyzers
@@ -66,6 +67,8 @@ func (s spec) lockMode() LockMode {
 	return s.automatic.LockMode
 }
 
+// json returns the stored form of the spec: a tag byte followed by JSON. The tag is 'a' for an
+// auto-index, 's' for a static index, and 'c' for a static index with custom analyzers.
 func (s spec) json() []byte {
 	switch {
 	case s.analyzers != "":

@@ -162,9 +162,10 @@ func (x *Index) openSnapshot() (*Snapshot, error) {
 	return sn, nil
 }
 
-// etag returns a value that is equal for snapshots with the same entries, unless a change to the
-// entries is in progress or the index was reopened. Transactions that only record progress do not
-// change it.
+// etag returns the value for Snapshot.Etag. It is equal for snapshots with the same entries, unless
+// a change to the entries is in progress or the index was reopened. Transactions that only record
+// progress do not change it. The creation time is mixed in, so that a replacement index has
+// different etags.
 func (x *Index) etag(tx *storage.ReadTx) int64 {
 	return int64(min(uint64(tx.ID()), x.lastChangeTx.Load())) ^ x.createdAt.UnixNano()
 }

@@ -23,9 +23,11 @@ type Scanner struct {
 
 // Bracket is an unclosed bracket or template literal.
 type Bracket struct {
-	Close       byte // the closing character: ) ] } or `
-	Off         int
-	controlHead bool // the parenthesis after if, while or a similar keyword
+	Close byte // the closing character: ) ] } or `
+	Off   int
+	// the parenthesis after if, while or a similar keyword; a statement follows its ), so a slash
+	// there starts a regular expression
+	controlHead bool
 }
 
 // NewScanner returns a Scanner for text.
@@ -226,6 +228,9 @@ func regexpLen(s string) (size int, unterminated bool) {
 	return 1, true
 }
 
+// numberLen returns the length of the number at the start of s. It accepts any letters, which
+// covers prefixes, exponents and suffixes. A sign is included only after the e of a decimal
+// exponent.
 func numberLen(s string) int {
 	hex := len(s) > 1 && s[1]|0x20 == 'x'
 	skipDigits := func(i int) int {
@@ -251,7 +256,7 @@ func nameLen(s string) int {
 
 func punctuatorLen(s string) int {
 	for _, p := range punctuators {
-		// in a ?.5 : b, the dot belongs to the number
+		// In a ?.5 : b, the characters ?. are not optional chaining: the dot belongs to the number.
 		if strings.HasPrefix(s, p) && (p != "?." || len(s) < 3 || !isDigit(s[2])) {
 			return len(p)
 		}

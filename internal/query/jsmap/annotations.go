@@ -74,8 +74,8 @@ func (a *annotations) parseWrapper(v jsondoc.Value) error {
 	return nil
 }
 
-// addDynamicFields adds fields whose names are computed at run time. v is one such field or an
-// array of them.
+// addDynamicFields adds fields whose names are computed at run time to the entry whose fields begin
+// at b.fields[start]. v is one such field or an array of them.
 func (b *entryBuilder) addDynamicFields(start int, v jsondoc.Value) error {
 	if v.IsNull() {
 		return nil
@@ -99,8 +99,9 @@ func (b *entryBuilder) addDynamicFields(start int, v jsondoc.Value) error {
 	return nil
 }
 
-// addField adds f to the entry whose fields begin at start. Values with the same name are merged
-// into one field.
+// addField adds f to the entry whose fields begin at b.fields[start]. If f has options, as a
+// dynamic field does, and the entry already has a field with its name, the two values are merged
+// into an array.
 func (b *entryBuilder) addField(start int, f entry.Field) {
 	for i := start; f.Options != nil && i < len(b.fields); i++ {
 		old := &b.fields[i]

@@ -110,8 +110,8 @@ func unquote(s string) string {
 // it.
 type resultShape struct {
 	fields []string
-	// dynamic is set if results may have other fields, because the function returns something that
-	// is not an object literal.
+	// dynamic is set if results may have other fields: the function returns something that is not
+	// an object literal, or a literal has a spread or the dynamic field _.
 	dynamic bool
 	// exact is set if every result has exactly these fields. It is false for a function with
 	// several object literals, because some of them may not be results.
@@ -119,7 +119,8 @@ type resultShape struct {
 }
 
 // inferResultShape collects the fields of all object literals that the function returns or adds to
-// its result.
+// its result. It is a heuristic on tokens: a literal counts if it follows =>, return, push, concat,
+// or the ? or : of a conditional. A brace directly after => starts a block, not a literal.
 func inferResultShape(function []javascript.Token) resultShape {
 	s, returnsVariable, objectCount := resultShape{}, false, 0
 	for i := 0; i < len(function); i++ {

@@ -12,7 +12,7 @@ import (
 // host gives a script access to the entry.MapContext of the item that it maps.
 type host struct {
 	mapCtx entry.MapContext
-	err    error // an error from mapCtx, which the script must not catch
+	err    error // an error from mapCtx; Map returns it unchanged, whatever the script does
 }
 
 // mapContextError wraps an error of the entry.MapContext and aborts the script.

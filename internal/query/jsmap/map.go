@@ -61,8 +61,8 @@ func (m *Map) Dynamic() bool { return m.shape.dynamic }
 // Close does nothing: runtimes belong to the engine.
 func (m *Map) Close() {}
 
-// epoch is the current time as definitions see it, because an index must produce the same entries
-// for a document at any time.
+// epoch, the Unix epoch, is the current time as definitions see it, because an index must produce
+// the same entries for a document at any time.
 var epoch = time.Unix(0, 0)
 
 // Map returns the entries for item. An error that is specific to the item is a *MapError.

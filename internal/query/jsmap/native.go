@@ -18,7 +18,7 @@ import (
 // If a path needs more than lookups in objects, as name.length does, the document is left to the
 // engine.
 type nativeMap struct {
-	arrayPath []string // path to the array; nil if there is none
+	arrayPath []string // path to the array whose items are mapped; nil if the map returns a single object
 	fields    []nativeField
 }
 
@@ -139,7 +139,9 @@ func (p *nativeParser) parsePath(item string) []string {
 	return names
 }
 
-// parseObject parses ({ name: value, … }), with or without the parentheses.
+// parseObject parses ({ name: value, … }), with or without the parentheses. item is the parameter
+// of the innermost function. outer is the parameter for the document if that function maps the
+// items of an array, and otherwise empty.
 func (p *nativeParser) parseObject(item, outer string) []nativeField {
 	hasParens := p.accept("(")
 	p.expect("{")
@@ -188,7 +190,8 @@ func (p *nativeParser) parseField(item, outer string) nativeField {
 		t := p.tokens[0]
 		// The next field may start on a new line without a comma.
 		startsNextField := t.NewLine && (t.Kind == javascript.Name || t.Kind == javascript.String)
-		p.failed = p.failed || !startsNextField && !t.Is(",") && !t.Is("}") // any other token is an operator or a call
+		// any other token is an operator or a call
+		p.failed = p.failed || !startsNextField && !t.Is(",") && !t.Is("}")
 	}
 	return f
 }

@@ -29,7 +29,8 @@ type reducedField struct {
 	name  string // as a JSON string
 	path  []string
 	isSum bool
-	seed  float64
+	// the initial value of a sum
+	seed float64
 }
 
 // compileNativeReduce compiles a reduce for the fast path. It returns nil if that is not possible.
@@ -157,7 +158,8 @@ func (p *nativeParser) parseSum() (path []string, seed float64) {
 func (n *nativeReduce) appendKey(dst []jsondoc.Value, row jsondoc.Value) (_ []jsondoc.Value, ok bool) {
 	for _, k := range n.keys {
 		v, _, ok := lookupPath(row, k.path)
-		if !ok || v.Kind() == jsondoc.Object { // an object would be split into several key values
+		// AppendKey splits an object into one key value per property, which this path does not do.
+		if !ok || v.Kind() == jsondoc.Object {
 			return dst, false
 		}
 		dst = append(dst, v)

@@ -21,7 +21,8 @@ func compileReduce(t testing.TB, text string) *jsmap.Reduce {
 	return reducer
 }
 
-// The fast path produces the same groups as the engine.
+// The fast path produces the same keys and results as the engine, and is not used for reduces
+// outside its subset.
 func TestReduce_FastPathMatchesEngine(t *testing.T) {
 	for _, text := range []string{
 		`groupBy(x => x.a).aggregate(g => ({ a: g.key, b: g.values.reduce((a, v) => a + v.b, 0) }))`,

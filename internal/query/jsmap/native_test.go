@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/jsmap"
 )
 
-// The fast path produces the same entries as the engine, for any document.
+// The fast path produces the same entries as the engine for any document, and is not used for maps
+// outside its subset.
 func TestMap_FastPathMatchesEngine(t *testing.T) {
 	engine := newEngine(t)
 	for _, text := range []string{

@@ -24,8 +24,10 @@ type program struct {
 // part is one of the user's texts within a program.
 type part struct {
 	name string // name of an additional source; empty for the definition
-	line int    // the line of the program at which the part starts, after col characters
-	col  int
+	line int    // the line of the program at which the part starts
+	// number of characters before the part on that line: 1 for the semicolon after the previous
+	// part, or 0 for the first part
+	col int
 	script.RewrittenSource
 }
 
@@ -52,7 +54,8 @@ func compileRewritten(
 	addPart := func(name, text string) {
 		rewritten := rewrite(text)
 		p.parts = append(p.parts, part{name, 1 + strings.Count(b.String(), "\n"), min(1, len(p.parts)), rewritten})
-		b.WriteString(rewritten.Text() + "\n;") // the semicolon is the one character before the next part
+		// The semicolon precedes the next part on its first line; see part.col.
+		b.WriteString(rewritten.Text() + "\n;")
 	}
 	for _, name := range slices.Sorted(maps.Keys(sources)) {
 		addPart(name, sources[name])

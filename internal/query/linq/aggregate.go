@@ -25,7 +25,7 @@ func (c call) eachValue(fn func(v value)) {
 	}
 }
 
-// sumAndCount returns the sum of the values, and their count.
+// sumAndCount returns the sum of the values, and their count. A time span counts as its ticks.
 func (c call) sumAndCount() (sum value, n int64) {
 	sum = intValue(0)
 	c.eachValue(func(v value) {
@@ -77,7 +77,8 @@ func (c call) extremeBy(sign int) value {
 	return best
 }
 
-// aggregate folds the items with the lambda. The seed is the argument, or else the first item.
+// aggregate folds the items with the first lambda. The seed is the argument, or else the first
+// item. An optional second lambda transforms the result.
 func aggregate(c call) value {
 	items := c.items()
 	var result value

@@ -38,11 +38,12 @@ func CompileAnalyzer(name, source string) (terms.Recipe, error) {
 type analyzerParser struct {
 	parser
 
-	vars        map[string]analyzerValue // values of fields, parameters and variables
-	base        *terms.Analyzer          // the analyzer that the class derives from; nil for the abstract Analyzer
-	tokenStream parser                   // positioned at the body of TokenStream, once that is found
-	constructor parser                   // positioned at the body of the constructor, if there is one
-	stopWords   analyzerValue            // the stop words passed to the base constructor, if any
+	vars map[string]analyzerValue // values of fields, parameters and variables
+	base *terms.Analyzer          // the analyzer that the class derives from; nil for the abstract Analyzer
+	// positioned at the body of TokenStream; its text is empty until that method is found
+	tokenStream parser
+	constructor parser        // positioned at the body of the constructor, if there is one
+	stopWords   analyzerValue // the stop words passed to the base constructor, if any
 }
 
 // findClass advances to just after the name of the class.
@@ -149,7 +150,7 @@ func (p *analyzerParser) parseMember(class string) {
 	switch name {
 	case "TokenStream", "CreateComponents":
 		p.tokenStream = body
-	case "ReusableTokenStream": // produces the same terms, by contract
+	case "ReusableTokenStream": // ignored: Lucene requires it to produce the same terms as TokenStream
 	default:
 		p.fail(off, "the method "+name+" is not run here",
 			"an analyzer is composed in TokenStream alone, of the filters that the server has")

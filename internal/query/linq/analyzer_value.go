@@ -180,7 +180,8 @@ func (p *analyzerParser) newObject() analyzerValue {
 	return p.construct(off, typ, args)
 }
 
-// construct evaluates a constructor call.
+// construct evaluates a constructor call. Any array or generic collection is taken as a set of
+// words.
 func (p *analyzerParser) construct(off int, typ string, args []analyzerValue) analyzerValue {
 	if i := strings.IndexAny(typ, "<["); i >= 0 {
 		return newWordSet(args)
@@ -221,8 +222,9 @@ var luceneTokenizers = map[string]string{
 	"KeywordTokenizer": "Keyword", "LowerCaseKeywordTokenizer": "Keyword", "NGramTokenizer": "Keyword", "EdgeNGramTokenizer": "Keyword",
 }
 
-// luceneFilters maps Lucene classes to the equivalent filters. A nil step means that the tokenizer
-// already does that work.
+// luceneFilters maps Lucene classes to functions that build the equivalent filter from the
+// constructor's arguments. A nil step means that the tokenizer already does that work. problem
+// completes an error message that starts with the class name.
 var luceneFilters = map[string]func(args []analyzerValue) (s *terms.Step, problem string){
 	"StandardFilter":        func([]analyzerValue) (*terms.Step, string) { return nil, "" },
 	"ClassicFilter":         func([]analyzerValue) (*terms.Step, string) { return nil, "" },
@@ -272,7 +274,9 @@ func plainStep(name string) func([]analyzerValue) (*terms.Step, string) {
 	return func([]analyzerValue) (*terms.Step, string) { return &terms.Step{Name: name}, "" }
 }
 
-// numbersStep returns a constructor for a step that takes the last two numeric arguments.
+// numbersStep returns a constructor for a step that takes the last two numeric arguments as its
+// minimum and maximum length. defaults apply if there are no numeric arguments; nil means that they
+// are required.
 func numbersStep(name string, defaults []int) func([]analyzerValue) (*terms.Step, string) {
 	return func(args []analyzerValue) (*terms.Step, string) {
 		var n []int
@@ -294,6 +298,8 @@ func numbersStep(name string, defaults []int) func([]analyzerValue) (*terms.Step
 	}
 }
 
+// stopFilter builds the step for StopFilter. A true after the word set is Lucene's ignoreCase,
+// which is accepted only if the stream is already lowercase.
 func stopFilter(args []analyzerValue) (*terms.Step, string) {
 	for i, v := range args {
 		if v.kind != wordSetExpr {

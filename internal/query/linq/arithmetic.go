@@ -60,9 +60,9 @@ func compareNumbers(a, b value) int {
 	return 0
 }
 
-// slowPath performs an operation whose result does not fit kind decimal. It computes exactly, or
-// rounds like .NET's decimal. It uses float64 if an operand has that type, or if the result is too
-// large or too small.
+// slowPath performs an operation whose operands or result do not fit kind decimal. It computes
+// exactly, or rounds like .NET's decimal. It uses float64 if an operand is a double, or if the
+// result is too large or too small for a decimal.
 func slowPath(a, b value, decimalOp func(a, b dec.Decimal) (dec.Decimal, bool), floatOp func(a, b float64) float64) value {
 	typ := max(a.typ, b.typ)
 	if typ != doubleType && a.kind != double && b.kind != double {
@@ -124,7 +124,9 @@ func divide(a, b value) value {
 	return ratio(a, b)
 }
 
-// ratio returns a / b including its fraction. b must not be zero.
+// ratio returns a / b including its fraction. b must not be zero. The fast path handles quotients
+// with a short, finite decimal expansion. It excludes the divisor -1, for which the smallest int64
+// would overflow.
 func ratio(a, b value) value {
 	if x, y, _, ok := alignScales(a, b); ok && y != -1 {
 		quotient, rem := x/y, x%y
@@ -145,7 +147,8 @@ func ratio(a, b value) value {
 }
 
 // fractionDigits returns a number of fractional digits that is enough to represent rem / y exactly,
-// or -1 if that takes more than scaleMax.
+// or -1 if that takes more than scaleMax. The expansion is finite only if rem cancels all prime
+// factors of y other than 2 and 5.
 func fractionDigits(rem, y int64) int {
 	if rem == 0 {
 		return 0

@@ -10,8 +10,8 @@ import (
 
 // builtin is a function or method that definitions can call.
 type builtin struct {
-	// signature has one letter per parameter: v for a value, f for a lambda, and * for any number
-	// of values. Uppercase letters mark optional parameters.
+	// signature has one letter per parameter, not counting a method's receiver: v for a value, f
+	// for a lambda, and * for any number of values. Uppercase letters mark optional parameters.
 	signature string
 	// run implements the function. It gets the values, starting with a method's receiver, and the
 	// lambdas, each in order. It is nil for the ordering methods, which sort.go compiles.
@@ -27,10 +27,11 @@ type call struct {
 	lambdas []lambda
 }
 
-// this returns the first argument, which is the receiver of a method.
+// this returns args[0]: the receiver of a method, or the first argument of a function.
 func (c call) this() value { return c.args[0] }
 
-// arg returns the i-th argument, or a missing value if it was omitted.
+// arg returns args[i], or a missing value if that argument was omitted. A method's receiver has
+// index 0, so its first argument is arg(1).
 func (c call) arg(i int) value {
 	if i < len(c.args) {
 		return c.args[i]
@@ -167,7 +168,9 @@ func (c *compiler) builtinCall(n *callNode, name string, f builtin, target node)
 	for _, a := range c.positionalArgs(name, n.args) {
 		for len(signature) > 1 && (signature[0] == 'V' && isLambda(a) || signature[0] == 'F' && !isLambda(a)) &&
 			strings.ContainsAny(signature[1:], "vVfF") {
-			signature = signature[1:] // an optional parameter was omitted
+			// The argument is of the other sort (value or lambda), so this optional parameter was
+			// omitted.
+			signature = signature[1:]
 		}
 		if signature == "" {
 			return c.fail(a.offset(), name+" takes no more parameters", "")

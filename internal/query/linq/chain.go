@@ -34,7 +34,8 @@ func (c *compiler) clauses(n node) []clause {
 	return []clause{{pos: pos(n.offset()), kind: fromClause, value: n}}
 }
 
-// methodClauses converts the call m(args) to clauses, if there are equivalent ones.
+// methodClauses converts the call m(args) to clauses. It returns false if there are no equivalent
+// ones, as for a lambda that also takes the item's index.
 func (c *compiler) methodClauses(n *callNode, m *memberNode, args []node) ([]clause, bool) {
 	switch m.name {
 	case "ToList", "ToArray", "AsEnumerable", "AsQueryable":

@@ -8,7 +8,9 @@ import (
 // expr is a compiled expression.
 type expr struct {
 	eval eval
-	path *path // set if the expression is only a path, which allows a fast path
+	// set if the expression is only a chain of member names, such as u.Address.City, which allows a
+	// fast path
+	path *path
 }
 
 // compiler compiles a syntax tree to closures, and resolves its names. The first error is sticky.

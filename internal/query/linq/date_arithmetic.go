@@ -16,7 +16,8 @@ func compareTimes(a, b value) (order int, ok bool) {
 }
 
 // mayBeTime is a cheap check for whether s could be a date or a time span. It runs for every string
-// that is compared or concatenated.
+// that is compared or concatenated. It looks for the dash after a year, the colon before the
+// seconds, or the dot before seven fractional digits.
 func mayBeTime(s string) bool {
 	return len(s) >= len("10:30:00") && (isDigit(s[0]) || s[0] == '-' && isDigit(s[1])) &&
 		(s[4] == '-' || s[len(s)-3] == ':' || s[len(s)-8] == '.')
@@ -45,7 +46,7 @@ func (r *run) addTimes(off int, a, b value) (value, bool) {
 }
 
 // subtractTimes returns a - b if both are dates, times or time spans, or strings in those formats.
-// The difference of two dates is a time span.
+// The difference of two dates is a time span, and a date minus a time span is a date.
 func (r *run) subtractTimes(off int, a, b value) (value, bool) {
 	if x, ok := toDate(a); ok {
 		if y, ok := toDate(b); ok {
@@ -72,7 +73,8 @@ func (r *run) subtractTimes(off int, a, b value) (value, bool) {
 // wrapToDay returns the time of day that is the given ticks after midnight.
 func wrapToDay(ticks int64) int64 { return (ticks%ticksPerDay + ticksPerDay) % ticksPerDay }
 
-// spanToTicks returns the ticks of a time span, or of a time span string, as a number.
+// spanToTicks returns the ticks of a time span, or of a time span string, as a number. For any
+// other value, it returns the value itself and false.
 func spanToTicks(v value) (value, bool) {
 	if v.isNumber() || v.kind == timeOnly {
 		return v, false

@@ -59,8 +59,8 @@ func (c call) thisDateMember(name string) value {
 	return m
 }
 
-// addUnits adds the argument, in units of the given ticks, to a date or time of day. Adding whole
-// days to a dateOnly yields a dateOnly.
+// addUnits adds the argument to a date or time of day. unit is the number of ticks in one unit of
+// the argument. Adding whole days to a dateOnly yields a dateOnly.
 func (c call) addUnits(unit int64) value {
 	if c.this().isNull() || c.arg(1).isNull() {
 		return value{}
@@ -85,9 +85,9 @@ func (c call) addUnits(unit int64) value {
 // isDate reports whether the receiver is a date.
 func (c call) isDate() bool { _, ok := toDate(c.this()); return ok }
 
-// addMonths adds the argument, in units of the given months, to a date. The day is clamped to the
-// length of the resulting month. An argument above 120,000, the months in 10,000 years, is always
-// out of range.
+// addMonths adds the argument to a date. unit is the number of months in one unit of the argument:
+// 1 for AddMonths and 12 for AddYears. The day is clamped to the length of the resulting month. An
+// argument above 120,000, the months in 10,000 years, is always out of range.
 func (c call) addMonths(unit int) value {
 	d, ok := c.thisDate()
 	if !ok || c.arg(1).isNull() {
@@ -155,7 +155,8 @@ func withOffset(ticks, offset int64) value {
 	return value{kind: date, num: ticks, scale: zoneOffset, high: uint32(int32(offset / ticksPerMinute))}
 }
 
-// toUnix returns the time from 1970 to the date, in units of the given ticks.
+// toUnix returns the time from 1970 to the date, rounded down. unit is the number of ticks in one
+// unit of the result.
 func (c call) toUnix(unit int64) value {
 	d, ok := c.thisDate()
 	if !ok {
@@ -165,7 +166,8 @@ func (c call) toUnix(unit int64) value {
 	return intValue((unixTicks - (unixTicks%unit+unit)%unit) / unit)
 }
 
-// fromUnix returns the date that is the argument's number of units after 1970.
+// fromUnix returns the date for a Unix time, which is the argument. unit is the number of ticks in
+// one unit of the argument.
 func (c call) fromUnix(unit int64) value {
 	ticks := c.calculate(c.off, c.this(), intValue(unit), multiply)
 	if ticks.isNull() {

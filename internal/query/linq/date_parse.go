@@ -24,9 +24,10 @@ func parseExact(c call) value {
 
 // dateParser parses a string according to a date pattern.
 type dateParser struct {
-	rest   string
-	fields map[byte]int // by pattern letter; f holds ticks, and p is 12 for PM
-	zone   value        // a date of which only the zone is used
+	rest string
+	// parsed components by pattern letter; 'f' holds the fraction in ticks, and 'p' is 12 for PM
+	fields map[byte]int
+	zone   value // a date of which only the zone is used
 }
 
 func (p *dateParser) parse(layout string) (value, bool) {
@@ -65,7 +66,8 @@ func (p *dateParser) accept(s string) (ok bool) {
 	return ok
 }
 
-// parseComponent parses the component that a run of n letters c specifies.
+// parseComponent parses the component that the pattern letter c, repeated n times, specifies. A
+// two-digit year is taken to be between 1950 and 2049.
 func (p *dateParser) parseComponent(c byte, n int) bool {
 	switch c {
 	case 'M', 'd':

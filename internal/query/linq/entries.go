@@ -23,14 +23,15 @@ type entryBuilder struct {
 	entries []entry.Entry
 	fields  []entry.Field // backing array for the fields of all entries
 
-	out     []byte // the array of computed values
+	out     []byte // the JSON array of computed values, without its closing bracket until finish
 	pending []pendingField
 	parser  jsondoc.Parser
-	doc     []byte // out, parsed
+	doc     []byte // computedJSON, parsed
 }
 
-// pendingField identifies a field that awaits its value from entryBuilder.out. The pending fields
-// are in the same order as those values.
+// pendingField identifies a field that awaits its value from entryBuilder.computedJSON, by the
+// index of its entry and its index in that entry. The pending fields are in the same order as those
+// values.
 type pendingField struct{ entry, field int }
 
 func (b *entryBuilder) reset() {
@@ -49,7 +50,9 @@ func (b *entryBuilder) allocFields(n int) []entry.Field {
 	return b.fields[used : used : used+n]
 }
 
-// add appends field f with value v to the entry that is being built. A missing value adds no field.
+// add appends field f with value v to row, the fields of the entry that is being built, and returns
+// the extended row. A missing value adds no field. A computed value is only queued, and finish
+// assigns it.
 func (b *entryBuilder) add(row []entry.Field, f entry.Field, v value) []entry.Field {
 	if v.parts != nil && v.parts.field != nil {
 		o := v.parts.field
@@ -152,8 +155,9 @@ func (v value) isDynamicField() bool {
 	return v.parts != nil && v.parts.field != nil && v.parts.field.name != ""
 }
 
-// addDynamicFields appends the fields from CreateField. v is one such field, or a list of them.
-// Values with the same name are merged into one field.
+// addDynamicFields appends the fields from CreateField to row. v is one such field, or a list of
+// them. Values with the same name are merged into one field. static lists the fields that the map's
+// select declares.
 func (r *run) addDynamicFields(row []entry.Field, static []outputField, v value) []entry.Field {
 	if v.isNull() {
 		return row
@@ -186,8 +190,9 @@ func (r *run) addDynamicFields(row []entry.Field, static []outputField, v value)
 	return row
 }
 
-// addNamedField adds values to the named field. If the entry already has that field, the values are
-// merged with it.
+// addNamedField adds values to the named field of row. If row already has that field, it is
+// overwritten in place; if it is one of the static fields, its value is evaluated again and kept
+// with the new values.
 func (r *run) addNamedField(row []entry.Field, static []outputField, name string, values []value) []entry.Field {
 	options := values[0].parts.field
 	existing := slices.IndexFunc(row, func(f entry.Field) bool { return f.Name == name })

@@ -64,7 +64,8 @@ var datePatterns = map[string]string{
 	"Y": "yyyy MMMM", "y": "yyyy MMMM", "M": "MMMM dd", "m": "MMMM dd",
 }
 
-// formatDate formats a date with a .NET pattern, in which runs of a letter represent components.
+// formatDate formats a date with a .NET pattern such as yyyy-MM-dd, in which each sequence of equal
+// letters represents a component.
 func formatDate(v value, layout string) string {
 	if p, ok := datePatterns[layout]; ok {
 		layout = p
@@ -94,7 +95,8 @@ func formatDate(v value, layout string) string {
 	return b.String()
 }
 
-// formatZone formats the date's offset from UTC, for a run of n letters c, which is K or z.
+// formatZone formats the date's offset from UTC for the pattern letter c, which is K or z, repeated
+// n times. For K, a UTC date gives Z and a date of unknown zone gives "".
 func formatZone(v value, c byte, n int) string {
 	if c == 'K' && v.scale != zoneOffset {
 		return map[int8]string{zoneUTC: "Z"}[v.scale]
@@ -109,8 +111,8 @@ func formatZone(v value, c byte, n int) string {
 	return sign + zeroPad(minutes/60, 2) + ":" + zeroPad(minutes%60, 2)
 }
 
-// formatComponent formats the component for a run of n letters c. It returns literal if c is not a
-// pattern letter.
+// formatComponent formats the component for the pattern letter c, repeated n times. It returns
+// literal if c is not a pattern letter.
 func formatComponent(t time.Time, c byte, n int, literal string) string {
 	switch c {
 	case 'y':
@@ -138,8 +140,8 @@ func formatComponent(t time.Time, c byte, n int, literal string) string {
 	return literal
 }
 
-// formatNameOrNumber formats a month or day for a run of n letters: as a number for one or two, as
-// an abbreviation for three, and as the full name for more.
+// formatNameOrNumber formats a month or day whose pattern letter is repeated n times: as a number
+// for one or two, as an abbreviation for three, and as the full name for more.
 func formatNameOrNumber(name string, number, n int) string {
 	switch {
 	case n <= 2:

@@ -28,7 +28,8 @@ var functions = map[string]builtin{
 	"AsJson":             {"v", asJSON},
 	"AsDateOnly":         {"v", func(c call) value { return c.tryConvert(toDateOnly) }},
 	"AsTimeOnly":         {"v", func(c call) value { return c.tryConvert(toTimeOnly) }},
-	"TryConvert":         {"v", func(c call) value { return c.this() }}, // see compiler.call
+	// passes its argument through; compiler.call adds the conversion
+	"TryConvert": {"v", func(c call) value { return c.this() }},
 }
 
 // documentValue returns the value for a document, which also carries its ID.

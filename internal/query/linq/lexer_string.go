@@ -9,8 +9,8 @@ import (
 // scanString reads a string literal and returns its content.
 //
 // Definitions are often copied out of string literals of other languages. The lexer therefore also
-// accepts strings in single quotes, and strings with doubled quotes around them. That is
-// unambiguous, because "" is otherwise never followed by a letter.
+// accepts strings in single quotes, and strings with doubled quotes around them, such as ""Users"".
+// That is unambiguous, because an empty string is never directly followed by a letter.
 func (l *lexer) scanString(quote byte) string {
 	start := l.off
 	if quote == '"' && l.peekByte(1) == '"' && (isNameStart(l.peekByte(2)) || l.peekByte(2) == '@') {

@@ -89,7 +89,8 @@ func (c call) collectItems(v value) []value {
 func (c call) items() []value { return c.collectItems(c.this()) }
 
 func toList(c call) value {
-	// a string acts as its list of characters, and later methods handle it as a string
+	// A string is returned unchanged in place of its list of characters, so that a following method
+	// such as Reverse still sees a string.
 	if v := c.this(); v.kind == list || v.kind == text {
 		return v
 	}

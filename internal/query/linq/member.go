@@ -200,7 +200,8 @@ func listNames(bindings []binding) string {
 	return strings.Join(names, ", ")
 }
 
-// constants holds the supported constants of .NET types.
+// constants holds the supported constants of .NET types. An enum constant is represented by a
+// string that the functions recognize, or by null if it selects the default behavior.
 var constants = withWeekdays(map[string]value{
 	"string.Empty": textValue(""), "String.Empty": textValue(""),
 	"int.MaxValue": intValue(1<<31 - 1), "int.MinValue": intValue(-1 << 31),

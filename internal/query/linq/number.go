@@ -10,11 +10,13 @@ import (
 
 // Numbers are exact within the range of .NET's decimal. Numbers of up to 18 digits, which is nearly
 // all, have kind decimal, and longer ones have kind wideDecimal. Anything beyond that is a float64.
-// So 0.1 + 0.2 is 0.3 whatever the C# type. The type only determines what happens to a result that
-// cannot be represented exactly.
+//
+// The kind is the representation, and is independent of the C# type (numberType). So 0.1 + 0.2 is
+// 0.3 whatever the C# type. The type only determines what happens to a result that cannot be
+// represented exactly.
 
 // numberType is the C# type of a number. The result of an operation has the greater type of its
-// operands.
+// operands. The constants start at -1, so that the zero value is decimalType.
 type numberType int8
 
 const (
@@ -171,7 +173,8 @@ func appendNumber(dst []byte, v value) []byte {
 	n, unit := magnitude(v.num), uint64(powersOfTen[v.scale])
 	dst = append(strconv.AppendUint(dst, n/unit, 10), '.')
 	start := len(dst)
-	// adding unit preserves the leading zeros, and its 1 is removed below
+	// Adding unit puts a 1 before the fraction, which preserves its leading zeros. The copy removes
+	// that 1.
 	dst = strconv.AppendUint(dst, n%unit+unit, 10)
 	copy(dst[start:], dst[start+1:])
 	return dst[:len(dst)-1]

@@ -57,7 +57,7 @@ func (c *compiler) binary(n *binaryNode) expr {
 	return expr{eval: c.arithmetic(n.op, a, b, off)}
 }
 
-// arithmetic compiles + - * / %.
+// arithmetic compiles the operators + - * / % and & | ^.
 func (c *compiler) arithmetic(op string, a, b eval, off int) eval {
 	switch op {
 	case "+":
@@ -80,7 +80,8 @@ func (r *run) bitwiseOp(off int, op string, a, b value) value {
 	switch {
 	case a.kind == boolean && b.kind == boolean:
 		return boolValue(bitwise(op, a.num, b.num) == 1)
-	case op == "|" && (a.kind == text || b.kind == text): // such as StringSplitOptions
+	case op == "|" && (a.kind == text || b.kind == text):
+		// Flags such as StringSplitOptions are strings, and are combined into a list.
 		return listValue([]value{a, b})
 	case a.isNumber() && (a.kind != decimal || a.scale != 0) || b.isNumber() && (b.kind != decimal || b.scale != 0):
 		return r.fail(off, "only integers have bits")

@@ -163,7 +163,8 @@ func (p *parser) switchExpr(value node) node {
 	return n
 }
 
-// patterns parses the pattern of one switch arm: a or b, > c, or the wildcard _.
+// patterns parses the pattern of one switch arm or is test, such as `1 or 2`, `> 3` or the wildcard
+// _. It returns one arm for each alternative, without a result.
 func (p *parser) patterns() []armNode {
 	var arms []armNode
 	for p.err == nil {

@@ -19,7 +19,8 @@ func (p *parser) cast() (typ string, ok bool) {
 	return baseType(typ), true
 }
 
-// typeTests parses an optional "as type" or "is pattern" after the value n.
+// typeTests parses an optional "as type" or "is pattern" after the value n. The former becomes a
+// call of TryConvert, and the latter a switch expression.
 func (p *parser) typeTests(n node) node {
 	off := pos(p.tok.off)
 	switch {
@@ -44,7 +45,8 @@ func (p *parser) typeTests(n node) node {
 	return n
 }
 
-// defaultValue parses the rest of a default expression: an optional type in parentheses.
+// defaultValue parses the rest of a default expression: an optional type in parentheses. The result
+// is false for bool, zero for a numeric type, and null for any other type.
 func (p *parser) defaultValue(off pos) node {
 	if !p.accept("(") {
 		return &literalNode{off, nullValue}

@@ -22,6 +22,7 @@ type stage struct {
 // barrier buffers all items that reach it, and then passes them to the next pipeline, either
 // grouped or sorted.
 type barrier struct {
+	// the sort keys, or the single key of a grouping
 	keys       []eval
 	descending []bool
 	slots      []int // the variables that are preserved across a sort
@@ -88,7 +89,8 @@ func (p *pipeline) runForEach(r *run, i int, v value, emit func(*run)) {
 	}
 }
 
-// collect pushes the values that the current item needs after the barrier onto r.results.
+// collect pushes the values that the current item needs after the barrier onto r.results: its keys,
+// followed by the element for a grouping, or by the saved variables for a sort.
 func (b *barrier) collect(r *run) {
 	for _, key := range b.keys {
 		v := key(r)
@@ -141,8 +143,10 @@ type planner struct {
 	*compiler
 	first *pipeline
 	last  *pipeline // the pipeline to which stages are added
-	base  int       // the names in scope before this index stay visible for the whole query
-	sort  *barrier  // the most recent sort barrier
+	// a select or group clause drops the names in scope from this index on; earlier names stay
+	// visible
+	base int
+	sort *barrier // the most recent sort barrier
 }
 
 func (c *compiler) newPlanner() *planner {

@@ -16,13 +16,14 @@ type Reduce struct {
 
 	before      *pipeline     // the clauses before the grouping, which are usually empty
 	keys        []outputField // the expressions that compute the key of a row
-	keyIsObject bool          // the key is an object, whose members are keys
+	keyIsObject bool          // the key is an object such as new { r.A, r.B }, and keys has one element per member
 	item        eval          // computes the element of a group; nil for the row itself
 
 	groupSlot int // slot of the group variable
-	after     *pipeline
-	fields    []outputField
-	emit      func(*run)
+	// the clauses between the grouping and the final select
+	after  *pipeline
+	fields []outputField
+	emit   func(*run)
 
 	run    run
 	parser jsondoc.Parser
@@ -31,7 +32,7 @@ type Reduce struct {
 
 // CompileReduce compiles a reduce, which is a query or method chain over results. fields lists the
 // fields of the maps' rows, in any order. The results must have the same fields, because they are
-// reduced again. The error is a *CompileError.
+// reduced again; nil skips that check. The error is a *CompileError.
 func CompileReduce(text string, fields []string) (*Reduce, error) {
 	n, err := parse(text)
 	if err != nil {
@@ -94,8 +95,8 @@ func (red *Reduce) compile(c *compiler, clauses []clause, groupIndex int) {
 	}
 }
 
-// compileClause compiles a clause that neither groups nor ends the query. Such a clause must not
-// change the number of rows; if it would, hint is the hint of the error.
+// compileClause compiles a clause that neither groups nor ends the query. A clause that could
+// change the number of rows, such as where or from, is rejected with the given hint.
 func (red *Reduce) compileClause(p *planner, c clause, hint string) {
 	switch c.kind {
 	case letClause, selectClause:

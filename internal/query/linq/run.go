@@ -24,8 +24,10 @@ type run struct {
 	steps       int // loop iterations so far
 	stringBytes int // bytes of the strings created so far
 
-	stack   []value // arguments of the calls in progress
-	results []value // results of the nested queries in progress
+	stack []value // arguments of the calls in progress
+	// a stack for the results of the nested queries in progress, and for the items that barriers
+	// collect
+	results []value
 
 	item    parts // the current document's ID and other attributes
 	builder entryBuilder

@@ -49,7 +49,7 @@ func (c *compiler) collections(args []node) []string {
 }
 
 // source returns the source that n denotes, such as docs, docs.Users, counters.Users.Likes or
-// timeSeries.Users.HeartRate.
+// timeSeries.Users.HeartRate. A bare name such as Users means docs.Users.
 func (c *compiler) source(n node) entry.Source {
 	names, ok := sourceNames(n)
 	if !ok {

@@ -98,7 +98,8 @@ func compareStrings(c call) value {
 	return intValue(int64(compareForSort(a, b)))
 }
 
-// spanFromUnits returns the time span that is the argument's number of units of the given ticks.
+// spanFromUnits implements TimeSpan.FromDays and similar functions. unit is the number of ticks in
+// one unit of the argument.
 func (c call) spanFromUnits(unit int64) value {
 	return ticksToSpan(c.calculate(c.off, c.this(), intValue(unit), multiply))
 }

@@ -7,8 +7,9 @@ import (
 	"unicode"
 )
 
-// textMethods are the methods of strings. Null stays null, and other values are first converted to
-// strings.
+// textMethods are the methods of strings, and the methods that strings share with other values,
+// such as ToString, Equals and Contains. For string operations, null stays null, and other values
+// are first converted to strings.
 var textMethods = map[string]builtin{
 	"ToString": {"VV", func(c call) value { // the culture is always the invariant one
 		s, ok := format(c.this(), c.arg(1).text)
@@ -205,8 +206,8 @@ func (c call) padding() string {
 	return strings.Repeat(pad, int(n))
 }
 
-// compareStrings applies fn to the receiver and the argument, both lowercased if the last argument
-// selects a case-insensitive comparison.
+// testStrings applies the predicate fn to the receiver and the argument, both lowercased if the
+// last argument selects a case-insensitive comparison. The result is false if either is null.
 func (c call) compareStrings(fn func(a, b string) bool) value {
 	if c.this().isNull() || c.arg(1).isNull() {
 		return boolValue(false)

@@ -43,6 +43,7 @@ type (
 		pos
 		fields []fieldNode
 	}
+	// fieldNode is a field of an objectNode, or a named argument of a call.
 	fieldNode struct {
 		pos
 		name  string

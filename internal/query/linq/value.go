@@ -36,8 +36,10 @@ func (k kind) String() string {
 // value is the value of any expression. It is passed by value, and the memory that it points to is
 // never modified.
 type value struct {
-	kind     kind
-	typ      numberType // for numbers
+	kind kind
+	typ  numberType // for numbers
+	// scale is the number of fractional digits of a number. For a date it holds the kind of zone
+	// (see zoneUnknown), and for a string it may be enumText.
 	scale    int8
 	negative bool   // for wideDecimal
 	high     uint32 // for wideDecimal, and for dates with an offset

@@ -145,7 +145,8 @@ func (h *host) metadata(c call) (script.Value, error) {
 	case !exists:
 		return nullValue()
 	}
-	// A pending document has no change vector yet.
+	// A pending document has no change vector yet, so the script must run again in the writer,
+	// where it has one.
 	h.plan.needsReplan = h.plan.needsReplan || doc.ChangeVector == ""
 	wrapper, err := jsondoc.Parse(doc.AppendMetadataWithCollection(nil))
 	if err != nil {
@@ -185,7 +186,8 @@ func (h *host) put(c call) (script.Value, error) {
 			return script.Value{}, err
 		}
 		h.plan.generatedIDs++
-		// Record that the ID was free: another writer may take it first.
+		// Record a read of the ID as nonexistent, so that the plan becomes invalid if another
+		// writer takes the ID first.
 		h.plan.reads = append(h.plan.reads, documentRead{id: id})
 	}
 	if id[len(id)-1] == '|' {

@@ -55,8 +55,9 @@ func (h *host) series(c call) (script.Value, error) {
 	return script.Value{}, nil
 }
 
-// entryArgs parses the arguments of an entry: a timestamp, one value or an array of values, and a
-// tag. The timestamp defaults to now.
+// entryArgs parses the arguments of an entry: a timestamp, one value or an array of values, and an
+// optional tag. A single argument is the value. The timestamp defaults to now if it is omitted or
+// null.
 func (c call) entryArgs(now time.Time) ([]timeseries.Entry, error) {
 	entry, valueIndex := timeseries.Entry{At: timeseries.InstantOf(now)}, 0
 	if len(c.args) > 1 {

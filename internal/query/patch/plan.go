@@ -57,7 +57,8 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, stat
 		return nil, err
 	}
 	p.original = doc
-	// The document is pending, so its change vector is not known yet.
+	// An earlier step of the same command writes the document, so the change vector to compare with
+	// is not known yet. The plan is made again in the writer.
 	if p.reads[0].pending && request.Expected != docstore.Any() {
 		p.needsReplan = true
 		return p, nil
@@ -93,8 +94,10 @@ func (r *Runner) PlanScript(ctx context.Context, tx storage.Tx, request *Request
 	if err != nil {
 		return nil, err
 	}
-	// In the writer, each plan is applied before the next script runs. That advances the etag, so
-	// IDs cannot repeat.
+	// A generated ID derives from the database's last etag and the count of IDs generated so far.
+	// Scripts that are planned on one snapshot must therefore share that count. In the writer
+	// (Urgent), each plan is applied before the next script runs, which advances the etag, so the
+	// count can start over.
 	if !state.Urgent {
 		state.generatedIDs = p.generatedIDs
 	}
@@ -123,7 +126,8 @@ func (r *Runner) planChange(ctx context.Context, tx storage.Tx, p *Plan, c *Chan
 	case !exists:
 		p.putDocument(data)
 		p.finish(Created, exists)
-	case explicitWrite != nil && explicitWrite.Data != nil: // The script put the target, possibly into another collection.
+	case explicitWrite != nil && explicitWrite.Data != nil:
+		// The script put the target, possibly into another collection.
 		p.finish(Patched, exists)
 	case string(data.Text()) != string(p.original.Data.Text()):
 		if explicitWrite == nil {
@@ -148,7 +152,7 @@ func (r *Runner) runScript(ctx context.Context, tx storage.Tx, p *Plan, c *Chang
 		limits.Time = max(state.TimeLeft, time.Nanosecond)
 	}
 	if p.request.IgnoreStepLimit {
-		limits.Steps = math.MaxInt32 / 2 // The engine counts steps in 32 bits.
+		limits.Steps = math.MaxInt32 / 2 // The engine counts steps in 32 bits, so this is practically no limit.
 	}
 	now := r.Now()
 	h := &host{tx: tx, store: r.Store, state: state, values: p.request.Values, plan: p, now: now}
@@ -242,7 +246,8 @@ type observation struct {
 }
 
 // finish sets the status, and fills in the parts of the outcome that come from the original
-// document.
+// document. If that document is a pending write, its change vector and other metadata are not known
+// yet, so an outcome that reports them needs a new plan in the writer.
 func (p *Plan) finish(status Status, exists bool) {
 	p.outcome.Status, p.outcome.ID = status, p.request.ID
 	if !exists {
@@ -258,7 +263,7 @@ func (p *Plan) finish(status Status, exists bool) {
 	if p.request.Show.Modified && status != Patched {
 		p.outcome.Modified = doc.AppendJSON(nil)
 	}
-	// These point into the pages of the transaction.
+	// Clear the parts that point into the pages of the transaction, because the plan outlives it.
 	p.original.Data, p.original.Extensions = nil, docstore.Extensions{}
 }
 

@@ -18,8 +18,10 @@ type PlanState struct {
 	// Background is true if no request waits for the scripts; see script.Input.
 	Background bool
 
-	generatedIDs int                    // number of IDs that PlanScript has generated
-	pending      map[string]jsondoc.Doc // documents written by earlier steps of the command, by folded ID; nil if deleted
+	generatedIDs int // number of IDs that PlanScript has generated
+	// documents written by earlier steps of the command, by folded ID; the value is nil for a
+	// delete
+	pending map[string]jsondoc.Doc
 }
 
 // RecordWrite records that the command puts a document, or deletes it if data is nil, before its

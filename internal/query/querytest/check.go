@@ -20,8 +20,8 @@ func (m Model) Matches(t rapid.TB, q Query) []string {
 		t.Fatalf("%s with %s: %v", q.Text, q.Params.Text(), err)
 	}
 	ids := []string{}
-	// Cache the result for a document that is stored under several IDs. The cache is not used if
-	// the query refers to IDs.
+	// Cache the result for a document that is stored under several IDs, by the address of its first
+	// byte. The cache is not used if the query refers to IDs.
 	cache := map[*byte]bool{}
 	usesIDs := strings.Contains(q.Text, "id(")
 	for _, id := range m.IDs() {

@@ -19,7 +19,8 @@ type Query struct {
 }
 
 // paths lists the fields that queries use. Lines[].P and Lines.P select the same values of a
-// document, but are different field names.
+// document, but are different field names. No document has the field Gone, and t is the alias of
+// the collection.
 var paths = []string{
 	"Name", "Total", "At", "Any", "Tags", "Tags[]", "Lines[].N", "Lines[].P", "Lines.P", "Box", "Box.In", "Lines",
 	"Notes", "Gone", "t.Name", "t.Box.In",
@@ -171,6 +172,7 @@ func (g *queryGenerator) rarePredicate(path string) string {
 }
 
 // value generates a value to compare the field with, usually one that a document has in that field.
+// ordered means that it is for <, <=, > or >=.
 func (g *queryGenerator) value(path string, ordered bool) string {
 	var v string
 	existing := g.model.valuesAt(strings.TrimPrefix(path, "t."))

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/querytest"
 )
 
-// Queries that match no documents, or all of them, test little.
+// A query that matches no documents, or all of them, tests little, so at least a third of the
+// generated queries must match some but not all.
 func TestModel_DrawsSelectiveQueries(t *testing.T) {
 	total, selective := 0, 0
 	rapid.Check(t, func(t *rapid.T) {

@@ -36,8 +36,8 @@ type PositionError struct {
 // WithExcerpt wraps err, an error about query, so that its message quotes the offending line. It
 // returns err unchanged if err has no position or is a *SyntaxError, which quotes the line already.
 //
-// If err has a method Told that returns a problem and a suggested fix, the fix is printed below the
-// quoted line.
+// If err has a method MessageAndHint, which returns the problem and a suggested fix, the fix is
+// printed below the quoted line.
 func WithExcerpt(err error, query string) error {
 	positioned, ok := errors.AsType[interface {
 		error

@@ -11,7 +11,7 @@ func (p *parser) from() From {
 	f.NameAt = p.tok.pos
 	switch {
 	case p.isWord("@all_docs"), p.isWord("@all"), p.tok.kind == tokenString && foldEqual(p.tok.text, "@all_docs"):
-		// Clients quote all names.
+		// The string form is accepted too, because clients quote all names.
 		f.Kind = AllDocs
 		p.next()
 	case p.isWord("index") && p.nameFollows():

@@ -130,6 +130,8 @@ var textGenerator = rapid.OneOf(
 	rapid.String(),
 )
 
+// drawIdent draws an identifier. It appends an underscore to a keyword, which would not parse as a
+// name.
 func drawIdent(t *rapid.T) string {
 	s := rapid.StringMatching(`[a-zA-Z_@ü][a-z0-9_@-]{0,5}`).Draw(t, "ident")
 	switch lower := strings.ToLower(s); lower {
@@ -154,7 +156,8 @@ func drawFrom(t *rapid.T) rql.From {
 	if f.Kind != rql.AllDocs {
 		f.Name = drawName(t)
 	}
-	// Even when quoted, this name means all documents.
+	// Even when quoted, the name @all_docs means all documents, so it cannot be the name of a
+	// collection.
 	if f.Kind == rql.Collection && strings.EqualFold(f.Name, "@all_docs") {
 		f.Name = "@empty"
 	}

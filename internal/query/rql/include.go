@@ -103,8 +103,9 @@ func (p *parser) numberOrParam() Value {
 	return nil
 }
 
-// includeTimeSeries parses [source,] name [, range]. The number of arguments determines whether the
-// first one is the source.
+// includeTimeSeries parses [source,] name [, range]. The range is last(…), first(…), or two
+// arguments for its start and end. The number of remaining arguments determines whether the first
+// one is the source.
 func (p *parser) includeTimeSeries(pos Pos) Include {
 	t := &IncludeTimeSeries{Pos: pos}
 	args := []Value{p.seriesArg()}

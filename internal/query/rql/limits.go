@@ -4,8 +4,9 @@ package rql
 // lists belong in a parameter.
 const TextBytesMax = 4 << 20
 
-// SubscriptionBytesMax is the maximum length of a subscription's query. Every node keeps the query
-// in memory, and its conditions may be parsed twice.
+// SubscriptionBytesMax is the maximum length of a subscription's query. It is lower than
+// TextBytesMax because every node keeps the query in memory, and each of its conditions may be
+// parsed twice: as RQL and then as JavaScript.
 const SubscriptionBytesMax = 256 << 10
 
 // ScriptTestsMax is the maximum number of conditions in a subscription that run JavaScript. Each is

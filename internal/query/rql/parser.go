@@ -75,6 +75,7 @@ type parser struct {
 	declared []Declaration
 	err      error
 
+	// the text is the query of a subscription
 	subscription bool
 	allowScript  bool         // inside the where clause of a subscription, which may contain JavaScript
 	lexErr       *SyntaxError // the lexer's error for the current tokenNonRQL

@@ -44,7 +44,7 @@ func (p *printer) in(c *In) {
 }
 
 // terms prints terms separated by operator. A term for which needsParens returns true is
-// parenthesized, because it would otherwise parse as part of the same list.
+// parenthesized, because it would otherwise parse to a different tree.
 func (p *printer) terms(terms []Condition, operator string, needsParens func(Condition) bool) {
 	for i, t := range terms {
 		if i > 0 {

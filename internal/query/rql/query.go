@@ -32,7 +32,8 @@ func (p *parser) rejectGraphQuery() {
 	}
 }
 
-// clauseKind identifies a clause. The values are in the order in which clauses are printed.
+// clauseKind identifies a clause. The values are in the order in which clauses are printed. The
+// last constant, clauseCount, is not a clause but the size of arrays that are indexed by kind.
 type clauseKind uint8
 
 const (
@@ -87,6 +88,8 @@ func (p *parser) clauses(q *Query) {
 	}
 }
 
+// checkClause fails if clause c is a duplicate or conflicts with an earlier clause. seen holds the
+// position of each clause so far, or the zero Pos.
 func (p *parser) checkClause(c clauseKind, seen *[clauseCount]Pos) {
 	if first := seen[c]; first.Line != 0 {
 		p.fail(p.tok.pos, fmt.Sprintf("duplicate '%s' clause; the first is at %s", clauseWords[c], first.LineColumn()),

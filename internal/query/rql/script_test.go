@@ -47,7 +47,8 @@ func TestParse_FindsTheEndOfScripts(t *testing.T) {
 	wantWholeBlock("{ while ((x)) /}/.test(y) }")
 	wantWholeBlock("{ if (x) { } /}/.test(y) }")
 	wantWholeBlock("{ /}/ }")
-	// After a value, a slash is a division.
+	// After a value, a slash is a division. If it were taken as a regular expression, that would
+	// end inside the string '/' and leave an unclosed quote.
 	wantWholeBlock("{ x / y }")
 	wantWholeBlock("{ (x) / 2 + '/' }")
 	wantWholeBlock("{ x[0] / 2 + '/' }")

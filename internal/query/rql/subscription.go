@@ -58,7 +58,8 @@ func (p *parser) rejectClause(c clauseKind) {
 	}
 }
 
-// subscriptionSource validates the from clause and reports whether it requests revisions.
+// subscriptionSource validates the from clause and reports whether it requests revisions. It clears
+// f.Filter, which holds that option after parsing.
 func (p *parser) subscriptionSource(f *From) bool {
 	if f.Kind == Index {
 		p.reject(f.NameAt, "an index", "name a collection: from Orders")

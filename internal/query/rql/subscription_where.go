@@ -33,13 +33,17 @@ func (p *parser) rqlOrScriptPrimary() Condition {
 		return nil
 	}
 	expr := readExpression(p.lex.text[saved.tok.pos.Off:], endsScriptTest)
-	// A misspelled clause follows. The caller has a better hint for that.
+	// The operand is valid RQL, and reading it as JavaScript fails at the very next token, which is
+	// probably a misspelled clause keyword. Keep the RQL operand, so that the caller reports that
+	// token with a better hint.
 	if p.err == nil && expr.ambiguous && saved.tok.pos.Off+expr.errOff == p.tok.pos.Off {
 		return c
 	}
 	rqlErr, scripts := p.err, p.scriptCount
 	*p = saved
-	p.scriptCount = scripts // Discarded conditions count too, which bounds the amount of backtracking.
+	// Keep the count, so that JavaScript conditions inside the discarded RQL attempt count too.
+	// That bounds the amount of backtracking.
+	p.scriptCount = scripts
 	return p.scriptTest(&expr, rqlErr)
 }
 
@@ -93,9 +97,10 @@ func (p *parser) countScript(pos Pos) {
 	}
 }
 
-// scriptTest consumes expr, which begins at the current token. rqlErr is the error from parsing the
-// same text as RQL, if any. It is the more helpful error for some texts that are not valid
-// JavaScript either.
+// scriptTest consumes expr, which begins at the current token, and returns it as a condition.
+// rqlErr is the error from parsing the same text as RQL, if any. If expr has an error that could
+// equally be a mistake in RQL, and the RQL parser got at least as far, scriptTest reports rqlErr,
+// which is more helpful.
 func (p *parser) scriptTest(expr *expression, rqlErr error) Condition {
 	pos := p.tok.pos
 	p.countScript(pos)
@@ -129,7 +134,9 @@ func endsScriptTest(t javascript.Token) bool {
 
 // expression is a scanned JavaScript expression that is not delimited by brackets.
 type expression struct {
-	text   string
+	// the text from the start of the expression to the end of the query
+	text string
+	// offset in text just after the expression
 	end    int
 	equals []int // offsets of each single = outside braces
 

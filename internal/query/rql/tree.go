@@ -37,9 +37,10 @@ const (
 
 // From is the from clause.
 type From struct {
-	Pos    // position of the keyword from
-	Kind   SourceKind
-	Name   string
+	Pos  // position of the keyword from
+	Kind SourceKind
+	Name string
+	// position of Name
 	NameAt Pos
 	Filter Condition // the parenthesized condition after the name, used by subscriptions: (Revisions = true)
 	Alias  string    // empty if there is none

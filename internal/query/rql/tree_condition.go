@@ -189,7 +189,8 @@ func (f SpatialFunc) String() string { return spatialNames[f] }
 //
 // Field is a *Path, or a *Call of spatial.point or spatial.wkt whose arguments are paths; the tree
 // is the same whether or not the call was quoted. Shape is a *Call of spatial.circle, spatial.wkt
-// or spatial.point whose arguments are values. Error may be nil.
+// or spatial.point whose arguments are values. Error is not a Go error but the optional third
+// argument, the tolerated distance error; it may be nil.
 type Spatial struct {
 	Pos
 	Func  SpatialFunc

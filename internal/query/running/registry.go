@@ -40,7 +40,7 @@ type Registry struct {
 type Query struct {
 	registry *Registry
 	cancel   context.CancelCauseFunc
-	unblock  func() // interrupts waits that canceling the context does not end
+	unblock  func() // interrupts waits that canceling the context does not end; may be nil
 
 	status    Status
 	listIndex int // index in registry.list

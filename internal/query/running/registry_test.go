@@ -33,7 +33,7 @@ func TestKill_CancelsOnlyThatQuery(t *testing.T) {
 		t.Fatal(err)
 	}
 	if ctx.Err() == nil || otherCtx.Err() != nil || unblocked != 1 {
-		t.Errorf("after Kill: context error %v, other query's context error %v, %d unblock calls; want only the first canceled, and 1 call", ctx.Err(), otherCtx.Err(), unblocked)
+		t.Errorf("after Kill: context error %v, other query's context error %v, %d unblock calls; want only the killed query canceled, and 1 call", ctx.Err(), otherCtx.Err(), unblocked)
 	}
 	if err := first.End(nil); err != nil {
 		t.Error(err)

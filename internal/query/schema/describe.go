@@ -13,10 +13,12 @@ import (
 // Description describes the fields found in a sample of a collection.
 type Description struct {
 	Collection string // spelled as in its documents
-	Documents  int64
-	Sampled    int
-	Truncated  bool     // a limit was reached, so Fields is incomplete for the sample
-	Fields     []*Field // in order of first appearance, each followed by its nested fields
+	// number of documents in the collection
+	Documents int64
+	// number of documents that were examined
+	Sampled   int
+	Truncated bool     // a limit was reached, so Fields is incomplete for the sample
+	Fields    []*Field // in order of first appearance, each followed by its nested fields
 
 	root Field
 }
@@ -51,8 +53,8 @@ type Options struct {
 	Metadata bool // also describe @metadata
 }
 
-// Describe samples old and new documents of c alike, and describes their fields. It returns the
-// errors of ctx and of the store.
+// Describe samples the documents of c, evenly from oldest to newest, and describes their fields. It
+// returns the errors of ctx and of the store.
 func Describe(ctx context.Context, c Collection, o Options) (d *Description, err error) {
 	err = c.withOwnTx(func(c Collection) error {
 		d, err = describe(ctx, c, o)

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/spelling"
 )
 
-// Hint reports a name in a query that is probably a mistake. Its field names are part of the API.
+// Hint reports a name in a query that is probably a mistake. It is encoded as JSON, so the names of
+// its fields are part of the HTTP API.
 type Hint struct {
 	Kind       string // UnknownCollection or UnknownField
 	Name       string
@@ -36,8 +37,10 @@ func NewHint(kind, name, suggestion, message string) Hint {
 // Mention is a field that a query refers to.
 type Mention struct {
 	Path    string
-	AltPath string // another path that the query may mean; usually empty
-	Indexed bool   // an index serves the field, and may contain documents that a sample misses
+	AltPath string // another reading of the same name; there is no hint if either path exists. Usually empty.
+	// an index serves the field; a hint then needs a complete scan, since a sample is not proof
+	// enough
+	Indexed bool
 }
 
 // QueryFields provides the fields that a query refers to.
@@ -73,8 +76,8 @@ func (p *Presence) Hints(ctx context.Context, source Source, names QueryFields, 
 	return p.computeHints(ctx, source, names, period, cached, ok)
 }
 
-// computeHints is the slow path of Hints. It reuses hints from the current period if the collection
-// has not changed since.
+// computeHints is the slow path of Hints. isFresh reports that cached is from the current period;
+// its hints are then reused if the collection has not changed since.
 func (p *Presence) computeHints(
 	ctx context.Context, source Source, names QueryFields, period int64, cached cachedHints, isFresh bool,
 ) ([]Hint, error) {

@@ -51,7 +51,7 @@ type scan struct {
 	absentUpTo    int64           // no document up to this etag has the field
 	matchEtag     int64           // etag of a document that had the field; 0 if none is known
 	probed        bool            // a sample has been tried
-	absentIn      collectionState // the last state in which no document had the field
+	absentIn      collectionState // the last collection state in which no document had the field
 	documentsRead int64           // total number of documents examined
 }
 
@@ -101,7 +101,8 @@ func (p *Presence) withCollection(source Source, fn func(Collection) error) erro
 //
 // The latest snapshot is opened after the lock is taken, so it is never older than the state. If
 // source.Snapshot has a different version of the collection, fn gets a temporary copy of only those
-// parts of the state that are also valid for older snapshots.
+// parts of the state that are also valid for older snapshots. In particular, absentUpTo is not: a
+// document that had the field may have been rewritten or deleted since.
 func (p *Presence) withField(ctx context.Context, source Source, path string, fn func(Collection, *fieldState) error) error {
 	field := p.getOrCreateFieldState(fieldKey{source.Collection, path})
 	select {

@@ -79,7 +79,9 @@ func (fx *fixture) describe(sample int) (d *schema.Description, byPath map[strin
 	return d, byPath
 }
 
-// One document consumes half of all etags, and the other documents alternate between two kinds.
+// The sample is even although the etags are not: one document, written 800 times, has used up half
+// of them. The other documents alternate between two kinds, which a sample with a fixed step would
+// not cover equally.
 func TestDescribe_SamplesOldAndNewDocumentsEvenly(t *testing.T) {
 	fx := newFixture(t)
 	fx.put(800, func(i int) (int, string) { return i, fmt.Sprintf(`"Quarter%d":1,"Kind%d":1`, i/200, i%2) })
@@ -145,7 +147,8 @@ func TestPresence_ReadsEachDocumentOnce(t *testing.T) {
 	wantAbsent(true, 5)
 }
 
-// Without memory mapping, pages are read into memory, as they are in encrypted databases.
+// A scan or a sample can read more pages than one transaction may hold. Without memory mapping,
+// pages are read into memory and count toward that limit, as they do in encrypted databases.
 func TestPresence_ReadsMoreThanATransactionMayHold(t *testing.T) {
 	o := storagetest.Options(memfs.New(memfs.WithoutCrashes()))
 	o.NoMapping, o.TxPageBytesMax = true, 2<<20

@@ -12,7 +12,9 @@ import (
 
 // suggestion is the field that was probably meant instead of an absent one.
 type suggestion struct {
-	computed   bool
+	computed bool
+	// the period and, below, the collection state for which the suggestion was computed; see
+	// cachedHints
 	period     int64
 	state      collectionState
 	collection string // spelled as in its documents

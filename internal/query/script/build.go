@@ -85,6 +85,8 @@ func (rn *run) buildArray(v jsondoc.Value) lib.TJSValue {
 // float64 values.
 const exactDigitsMax = 15
 
+// buildNumber converts a number. If its text must be preserved, because it is long or
+// Input.PreserveNumberText is set, the result also carries its position in rn.numbers, counted from 1.
 func (rn *run) buildNumber(v jsondoc.Value) lib.TJSValue {
 	if n, ok := v.Int64(); ok && n >= math.MinInt32 && n <= math.MaxInt32 && string(v.Raw()) != "-0" {
 		return jsInt(int32(n))
@@ -102,7 +104,8 @@ func (rn *run) buildNumber(v jsondoc.Value) lib.TJSValue {
 
 // rememberExactText records the text of a number that may have more digits than a float64 holds, so
 // that a script can move and copy the number without loss. It also records long numbers that a
-// float64 holds exactly, so that they are not printed with the digits of another number.
+// float64 holds exactly: otherwise such a number would be printed with the text of another number
+// that rounds to the same float64.
 func (rn *run) rememberExactText(f float64, raw string) {
 	if rn.exactText == nil {
 		rn.exactText = map[float64]string{}

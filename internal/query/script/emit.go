@@ -6,8 +6,9 @@ import lib "modernc.org/libquickjs"
 // cheaper than Call. It does not count toward Limits.HostCalls, so the host must enforce its own
 // limit.
 type Emitter interface {
-	// Emit receives the JSON text of a value, or nil if the value has no JSON form. text is valid
-	// only until Emit returns. Input.UndefinedAsNull applies to it. Errors are handled as for
+	// Emit receives the two arguments of $emit. number is an integer whose meaning the host
+	// defines. text is the JSON text of the value, or nil if the value has no JSON form, and is
+	// valid only until Emit returns. Input.UndefinedAsNull applies to it. Errors are handled as for
 	// Host.Call.
 	Emit(number int, text []byte) error
 }

@@ -24,8 +24,8 @@ type Engine struct {
 	now         func() time.Time
 	slots       chan struct{} // semaphore with one token for each non-urgent run in progress
 	urgentSlots chan struct{} // a separate semaphore for urgent runs
-	// backgroundSlots holds a token for each background run that has a slot or is waiting for one.
-	// slotFreed wakes the waiting runs.
+	// backgroundSlots holds a token for each background run that has a token in slots or is waiting
+	// for one, which limits such runs to half of the runtimes. slotFreed wakes the waiting runs.
 	backgroundSlots, slotFreed chan struct{}
 	prelude                    []byte // bytecode; set by the first compilation, so before any program can run
 

@@ -39,8 +39,9 @@ const (
 	opDivide   fastOp = '/'
 
 	fastDigitsMax = exactDigitsMax
-	// The fast path rewrites the document for each statement. The engine prints it only once, which
-	// is better for larger documents.
+	// fastDocumentBytesMax and fastStepsMax limit the use of the fast path, which rewrites the
+	// document for each statement. The engine prints it only once, which is better for larger
+	// documents and longer programs.
 	fastDocumentBytesMax = 1 << 20
 	fastStepsMax         = 8
 )
@@ -77,7 +78,8 @@ func parseFastSteps(source string) []fastStep {
 		if statement == "" {
 			continue
 		}
-		// A block may redeclare a constant. That disqualifies the program.
+		// A second declaration of the same name, which is legal inside a block, is not recorded. It
+		// fails in parseStep below, which leaves the program to the engine.
 		if m := constStatement.FindStringSubmatch(statement); m != nil && constants[m[1]] == "" {
 			constants[m[1]] = m[2]
 			continue

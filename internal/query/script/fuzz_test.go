@@ -13,7 +13,8 @@ import (
 )
 
 // grammar describes random programs. Each symbol in angle brackets is replaced by one of its
-// productions.
+// productions. The symbols are s for a statement, l for an assignment target, v for a variable, n
+// for a property name and e for an expression.
 var grammar = map[string][]string{
 	"s": {
 		"<l> = <e>;", "let <v> = <e>;", "delete this.<n>;", "if (<e>) { <s> } else { <s> }", "for (let i = 0; i < 5; i++) { <s> }",
@@ -32,7 +33,9 @@ var grammar = map[string][]string{
 	},
 }
 
-// generate expands symbol randomly. depth limits the recursion.
+// generate expands symbol randomly. depth limits the recursion: when it reaches 0, a statement is
+// always an assignment, and an expression is one of the first nine productions, which contain no
+// other expression. Property names that cannot follow a dot are replaced by z.
 func generate(r *rand.Rand, symbol string, depth int) string {
 	productions := grammar[symbol]
 	production := productions[r.IntN(len(productions))]

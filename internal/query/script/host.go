@@ -126,7 +126,8 @@ func (r *runtime) nativeRaw(args []lib.TJSValue) lib.TJSValue {
 
 // nativeClass returns the engine's internal class of its argument, which a script cannot fake.
 func (r *runtime) nativeClass(args []lib.TJSValue) lib.TJSValue {
-	// Scripts that fill arrays pass through here, so sample the memory use.
+	// The prelude calls this function from its guards for array built-ins, which can allocate much
+	// memory without a step, so sample the memory use here.
 	r.run.peakBytes = max(r.run.peakBytes, r.usedBytes())
 	class := "other"
 	if len(args) > 0 && isObject(args[0]) {
@@ -148,7 +149,9 @@ func (r *runtime) nativeClass(args []lib.TJSValue) lib.TJSValue {
 // check the time limit and the context periodically.
 func (r *runtime) nativeVisit(args []lib.TJSValue) lib.TJSValue {
 	rn := r.run
-	*r.stepCounter()++ // Do not count this call as a step of the script.
+	// The counter counts down. Give back the step that this call took, because it is not a step of
+	// the script.
+	*r.stepCounter()++
 	if rn.visits++; rn.visits%visitsPerCheckMax == 0 && (rn.timedOut.Load() || rn.ctx.Err() != nil) {
 		return r.throwFatal(rn.checkStop().Error())
 	}

@@ -51,14 +51,15 @@ const (
 	// RavenDB's Patching.MaxNumberOfCachedScripts.
 	programsDefault = 2048
 	// programBytesMax limits the total source and bytecode of the cached programs. It allows 16 KiB
-	// for each, and most take 1 KiB.
+	// for each of programsDefault programs, and most take 1 KiB.
 	programBytesMax = 32 << 20
 
 	// loadedProgramsMax is the number of programs that a runtime keeps loaded. At the limit, it
 	// unloads all of them; loading one again takes about 10 µs.
 	loadedProgramsMax = 128
 
-	// atomsMax is the number of property names whose atoms a runtime caches.
+	// atomsMax is the number of property names whose atoms, the interned strings of QuickJS, a
+	// runtime caches.
 	atomsMax = 1024
 	// atomBytesMax is the maximum length of a name in that cache.
 	atomBytesMax = 64

@@ -126,8 +126,8 @@ func (rn *run) childOrBuild(children []child, field jsondoc.Value) lib.TJSValue 
 	return rn.build(field)
 }
 
-// readField returns the value of a field of lazy object number i. It caches arrays and objects as
-// children.
+// readField returns the value of a field of rn.objects[i]. It caches arrays and objects as
+// children, so that every read returns the same object.
 func (rn *run) readField(i uintptr, field jsondoc.Value) lib.TJSValue {
 	v := rn.childOrBuild(rn.objects[i].children, field)
 	if isObject(v) {
@@ -148,6 +148,9 @@ func (rn *run) retain(v lib.TJSValue) lib.TJSValue {
 	return v
 }
 
+// getOwnProperty serves a read from the document. It returns 1 if the property exists, 0 if it does
+// not, and -1 if an exception is pending. The engine passes a desc of 0 if it only tests for
+// existence.
 func (r *runtime) getOwnProperty(_ *libc.TLS, _, desc uintptr, obj lib.TJSValue, prop lib.TJSAtom) int32 {
 	o := r.lookupLazy(obj)
 	if o == nil || o.materialized {

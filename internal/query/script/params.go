@@ -33,9 +33,9 @@ func findParams(source string) (names []string) {
 // paramScope returns the code to put around a source so that each of names is a variable $name in
 // it.
 //
-// Each variable is declared by a let inside a switch, which skips the declaration if args lacks the
-// name. The variable then stays uninitialized: using it throws, but the source can still declare
-// its own variable of that name.
+// Each variable is declared by a let inside a switch, which jumps past the declaration if args
+// lacks the name. The variable then stays uninitialized, so using it throws. The source runs in an
+// inner function, so it can still declare its own variable of that name.
 func paramScope(names []string) (head, tail string) {
 	if len(names) == 0 {
 		return "", ""

@@ -54,7 +54,9 @@ func (p *printer) value(v lib.TJSValue, origin jsondoc.Value, hasOrigin bool) (o
 		p.number(float64(intOf(v)), origin, hasOrigin)
 	case lib.EJS_TAG_FLOAT64:
 		f := floatOf(v)
-		// An index out of range comes from a number that a function kept from an earlier run.
+		// A float that was read from a document may carry its position in run.numbers; see
+		// jsFloatWithSource. A position out of range comes from a number that a function kept from
+		// an earlier run.
 		if n := int(sourceOf(v)); n != 0 && n <= len(p.rn.numbers) {
 			if source := p.rn.numbers[n-1]; equalsNumber(source, f) {
 				p.out = source.AppendJSON(p.out)
@@ -93,6 +95,8 @@ func equalsNumber(v jsondoc.Value, f float64) bool {
 	return ok && n == f
 }
 
+// number appends f. It uses the text of origin if that has the same value, or else the text in
+// run.exactText, and formats f only if there is neither.
 func (p *printer) number(f float64, origin jsondoc.Value, hasOrigin bool) {
 	if hasOrigin && equalsNumber(origin, f) {
 		p.out = origin.AppendJSON(p.out)

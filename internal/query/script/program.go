@@ -88,8 +88,8 @@ func (c *compiler) compile(source string, kind Kind) (*Program, error) {
 		prog.rewritten.Insertions = OptionalChains(source)
 	}
 	err := c.compileRewritten(prog)
-	// Retry without the insertions. Either they caused the error, or the error now refers to the
-	// original source.
+	// Retry without the insertions. If they caused the error, the original compiles. Otherwise the
+	// new error has positions in the original source.
 	if err != nil && len(prog.rewritten.Insertions) > 0 {
 		prog.rewritten.Insertions = nil
 		err = c.compileRewritten(prog)

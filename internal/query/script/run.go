@@ -60,6 +60,9 @@ type run struct {
 	limits    Limits
 	random    random
 
+	// stepsLeft is the number of steps that remained when the engine's step counter was last set,
+	// plus one, so that a run may use exactly Limits.Steps. stepsGranted is the value to which the
+	// counter was set.
 	stepsLeft, stepsGranted int
 	timedOut                atomic.Bool // set by the timer
 
@@ -184,8 +187,8 @@ func (r *runtime) interrupt() int32 {
 		return 0
 	}
 	rn.peakBytes = max(rn.peakBytes, r.usedBytes())
-	// The engine has just reset its counter, so this call comes from bytecode and not from a
-	// regular expression.
+	// Before a call from bytecode, the engine resets its counter to a value above stepsPerCheckMax.
+	// A lower value means that the call comes from a regular expression.
 	if counter := r.stepCounter(); *counter > stepsPerCheckMax {
 		rn.stepsLeft -= rn.stepsGranted
 		rn.stepsGranted = max(1, min(rn.stepsLeft, stepsPerCheckMax))

@@ -32,9 +32,10 @@ func acquireSlot(ctx context.Context, slots chan<- struct{}) error {
 	}
 }
 
-// acquireLowPriority takes a slot only when no other run is waiting for one. It relies on a channel
-// giving freed space to blocked senders first. After backgroundYieldMax it queues like any other
-// run, so that background work makes progress on a busy server.
+// acquireLowPriority takes a slot only when no other run is waiting for one. It tries only
+// non-blocking sends, which fail while other runs wait, because a channel gives freed space to
+// blocked senders first. After backgroundYieldMax it queues like any other run, so that background
+// work makes progress on a busy server.
 func (e *Engine) acquireLowPriority(ctx context.Context) error {
 	var deadline <-chan time.Time
 	for {

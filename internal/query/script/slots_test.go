@@ -34,6 +34,9 @@ func TestBackground_HasHalfOfTheSlots(t *testing.T) {
 	})
 }
 
+// A background run lets a foreground run that arrived later go first. Once it has waited for
+// backgroundYieldMax, it keeps its place in the queue. If it is canceled while waiting, it releases
+// its background slot.
 func TestBackground_YieldsForLimitedTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e, foreground, background := New(Options{RuntimesMax: 1}), &Input{}, &Input{Background: true}

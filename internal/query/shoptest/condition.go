@@ -68,7 +68,8 @@ func drawCondition[T any](t *rapid.T, fields []field[T], depth int) condition[T]
 }
 
 func drawComparison[T any](t *rapid.T, f field[T]) condition[T] {
-	// Arrays are equal to nothing, so skip them. The empty string is a bound like any other.
+	// Skip the arrays in the pool, because no value equals an array. The empty string is a bound
+	// like any other.
 	pool := slices.DeleteFunc(slices.Clone(f.pool), func(v string) bool { return v[0] == '[' })
 	a := oneOf(t, pool, "value")
 	anyValue := func(predicate func(v any) bool) func(T) bool {
@@ -144,7 +145,9 @@ func drawOrdering[T any](t *rapid.T, f field[T]) ordering[T] {
 		key := typedSortKey(f.values(x), byNumber, sortType == " as long")
 		if sortType == " as alphaNumeric" {
 			key.text = digitsPattern.ReplaceAllStringFunc(key.text, func(run string) string { return fmt.Sprintf("%40s", run) })
-			key.text = strings.ReplaceAll(key.text, " ", "0") // No generated string contains spaces.
+			// Replace the padding with zeros, so that runs of digits sort as numbers. No generated
+			// string contains spaces of its own.
+			key.text = strings.ReplaceAll(key.text, " ", "0")
 		}
 		return key
 	}}

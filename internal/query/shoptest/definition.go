@@ -27,9 +27,10 @@ type Definition struct {
 // its value.
 type indexField struct {
 	name, csharp, script string // the field's name, its C# expression and its JavaScript expression
-	pool                 []string
-	value                func(s *Shop, d document, line any) (v any, ok bool)
-	company              string // the company field that the second map puts here, or "id" for the company's ID
+	// pool holds the literals that conditions compare the field with.
+	pool    []string
+	value   func(s *Shop, d document, line any) (v any, ok bool)
+	company string // the company field that the second map puts here, or "id" for the company's ID
 }
 
 func orderValue(value func(*Shop, document) (any, bool)) func(*Shop, document, any) (any, bool) {

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// bucket is one value or range of a facet, with the orders that fall into it.
+// bucket is one value or range of a facet, with the documents or index entries that fall into it.
 type bucket struct {
 	text   string
 	orders []document
@@ -115,7 +115,7 @@ func rangeBuckets(matches []document, path string) []bucket {
 	return ranges
 }
 
-// termBuckets returns a bucket for each term that the orders have in field f, and one for null and
+// termBuckets returns a bucket for each term that matches have in field f, and one for null and
 // missing values, sorted by term.
 func termBuckets(matches []document, f field[document]) []bucket {
 	byTerm := map[string][]document{}

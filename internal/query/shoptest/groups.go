@@ -130,7 +130,7 @@ func groupOrders(orders []document, keys []groupKey) (groups []group) {
 	}
 	byLine := slices.ContainsFunc(keys, func(k groupKey) bool { return k.perLine })
 	for _, d := range orders {
-		lines := []any{d.body["Lines"]} // By default, all lines count as one row.
+		lines := []any{d.body["Lines"]} // Unless a key refers to lines, the whole array of lines counts as one row.
 		if list, ok := d.body["Lines"].([]any); ok && byLine && len(list) > 0 {
 			lines = list
 		}

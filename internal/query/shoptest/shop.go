@@ -31,6 +31,9 @@ type Write struct {
 
 // The field values of generated documents, as JSON. Many are nearly equal, because such values
 // expose bugs.
+//
+// The order matters, because the code uses prefixes of the lists: companies[:7] has only strings
+// and null, and numbers[:12] has only numbers.
 var (
 	companies = []string{
 		`"companies/1"`, `"companies/1"`, `"companies/2"`, `"companies/2"`, `"Companies/3"`, `"companies/9"`, `null`,
@@ -99,7 +102,8 @@ func (b *objectBuilder) add(name string, values []string) {
 func drawOrder(t *rapid.T) string {
 	builder := objectBuilder{t: t}
 	cities := cities
-	// Put a company's value into City. A group key must depend on which field a value is in.
+	// Sometimes omit Company and put a company ID into City, to check that a group key depends on
+	// which field a value is in.
 	if oneIn(t, 6, "company ID as city") {
 		cities = companies[:3]
 	} else {

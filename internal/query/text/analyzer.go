@@ -28,9 +28,10 @@ type Analyzer struct {
 	gramMin, gramMax int
 	edgeGrams        bool // produce only the n-grams at the start of a token
 
-	// The remaining fields are set for composed analyzers. filters replaces lowercase,
-	// dropStopWords and the n-gram settings. searchAnalyzer analyzes the words of a search, and
-	// wildcardAnalyzer the words that have a wildcard.
+	// The remaining fields are set only for analyzers that are composed from a Recipe. Such an
+	// analyzer uses filters instead of lowercase, dropStopWords and the n-gram settings.
+	// searchAnalyzer analyzes the words of a search, and wildcardAnalyzer the words that have a
+	// wildcard.
 	filters                          []tokenFilter
 	searchAnalyzer, wildcardAnalyzer *Analyzer
 }

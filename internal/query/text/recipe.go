@@ -132,8 +132,8 @@ type filterKind struct {
 	// forWildcards is true if the filter treats part of a word as it does a whole word, so that it
 	// also applies to search words with *.
 	forWildcards bool
-	// makesGrams is true if the filter splits a token into n-grams. Searches skip such a filter, or
-	// a search word would match everything that shares an n-gram with it.
+	// makesGrams is true if the filter splits a token into n-grams. Searches skip such a filter,
+	// because a search word would otherwise match everything that shares an n-gram with it.
 	makesGrams bool
 }
 
@@ -207,6 +207,8 @@ func Compose(r Recipe) (*Analyzer, error) {
 	return a, nil
 }
 
+// validate returns "" if the arguments of s are valid for this filter, and otherwise describes the
+// expected arguments.
 func (k *filterKind) validate(s Step) string {
 	if k.checkArgs != nil {
 		return k.checkArgs(s)

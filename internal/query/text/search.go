@@ -55,6 +55,8 @@ func cutWord(query string) (part, rest string, quoted bool) {
 	return query, "", false
 }
 
+// analyzeWord converts one word of a search to a wildcard pattern or to terms. In quotes, * is not
+// a wildcard.
 func (a *Analyzer) analyzeWord(part string, quoted bool) Word {
 	if !quoted {
 		if w, ok := a.wildcardWord(part); ok {

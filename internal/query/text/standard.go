@@ -202,8 +202,8 @@ func matchHost(text []byte, first run) int {
 
 func matchSerial(text []byte, first run) int {
 	end := first.end
-	// allHaveDigit[0] is true while all odd-numbered runs have a digit, and allHaveDigit[1] while
-	// all even-numbered runs do.
+	// The runs are numbered from 0. allHaveDigit[0] is true while all even-numbered runs have a
+	// digit, and allHaveDigit[1] while all odd-numbered runs do.
 	allHaveDigit := [2]bool{first.hasDigit(), true}
 	for n, r := 1, runAfter(text, end, "_-/.,"); !r.empty(); n, r = n+1, runAfter(text, end, "_-/.,") {
 		allHaveDigit[n%2] = allHaveDigit[n%2] && r.hasDigit()

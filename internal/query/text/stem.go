@@ -174,7 +174,7 @@ var (
 )
 
 // replaceSuffix finds the first rule whose suffix matches, and applies it if the measure of the
-// remaining stem is greater than measure.
+// remaining stem is greater than threshold.
 func (s *stemmer) replaceSuffix(measure int, rules []suffixRule) {
 	for _, rule := range rules {
 		if !s.hasSuffix(rule.from) {

@@ -5,7 +5,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Permission is what a route or a stream requires of its caller. The zero value is never granted.
+// Permission is the access that a route or a stream requires of its caller. The zero value is never
+// granted.
 type Permission uint8
 
 // The permissions, in ascending order. Each includes the ones before it.

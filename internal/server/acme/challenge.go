@@ -62,9 +62,9 @@ func (a *attempt) solveChallenges(ctx context.Context, acmeOrder protocol.Order)
 }
 
 // chooseChallenge returns the first challenge that the client can solve, trying the persistent DNS
-// record, the DNS hook and HTTP in that order. If there is none, unsolved is text for an error
-// message: the domain name and, if the CA offers the persistent DNS challenge, the record that
-// would satisfy it.
+// record, the DNS hook and HTTP in that order. In that case unsolved is empty. If there is none,
+// unsolved is text for an error message: the domain name and, if the CA offers the persistent DNS
+// challenge, the record that would satisfy it.
 func (a *attempt) chooseChallenge(ctx context.Context, authz protocol.Authorization) (c protocol.Challenge, unsolved string) {
 	selectIfOffered := func(kind string) bool {
 		i := slices.IndexFunc(authz.Challenges, func(c protocol.Challenge) bool { return c.Type == kind })

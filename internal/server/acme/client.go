@@ -114,6 +114,8 @@ type attempt struct {
 	account  protocol.Account
 }
 
+// run refreshes the renewal time if that is due, and then completes an order if one is in progress
+// or the certificate needs renewal.
 func (a *attempt) run(ctx context.Context) error {
 	s, now := &a.state, a.opts.Now()
 	if s.Order == nil && now.Before(s.RenewAt) && !now.Before(s.AskAt) {

@@ -55,6 +55,7 @@ func (c *Client) Listen(_ context.Context, store Store) (stop func(), err error)
 	}, nil
 }
 
+// thumbprint returns the hash of the public key of the account in store.
 func (c *Client) thumbprint(store Store) (string, error) {
 	var saved account
 	if err := loadJSON(store, c.accountName(), &saved); err != nil {

@@ -9,6 +9,8 @@ import (
 
 var noon = time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
 
+// Each case gives the lifetime in days, the window that the CA suggests, and the earliest and
+// latest expected renewal in hours after the certificate was issued.
 func TestPickRenewalTime_StaysWithinLifetime(t *testing.T) {
 	hour := func(n int) time.Time { return noon.Add(time.Duration(n) * time.Hour) }
 	wantRenewalBetween := func(days int, start, end time.Time, minHours, maxHours int) {

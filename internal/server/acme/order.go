@@ -93,7 +93,8 @@ func (a *attempt) findLostOrder(ctx context.Context) (url string, err error) {
 	var orderURLs []string
 	for page, n := a.account.Orders, 0; page != "" && n < orderSearchMax; page, n = a.recorder.nextPage(), n+1 {
 		var list struct{ Orders []string }
-		// a page is requested just like an order, and the recorder keeps the response
+		// The ACME library cannot fetch an order list. A page of the list is requested in the same
+		// way as an order, so call getOrder and read the response from the recorder.
 		_, err := a.getOrder(ctx, page)
 		if _, isProblem := errors.AsType[protocol.Problem](err); err != nil && !isProblem {
 			return "", err
@@ -137,7 +138,9 @@ func (a *attempt) placeOrder(ctx context.Context) (o protocol.Order, err error) 
 	defer func() { a.recorder.noRetry = false }()
 	o, err = a.ca.NewOrder(ctx, a.account, request)
 	if p, ok := errors.AsType[protocol.Problem](err); ok && request.Replaces != "" && p.Type != protocol.ProblemTypeRateLimited {
-		request.Replaces = "" // an abandoned order may already be registered as the certificate's replacement
+		// Retry without Replaces: the CA may have registered an abandoned order as the
+		// certificate's replacement, and accepts only one.
+		request.Replaces = ""
 		o, err = a.ca.NewOrder(ctx, a.account, request)
 	}
 	if err != nil {

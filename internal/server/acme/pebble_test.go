@@ -195,20 +195,22 @@ func TestPebble_OrderSurvivesDNSFailures(t *testing.T) {
 	newHarness(t, p, "blocked.test").wantFailure(errcode.ACMERejected)
 }
 
-// The test simulates a process crash before and after each request and each save. The runs share
-// one account, so that its order list spans several pages.
+// The test simulates a process crash before and after each request and each save. Each run is
+// interrupted at the first step that no earlier run was interrupted at, and must then complete with
+// only one order. The later runs share one account, so that its order list spans several pages.
 func TestPebble_StopAtEachStepLeavesOneOrder(t *testing.T) {
 	p := acmetest.Start(t)
 	accounts, tried := map[string][]byte{}, map[string]bool{}
 	ids := regexp.MustCompile(`/[^/ ]{16,}|-[0-9a-f]{16}`)
 	for stop := 0; ; stop++ {
 		h := newHarness(t, p, fmt.Sprintf("n%d.test", stop), fmt.Sprintf("*.n%d.test", stop))
-		if stop > 8 { // earlier runs interrupt the creation of the account itself
+		if stop > 8 { // The earlier runs interrupt the creation of the account, so each needs a new one.
 			h.saved = accounts
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		seen, stoppedAt := map[string]int{}, ""
-		// identify steps by name, because rejected nonces shift their positions
+		// Identify steps by name and not by position, because Pebble rejects nonces at random,
+		// which adds requests.
 		h.onStep = func(stepName string) error {
 			stepName = ids.ReplaceAllString(stepName, "")
 			seen[stepName]++
@@ -283,7 +285,9 @@ func TestPebble_RenewsAtScheduledTime(t *testing.T) {
 			if _, second := h.obtain(); cert.KeyHash(second) == cert.KeyHash(first) {
 				t.Errorf("%d days, ARI %v: not renewed with a new key", days, withARI)
 			}
-			h.obtain() // by the shifted clock, the new certificate is already old
+			// By the shifted clock, the new certificate is already old, but it must not be renewed
+			// again at once.
+			h.obtain()
 			wantOrders(t, p, orders+1)
 		}
 	}

@@ -37,8 +37,8 @@ func (a *attempt) scheduleRenewal(ctx context.Context) error {
 }
 
 // pickRenewalTime picks a renewal time for c between start and end, or at two thirds of c's
-// lifetime if there is no valid window. The time is derived from the certificate's hash, so it
-// differs between certificates but is stable across calls for the same one.
+// lifetime if there is no valid window. The time within a window is derived from the certificate's
+// hash, so it differs between certificates but is stable across calls for the same one.
 func (s *State) pickRenewalTime(c *x509.Certificate, start, end time.Time) time.Time {
 	renewal, lifetime := cert.RenewAt(c), c.NotAfter.Sub(c.NotBefore)
 	if !start.IsZero() && end.After(start) {

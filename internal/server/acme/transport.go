@@ -41,7 +41,10 @@ type responseRecorder struct {
 	header http.Header
 	body   []byte
 
-	noRetry bool // after a lost response, fail all further requests, because the library would resend the request
+	// noRetry is set while an order is placed. If a request fails then, the CA may have received it
+	// anyway, and the library would resend it and create a second order. All further requests
+	// therefore fail with stickyErr.
+	noRetry bool
 	// stickyErr is the error of the request that failed while noRetry was set.
 	stickyErr error
 }

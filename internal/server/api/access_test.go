@@ -18,6 +18,7 @@ import (
 
 const accessTablePath = "testdata/access.tsv"
 
+// permissionOrder lists the names of the permissions in ascending order.
 var permissionOrder = []string{"anyone", "valid user", "database read", "database write", "database admin", "operator", "cluster admin"}
 
 func isBelow(permission, other string) bool {
@@ -52,6 +53,10 @@ func minPermission(method, route string) string {
 	return "valid user"
 }
 
+// Every kind of caller calls every route of a handler whose routes only respond with 204. Exactly
+// the callers with the route's permission must get through, a refusal must not reveal whether the
+// database exists, and administrative routes must be audited. The results are also compared with
+// testdata/access.tsv.
 func TestAccess_EveryRouteWithEveryCaller(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartSecured(t)

@@ -26,7 +26,7 @@ func BenchmarkPutDocument(b *testing.B) {
 func orderPath(i int) string { return fmt.Sprintf("%s?id=orders/%d", apitest.DocsPath, i) }
 
 // BenchmarkQuery_GroupBy fetches all 1,000 groups, as a report would, in a response of 100 KB. The
-// number of documents in each group does not affect the result.
+// number of documents in each group does not affect the measured time.
 func BenchmarkQuery_GroupBy(b *testing.B) {
 	n := apitest.Start(b)
 	for i := range 2000 {

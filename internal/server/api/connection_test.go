@@ -29,13 +29,20 @@ func TestConnection_IsReusableAfterError(t *testing.T) {
 	}
 	lengthHeader := fmt.Sprintf("Content-Length: %d\r\n", len(body))
 	chunkedBody := fmt.Sprintf("%x\r\n%s\r\n0\r\n\r\n", len(body), body)
-	wantStatusThenReuse(400, "PUT", apitest.DocsPath+"?id=b", lengthHeader, body)                              // invalid JSON
-	wantStatusThenReuse(400, "PUT", apitest.DocsPath, lengthHeader, body)                                      // no ID; body not read
-	wantStatusThenReuse(503, "PUT", "/databases/nope/docs?id=b", lengthHeader, body)                           // unknown database
-	wantStatusThenReuse(400, "POST", "/databases/db1/nothing", lengthHeader, body)                             // unknown route
-	wantStatusThenReuse(405, "DELETE", "/databases/db1/stats", lengthHeader, body)                             // method not allowed
-	wantStatusThenReuse(501, "PATCH", apitest.DocsPath+"?id=a", "Content-Encoding: br\r\n"+lengthHeader, body) // rejected; body not read
-	wantStatusThenReuse(400, "PUT", apitest.DocsPath+"?id=b", "Transfer-Encoding: chunked\r\n", chunkedBody)   // invalid JSON, chunked
+	// invalid JSON
+	wantStatusThenReuse(400, "PUT", apitest.DocsPath+"?id=b", lengthHeader, body)
+	// no ID; body not read
+	wantStatusThenReuse(400, "PUT", apitest.DocsPath, lengthHeader, body)
+	// unknown database
+	wantStatusThenReuse(503, "PUT", "/databases/nope/docs?id=b", lengthHeader, body)
+	// unknown route
+	wantStatusThenReuse(400, "POST", "/databases/db1/nothing", lengthHeader, body)
+	// method not allowed
+	wantStatusThenReuse(405, "DELETE", "/databases/db1/stats", lengthHeader, body)
+	// rejected; body not read
+	wantStatusThenReuse(501, "PATCH", apitest.DocsPath+"?id=a", "Content-Encoding: br\r\n"+lengthHeader, body)
+	// invalid JSON, chunked
+	wantStatusThenReuse(400, "PUT", apitest.DocsPath+"?id=b", "Transfer-Encoding: chunked\r\n", chunkedBody)
 	wantStatusThenReuse(201, "PUT", apitest.DocsPath+"?id=c", "Transfer-Encoding: chunked\r\n", "1\r\n{\r\n1\r\n}\r\n0\r\n\r\n")
 	wantStatusThenReuse(201, "PUT", apitest.DocsPath+"?id=c", "Content-Length: 2\r\nExpect: 100-continue\r\n", "{}")
 	wantStatusThenReuse(404, "GET", apitest.DocsPath+"?id=none", lengthHeader, body) // unexpected body
@@ -45,7 +52,8 @@ func TestConnection_IsReusableAfterError(t *testing.T) {
 	wantStatusThenReuse(400, "HEAD", apitest.DocsPath, "", "")
 	wantStatusThenReuse(405, "HEAD", apitest.BulkDocsPath, "", "")
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=big", `{"s":"`+strings.Repeat("x", 600_000)+`"}`)
-	wantStatusThenReuse(200, "HEAD", "/databases/db1/queries?query=from+@all_docs", "", "") // a response large enough to be streamed
+	// a response large enough to be streamed
+	wantStatusThenReuse(200, "HEAD", "/databases/db1/queries?query=from+@all_docs", "", "")
 	wantStatusThenReuse(200, "GET", apitest.DocsPath+"?pageSize=9", "", "")
 }
 
@@ -63,13 +71,15 @@ func TestConnection_RejectsMalformedBodies(t *testing.T) {
 		c.Want(status, "PUT")
 		n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=broken", "")
 	}
-	wantRejected(400, "Content-Length: 100\r\n", `{"v":1}`)                           // truncated
-	wantRejected(400, "Content-Length: 5000000\r\n", `{"v":1}`)                       // truncated, large Content-Length
-	wantRejected(400, "Content-Length: 5\r\n", `{"v":1}`)                             // Content-Length too small
-	wantRejected(400, "Transfer-Encoding: chunked\r\n", "7\r\n{\"v\":1}\r\n")         // no last chunk
-	wantRejected(400, "Transfer-Encoding: chunked\r\n", "zz\r\n{\"v\":1}\r\n")        // invalid chunk size
-	wantRejected(400, "Content-Length: x\r\n", `{"v":1}`)                             // invalid Content-Length
-	wantRejected(400, "", `{"v":1}`)                                                  // no length, so the body is empty
+	wantRejected(400, "Content-Length: 100\r\n", `{"v":1}`) // truncated
+	// truncated, large Content-Length
+	wantRejected(400, "Content-Length: 5000000\r\n", `{"v":1}`)
+	wantRejected(400, "Content-Length: 5\r\n", `{"v":1}`)                      // Content-Length too small
+	wantRejected(400, "Transfer-Encoding: chunked\r\n", "7\r\n{\"v\":1}\r\n")  // no last chunk
+	wantRejected(400, "Transfer-Encoding: chunked\r\n", "zz\r\n{\"v\":1}\r\n") // invalid chunk size
+	wantRejected(400, "Content-Length: x\r\n", `{"v":1}`)                      // invalid Content-Length
+	// no length, so the body is empty
+	wantRejected(400, "", `{"v":1}`)
 	wantRejected(413, fmt.Sprintf("Content-Length: %d\r\n", web.BodyBytesMax+1), `{`) // too large
 }
 

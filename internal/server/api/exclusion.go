@@ -11,9 +11,10 @@ import (
 // path.
 //
 // The database and the cluster reject writes by themselves, but a stream or an operation would have
-// started with status 200 by then, and its client would not fail over. Reads from client libraries
-// are rejected too, because the replica gets no more updates. Other callers may read, so that an
-// operator can export the writes that only this node has.
+// started with status 200 by then, and its client would not fail over. Reads from client libraries,
+// which send Raven-Client-Version, are rejected too, because the replica gets no more updates.
+// Other callers may read, so that an operator can export the writes that only this node has. Health
+// checks fail as well, but do not reveal the reason to anonymous callers.
 func checkExclusion(r *web.Request, excluded error, database string) error {
 	if excluded == nil {
 		return nil
@@ -46,7 +47,8 @@ func isHealthCheck(r *web.Request) bool {
 }
 
 // changesData reports whether the route writes documents or their extensions. Killing an operation
-// or a query needs the same permission, but must remain possible.
+// or a query also needs the write permission, but does not count, because it must remain possible
+// on an excluded node.
 func changesData(r *web.Request) bool {
 	switch r.Route.Path {
 	case "/databases/{db}/operations/kill", "/databases/{db}/debug/queries/kill":

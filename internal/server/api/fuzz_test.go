@@ -51,6 +51,8 @@ func FuzzHandler(f *testing.F) {
 	})
 }
 
+// fuzzOnce sends one request and checks its response. condition is the value of both If-Match and
+// If-None-Match.
 func fuzzOnce(t *testing.T, handler http.Handler, method, path, query, condition, body string) {
 	t.Helper()
 	r := &http.Request{
@@ -92,9 +94,11 @@ func fuzzOnce(t *testing.T, handler http.Handler, method, path, query, condition
 	}
 	switch {
 	case w.Code < 500, w.Code == http.StatusNotImplemented, w.Code == http.StatusServiceUnavailable:
-	case strings.HasSuffix(*errorBody.Type, ".RavenTimeoutException"): // waiting for replicas that do not exist
+	case strings.HasSuffix(*errorBody.Type, ".RavenTimeoutException"):
+		// The request has waited for replicas that do not exist.
 	case strings.Contains(*errorBody.Error, "DoesNotExistException: "):
-		// 500, because clients do not treat 404 as a failure
+		// A missing document or attachment is reported with 500, because clients do not treat 404
+		// as a failure.
 	default:
 		t.Fatalf("unexpected server error %d: %s", w.Code, text)
 	}

@@ -75,7 +75,7 @@ func New(o Options) *Handler {
 }
 
 // WithConn is the function for http.Server.ConnContext. Without it, a Handler cannot close the
-// connection of a revoked caller, or see that a slow client is still reading.
+// connection of a caller whose access was revoked, or detect that a slow client is still reading.
 func WithConn(ctx context.Context, conn net.Conn) context.Context { return web.WithConn(ctx, conn) }
 
 // OpenSockets returns the number of open WebSockets.

@@ -146,7 +146,7 @@ func sendOversizedRequest(n *apitest.Node) apitest.Response {
 }
 
 // errorCells formats the status, exception class and message of an error response as Markdown table
-// cells.
+// cells. It shortens the long runs of x with which the requests exceed the limits.
 func errorCells(t *testing.T, resp apitest.Response) string {
 	t.Helper()
 	class, _ := resp.Get(t, "Type").(string)

@@ -99,7 +99,7 @@ func supportsSnapshot(rt *web.Route) bool {
 		"GET /databases/{db}/collections/stats", "GET /databases/{db}/collections/stats/detailed",
 		"GET /databases/{db}/studio/collections/preview", "GET /databases/{db}/studio/collections/fields",
 		"PUT /databases/{db}/snapshots", "DELETE /databases/{db}/snapshots",
-		"POST /databases/{db}/bulk_docs": // only with a read set; see postBulkDocs in package docapi
+		"POST /databases/{db}/bulk_docs": // only for a batch with a read set; see postBulkDocs in package docapi
 		return true
 	}
 	return false

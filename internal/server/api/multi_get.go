@@ -19,7 +19,8 @@ import (
 )
 
 // postMultiGet runs several read requests on one snapshot. Each inner request gets the response
-// that it would get on its own, and one that fails does not affect the others.
+// that it would get on its own, and one that fails does not affect the others. The indexes that the
+// inner requests query are opened first, before the snapshot of the documents.
 func (h *Handler) postMultiGet(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {

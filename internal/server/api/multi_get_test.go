@@ -37,6 +37,8 @@ func TestMultiGet_ReturnsOneResultPerRequest(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
 }
 
+// Package apitest exempts this test from its contract check by name, so a rename must be repeated
+// there.
 func TestMultiGet_BrokenElementsFailAlone(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -92,7 +92,8 @@ func TestAccess_InsideRoutes(t *testing.T) {
 			`{"Definition":{"Name":"I","OutputReduceToCollection":"Totals","Maps":["map('Cats', c => ({k: 1, n: 1}))"],
 			"Reduce":"groupBy(x => x.k).aggregate(g => ({k: g.key, n: g.values.length}))"}}`)
 		for _, rt := range api.Routes() {
-			// Inside multi_get, /debug/... resolves to the database's own debug route.
+			// Skip the node's /debug/ routes: inside multi_get, such a path is relative to the
+			// database, and resolves to a route of the database.
 			if isBelow("database read", rt.Permission.String()) && !strings.HasPrefix(rt.Path, "/debug/") {
 				inner := fmt.Sprintf(`{"Requests":[{"Method":%q,"Url":%q,"Query":"?id=a&tag=cats&name=db1","Content":{}}]}`,
 					rt.Method, strings.Replace(rt.Path, "{db}", "db1", 1))
@@ -231,7 +232,8 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		check(`user|certificate|192.0.2.1|PUT /databases/{db}/indexes|database=db1 Indexes=["I"]|Succeeded|201|`)
 		sendAs(t, "operator", 403, "POST", apitest.CertificatesPath, `{"Name":"me","SecurityClearance":"ClusterAdmin"}`)
 		check(`user|certificate|192.0.2.1|POST /admin/certificates|Name="me" SecurityClearance="ClusterAdmin"|Refused|403|not-permitted: `)
-		sendAs(t, "no database", 403, "GET", "/topology?name=db2", "") // rejected by the handler, not the middleware
+		// rejected by the handler, not the middleware
+		sendAs(t, "no database", 403, "GET", "/topology?name=db2", "")
 		check(`user|certificate|192.0.2.1|GET /topology|name=db2|Refused|403|not-permitted: `)
 		n.DoTLS(n.Handler, func(r *http.Request) { callers["expired"](r); r.RemoteAddr = "[2001:db8::1]:5" }, "GET",
 			apitest.DocsPath+"?id=private", "", "X-Forwarded-For", "10.0.0.1")
@@ -264,7 +266,8 @@ func TestAccess_InsideRoutes(t *testing.T) {
 }
 
 // feedReportsOperation reports whether a caller that watches an operation on the changes feed is
-// notified of its status.
+// notified of its status. It sends a second command only to know when to stop reading: any
+// notification arrives before the confirmation of that command.
 func feedReportsOperation(n *apitest.Node, sign func(*http.Request), id string) bool {
 	n.T.Helper()
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

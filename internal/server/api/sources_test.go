@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// A handler that called DB.View directly would ignore the snapshot that the request selects.
+// Handlers must read with Request.View. A handler that called DB.View directly would ignore the
+// snapshot that the request selects, so this test searches the source files for such calls.
 func TestHandlers_ReadThroughTheRequest(t *testing.T) {
 	t.Parallel()
 	subpackageFiles, _ := filepath.Glob("*/*.go") // the pattern is valid

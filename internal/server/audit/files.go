@@ -31,7 +31,8 @@ func newLogFile(e Entry) logFile {
 
 func startOfDay(t time.Time) time.Time { return t.Truncate(24 * time.Hour) }
 
-// listFiles returns the log files in dir, oldest first. It ignores files with other names.
+// listFiles returns the log files in dir, oldest first. It ignores files with other names,
+// including names whose entry number is so large that the log could not continue from it.
 func listFiles(disk vfs.FS, dir string) (files []logFile, err error) {
 	names, err := disk.List(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

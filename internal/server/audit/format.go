@@ -83,7 +83,8 @@ func hashLine(line []byte) string {
 var credentialPattern = regexp.MustCompile(`rk[jt]?1[-.][\w.+/=-]{44,}`)
 
 // sanitized returns e with its strings truncated, stripped of credentials, and safe to print on a
-// terminal.
+// terminal. A refusal without a Started entry may come from an unauthenticated caller, so its
+// Target gets the smaller limit.
 func (e Entry) sanitized() Entry {
 	for _, text := range []*string{&e.Caller, &e.Credential, &e.Via, &e.From, &e.Action, &e.Reason} {
 		*text = sanitize(*text, textBytesMax)

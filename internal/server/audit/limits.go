@@ -20,8 +20,9 @@ const (
 	// BacklogMax is the number of entries that may wait in memory while the disk is not writable.
 	// When it is reached, Log.Begin refuses new actions.
 	BacklogMax = 1000
-	// Refusals are dropped at a smaller backlog, so that unauthenticated callers cannot stall the
-	// log. Entries for completed and critical actions are dropped only at a larger backlog.
+	// refusalBacklogMax is the backlog at which refusals are dropped. It is below BacklogMax, so
+	// that unauthenticated callers cannot fill the backlog and block actions. criticalBacklogMax is
+	// the backlog at which the outcomes of actions and the starts of critical actions are dropped.
 	refusalBacklogMax, criticalBacklogMax = BacklogMax / 2, 2 * BacklogMax
 	// PageSizeMax limits the number of entries that one call to Log.List returns.
 	PageSizeMax = 1000
@@ -35,7 +36,8 @@ const (
 	// sourcesMax is the number of refusal sources that are tracked at a time. Authenticated and
 	// unauthenticated callers each have this many.
 	sourcesMax = 100
-	// newSourceInterval is the time between new sources once a burst of sourcesMax is used up.
+	// newSourceInterval limits the rate at which new refusal sources are tracked: after a burst of
+	// sourcesMax, one more is admitted per interval.
 	newSourceInterval = time.Minute
 	// A source that keeps being refused gets a summary entry after summaryIntervalFirst. The
 	// interval then quadruples each time, up to summaryIntervalMax.

@@ -73,6 +73,8 @@ func (l *Log) add(e Entry, backlogMax int) {
 	l.addLocked(e, backlogMax)
 }
 
+// addLocked is like add, and returns the number that e has or will get, or 0 if e was dropped. The
+// caller must have tried to flush the backlog.
 func (l *Log) addLocked(e Entry, backlogMax int) (number uint64) {
 	if len(l.backlog) < backlogMax {
 		l.backlog = append(l.backlog, e)
@@ -118,7 +120,9 @@ func (l *Log) writeLocked(e Entry) error {
 	}
 	e.Number, e.Previous = l.head.Number+1, l.head.Hash
 	line := encode(e)
-	if l.writeErr == nil && !l.fitsLocked(e, len(line)) { // a retry writes the same line at the same offset
+	// Never start a new file after a failed write: the retry must write the same line at the same
+	// offset.
+	if l.writeErr == nil && !l.fitsLocked(e, len(line)) {
 		l.file, l.size = newLogFile(e), 0
 	}
 	if err := l.file.writeAt(l.opts.FS, l.opts.Dir, line, l.size); err != nil {

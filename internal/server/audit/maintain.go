@@ -74,7 +74,8 @@ func (l *Log) Maintain(ctx context.Context) error {
 		if err := l.opts.FS.Remove(path.Join(l.opts.Dir, f.name)); err != nil {
 			return fmt.Errorf("delete an old audit file: %w", err)
 		}
-		if err := l.opts.FS.SyncDir(l.opts.Dir); err != nil { // sync after each file, so that a crash cannot leave a gap
+		// sync after each file, so that a crash cannot leave a gap
+		if err := l.opts.FS.SyncDir(l.opts.Dir); err != nil {
 			return fmt.Errorf("delete an old audit file: %w", err)
 		}
 	}
@@ -137,8 +138,9 @@ func (l *Log) updateAnchor(ctx context.Context, firstKept uint64) error {
 	return l.opts.Anchors.Store(ctx, next, version)
 }
 
-// checkAnchor describes how the files differ from a, or returns "" if they match. It only checks
-// both ends of the log: a change in between breaks the hash chain permanently.
+// checkAnchor describes how the files differ from a, or returns "" if they match. It checks only
+// that the files still start at a.First and contain the anchored entry. A change in between needs
+// no Damaged entry, because it breaks the hash chain, and Verify will always find it.
 func (l *Log) checkAnchor(a Anchor) (problem string, err error) {
 	files, err := listFiles(l.opts.FS, l.opts.Dir)
 	if err != nil || a.Number == 0 {

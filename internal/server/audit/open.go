@@ -56,7 +56,8 @@ func (l *Log) recoverHead() error {
 		var last Anchor
 		for line := range bytes.Lines(data) {
 			size += len(line)
-			// A forged entry number must not exhaust the number space.
+			// A file cannot have more entries than bytes, so a larger number is forged. Continuing
+			// from it could exhaust the entry numbers.
 			if e, ok := decode(line); ok && e.Number < f.firstNumber+fileBytesMax {
 				validBytes, last = size, Anchor{Number: e.Number, Hash: hashLine(line)}
 			}

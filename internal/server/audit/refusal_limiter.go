@@ -29,7 +29,8 @@ type sourceBudget struct {
 // network only.
 type source struct{ network, credential, action string }
 
-// refusalCounter counts the refusals from one source since its last entry.
+// refusalCounter counts the refusals from one source since its last entry. last is the most recent
+// of them. The next summary is written at due, which is interval after the previous entry.
 type refusalCounter struct {
 	last     Entry
 	count    uint64

@@ -78,7 +78,9 @@ func verify(ctx context.Context, disk vfs.FS, dir string, anchor, head Anchor) (
 	return v.Report, nil
 }
 
-// verifier checks the files of a log in order. last is the last entry that it has seen.
+// verifier checks the files of a log in order. anchor is the stored anchor, and head is the newest
+// entry that this process has written; either may be zero. last is the last entry that the verifier
+// has seen.
 type verifier struct {
 	Report
 	anchor, head  Anchor

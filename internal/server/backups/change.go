@@ -29,7 +29,8 @@ func (s *Service) findBackup(ctx context.Context, database string, ref taskconfi
 	return d, b, err
 }
 
-// Put creates a backup task for a database, or replaces the task with the ID task.TaskID.
+// Put creates a backup task for a database, or replaces the task with the ID task.TaskID. If that
+// ID belongs to an inactive entry of the database record (see record.go), Put creates a new task.
 func (s *Service) Put(ctx context.Context, database string, task backupdef.Task, opts ChangeOptions) (taskconfig.Result, error) {
 	d, err := s.taskConfig.SyncedState(ctx).Find(database)
 	if err != nil {
@@ -74,6 +75,8 @@ func taskAssignment(task backupdef.Task) state.Assignment {
 	return taskconfig.NewAssignment(*task.MentorNode, task.PinToMentorNode)
 }
 
+// proposeBackup proposes cmd, unless opts.CheckOnly is set. id is the ID of the task, or 0 for a
+// new task, whose ID is the Raft index of the command.
 func (s *Service) proposeBackup(ctx context.Context, opts ChangeOptions, id uint64, cmd state.Command) (taskconfig.Result, error) {
 	if opts.CheckOnly {
 		return taskconfig.Result{}, nil
@@ -128,7 +131,8 @@ func (s *Service) completeDefinition(
 }
 
 // checkPrivileges prevents the administrator of a database from using the node's files, programs
-// and secrets, beyond what an operator has already allowed in approvedDef.
+// and secrets, beyond what an operator has already allowed in approvedDef. If byOperator is true,
+// the caller is an operator.
 func (s *Service) checkPrivileges(def, approvedDef backupdef.Definition, byOperator bool) error {
 	return s.taskConfig.CheckPrivileges(def.Privileges(&approvedDef), def.Settings, byOperator)
 }

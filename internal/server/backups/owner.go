@@ -218,7 +218,9 @@ func (s *Service) handleRequest(ctx context.Context, req backupRequest) (resp ba
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
-	if req.Ask == requestStart { // The database may be as new as the task, so wait until this node has opened it.
+	// The database may have been created just before the task, so wait until this node has opened
+	// it and has reached the task's etag.
+	if req.Ask == requestStart {
 		if _, err := s.node.DatabaseAt(ctx, req.Database, req.Etag); err != nil {
 			return resp, err
 		}
@@ -249,7 +251,9 @@ func (s *Service) handleOperationRequest(req backupRequest) *remoteOperation {
 	if err != nil {
 		return nil
 	}
-	if status.Kind == "" { // the operation is queued, or was canceled while it was queued
+	// An operation without a kind has only had its ID reserved. It counts as a backup if it is
+	// queued here, or was canceled while it was queued.
+	if status.Kind == "" {
 		status.Kind = backupOperationKinds[schedule.Full]
 		if local := s.replicas.Find(req.Database, req.DatabaseID); status.State == operation.InProgress &&
 			(local == nil || !local.backups.IsPending(int64(req.OperationID))) {

@@ -70,8 +70,10 @@ func RemoveFromRecord(d *state.Database, record json.RawMessage) (json.RawMessag
 	})
 }
 
-// filterInactiveTasks returns the JSON array tasks without the entries that AddToRecord has added.
-// It returns an error if one of these entries was modified.
+// filterInactiveTasks returns the inactive entries of the JSON array tasks: all but the entries
+// that AddToRecord has added. It returns an error if one of the added entries was modified. An
+// inactive entry may have the same TaskId as a real task, and is then recognized by its different
+// name.
 func filterInactiveTasks(d *state.Database, tasks jsondoc.Value) ([]byte, error) {
 	inactive := []json.RawMessage{}
 	for item := range tasks.Items() {

@@ -51,7 +51,7 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 // Close cancels one-time backups, and waits for them.
 func (rep *Replica) Close() { rep.backups.Close() }
 
-// Job returns the job that runs the schedule of each backup task, as one long-running pass. r may
+// Job returns the job that runs the schedule of each backup task, as one long-running pass. rep may
 // be nil if the job is only used to list tasks.
 func Job(r *Replica) job.Job {
 	return job.Job{

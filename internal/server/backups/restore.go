@@ -150,7 +150,9 @@ func (r *restoration) run(ctx context.Context, report func(any)) (any, error) {
 	if err == nil {
 		err = r.finish(ctx)
 	}
-	if err != nil && ctx.Err() != nil { // Check this before calling abandon, which also ends ctx.
+	// Report a cancellation as such. This must be checked before abandon, because deleting the
+	// database also cancels ctx.
+	if err != nil && ctx.Err() != nil {
 		err = ctx.Err()
 	}
 	if err != nil && !r.abandon() {

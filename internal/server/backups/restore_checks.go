@@ -143,6 +143,9 @@ func (r *restoration) needsConversion() bool {
 	return !r.encrypted || *r.key != *r.sourceKey
 }
 
+// checkDiskSpace returns an error if the restored database will not fit on the disk. A conversion
+// needs room for a second copy of the documents. It also needs no index files, so checkDiskSpace
+// removes them from r.path.
 func (r *restoration) checkDiskSpace(context.Context) error {
 	needed := int64(replica.InitialBytes)
 	for _, e := range r.exports {

@@ -67,8 +67,8 @@ func (s *Service) StopRestore(id string) {
 	}
 }
 
-// WatchRestore deletes the database of record if its restore ends without finishing, or was
-// interrupted before this process started.
+// WatchRestore waits for the restore of the given database to end. It deletes the database if the
+// restore did not finish, or was interrupted before this process started.
 func (s *Service) WatchRestore(ctx context.Context, record *state.Database) {
 	if r := s.restores.find(record.ID); r != nil {
 		select {

@@ -192,8 +192,9 @@ func (r *restoration) adoptSnapshot(ctx context.Context, db *database.DB) error 
 
 // inheritWrites is a database.Command that records that a database has all writes of the replica
 // whose files it was restored from. A replica stores how much it has received from other replicas,
-// but not from itself. Without this command, the restored replica would treat its own documents as
-// writes that it has not seen, and so would the replicas that it fills.
+// but not from itself. The restored replica has a new ID, so the original replica now counts as
+// another replica. Without this command, the restored replica would treat its documents as writes
+// that it has not seen, and so would the new replicas that get their data from it.
 type inheritWrites struct{ tag, replicaID string }
 
 // Run adds the last etag of the original replica to the change vector of known writes.
@@ -334,7 +335,9 @@ func (r *restoration) applyClusterData(ctx context.Context, db *database.DB, opt
 	}
 	applyOpts.OlderNodes = applyOpts.State.ClusterVersion() < state.DurabilityVersion && !r.service.cluster.IsAlone()
 	applyOpts.Point = clusterdata.Point{BeforeTx: r.path.Point.Tx + 1, Time: r.path.Request.Time}
-	if r.path.Request.Tx != 0 { // Changes after that commit may be the mistake that the user wants to undo.
+	// The user asked for a specific transaction, so also omit the cluster data that changed right
+	// after that commit. Such a change may be the mistake that the user wants to undo.
+	if r.path.Request.Tx != 0 {
 		applyOpts.Point.BeforeTx = r.path.Point.Tx
 	}
 	if opts.Encryption != nil {

@@ -79,6 +79,8 @@ func taskDestinations(d *state.Database, b state.Backup, def backupdef.Definitio
 	return list
 }
 
+// backupFolder returns the name of the folder that holds the backups of d in the target of a
+// server-wide task. It is the database's name, unless that is not a valid name in a target.
 func backupFolder(d *state.Database) string {
 	if objstore.CheckName(d.Name) != nil {
 		return replica.DirName(d.Name) + "_"

@@ -115,7 +115,9 @@ func (w *backupWatcher) checkDatabase(st *state.State, d *state.Database, rep *R
 	rep.backups.ReleaseExcept(keep)
 }
 
-// publish drops the problems that have ended, and stores the others for Service.Problems.
+// publish drops the problems that have ended, and stores the others for Service.Problems. A problem
+// has ended if the check at now did not see it. The problem of unprotected writes is kept for
+// another unprotectedProblemLinger.
 func (w *backupWatcher) publish(now time.Time) {
 	var list []gossip.Problem
 	for key, p := range w.problems {

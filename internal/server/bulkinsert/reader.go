@@ -24,6 +24,7 @@ type Reader struct {
 	lastNumber   int   // number of the last command returned
 	rawRemaining int64 // unread raw bytes that follow the last command
 
+	// started and ended record whether the stream's opening and closing brackets have been read.
 	started, ended bool
 
 	commandBytesMax int
@@ -171,7 +172,7 @@ func (r *Reader) fill() error {
 		n, err := r.in.Read(r.buf[len(r.buf):cap(r.buf)])
 		r.buf = r.buf[:len(r.buf)+n]
 		switch {
-		case n > 0: // the next Read returns the error again, if there was one
+		case n > 0: // If Read also returned an error, the next Read returns it again.
 			return nil
 		case errors.Is(err, io.EOF):
 			return r.syntaxError("the stream ends before its closing bracket: ]")

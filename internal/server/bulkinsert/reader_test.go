@@ -23,8 +23,8 @@ type splitResult struct {
 	Complete bool // whether the closing bracket was seen
 }
 
-// rawBytes returns how many raw bytes follow a command in these tests: the number after "raw":, of
-// which it reads at most two digits.
+// rawByteCount returns how many raw bytes follow a command in these tests: the number after "raw":
+// in the command's text. Only the first two digits of the number count.
 func rawBytes(text string) int {
 	_, n, ok := strings.Cut(text, `"raw":`)
 	count := 0
@@ -124,6 +124,8 @@ func naiveSplit(stream string) (result splitResult) {
 	}
 }
 
+// seedStreams is the seed corpus of FuzzReader_AgreesWithNaive. Its last line holds mostly
+// malformed or truncated streams.
 var streams = []string{
 	`[]`,
 	` [ ] tail`,
@@ -208,7 +210,7 @@ func TestReader_ReturnsLongCommandsIntact(t *testing.T) {
 	}
 }
 
-// slowReader returns at most 4 KiB per read.
+// smallChunkReader returns at most 4 KiB per read.
 type slowReader struct{ in io.Reader }
 
 func (s *slowReader) Read(p []byte) (int, error) { return s.in.Read(p[:min(len(p), 4096)]) }

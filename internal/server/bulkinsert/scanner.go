@@ -85,6 +85,10 @@ func (s *scanner) scanWords(text []byte) (ended bool) {
 }
 
 // matchBytes returns a mask in which the lowest bit of a byte is set if that byte of word equals c.
+//
+// The XOR turns the matching bytes into zeros. Adding 0x7f to the low seven bits of a byte sets its
+// high bit unless they are all zero, and never carries into the next byte. After the OR with x, the
+// high bit is therefore clear only in the zero bytes.
 func matchBytes(word uint64, c byte) uint64 {
 	const low = 0x7f * ones
 	x := word ^ uint64(c)*ones

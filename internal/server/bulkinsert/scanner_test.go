@@ -7,7 +7,8 @@ import (
 )
 
 // Scanning eight bytes at a time gives the same result as scanning byte by byte, wherever the input
-// is split.
+// is split. Besides JSON's structural characters, the alphabet has bytes that differ from them in
+// only a few bits, which a faulty bit trick would confuse with them.
 func TestScanner_WordScanMatchesByteScan(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := append([]byte("{[{"), rapid.SliceOfN(rapid.SampledFrom([]byte("\"\"\"{}[]]\\aaaaaa#|;\x02\xa2\xfb\xfd")), 20, 200).Draw(t, "text")...)

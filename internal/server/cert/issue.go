@@ -83,7 +83,8 @@ func NewSelfSigned(name string, now, notAfter time.Time) (*Pair, error) {
 	return &Pair{Key: key, Leaf: leaf}, err
 }
 
-// Node is the identity in a node certificate.
+// Node is the identity in a node certificate. Instance is the GUID that identifies the node's data
+// directory.
 type Node struct {
 	ClusterID, Instance string
 	Admission           string   // unique for each time that the node joins; empty for the cluster's first node

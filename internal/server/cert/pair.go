@@ -105,6 +105,9 @@ func Parse(data []byte, password, source string) (*x509.Certificate, error) {
 	return certs[max(0, slices.IndexFunc(certs, func(c *x509.Certificate) bool { return !c.IsCA }))], nil
 }
 
+// decode returns the private key, if there is one, and all certificates in data. It parses data as
+// PEM if data contains a PEM header, and otherwise as PFX. The password applies only to PFX: an
+// encrypted PEM key is an error.
 func decode(data []byte, password string) (key any, certs []*x509.Certificate, err error) {
 	start := bytes.Index(data, []byte("-----BEGIN ")) // PEM may be preceded by a byte order mark
 	if start < 0 {

@@ -27,7 +27,7 @@ type Guards struct {
 }
 
 // Guards reads the guards of the documents with these IDs from this node's state, which may be
-// stale. Sessions use View.
+// stale. Cluster-wide sessions call Service.View instead, which is linearizable.
 func (s *Service) Guards(name string, ids []string) (Guards, error) {
 	d, ok := s.cluster.State().Database(name)
 	if !ok {
@@ -68,7 +68,7 @@ func (g *Guards) Vector(id, changeVector string) string {
 	v, err := changevector.Parse(changeVector)
 	guard := int64(g.indexByKey[values.GuardKey(id)])
 	written := v.Etag(docstore.ClusterTxTag, g.clusterTxID)
-	// If written > g.Index, the document was written after the guard was read.
+	// If writtenIndex > g.Index, the document was written after the guard was read.
 	if err != nil || written == guard || written > int64(g.Index) {
 		return changeVector
 	}
@@ -124,7 +124,8 @@ func (s *Service) setGuards(ctx context.Context, cmd *values.Transaction, loaded
 		if err != nil || len(missing) == 0 {
 			return err
 		}
-		// Another transaction may write the documents meanwhile, so they are read again afterwards.
+		// Another transaction may write the documents while the guards are being restored, so the
+		// next iteration reads both again.
 		if err := values.RestoreGuards(ctx, cmd.Name, missing, s.executor.ClusterAccess(db).Propose); err != nil {
 			return err
 		}
@@ -153,8 +154,11 @@ func loadVersion(tx *storage.ReadTx, store *docstore.Store, id string) (storedVe
 	return storedVersion{vector: vector, exists: exists}, err
 }
 
-// setConditions sets the guard that each write expects. If documents lack the guard that they
-// should have, it returns them, and the conditions must be set again when the guards exist.
+// setConditions sets the guard that each write expects. A delete without a loaded change vector
+// accepts any guard.
+//
+// It returns the documents whose guards are missing or outdated (see isOutdated). The caller must
+// restore these guards, and then call setConditions again.
 func (g *Guards) setConditions(
 	tx *storage.ReadTx, store *docstore.Store, writes []values.DocumentWrite, loadedVectors []string,
 ) (missing []values.MissingGuard, err error) {
@@ -184,9 +188,10 @@ func (g *Guards) setConditions(
 	return missing, nil
 }
 
-// isOutdated reports whether the transaction that wrote a version is missing from the cluster's
-// log, so that the document's guard does not reflect it. That happens if the documents come from
-// another database, or if replication delivered a transaction that a recovery then lost.
+// isOutdated reports whether the transaction that wrote the document version v is missing from the
+// cluster's log, so that the document's guard does not reflect that transaction. This happens if
+// the documents come from another database, or if replication delivered a transaction that a
+// recovery of the cluster then lost.
 func (g *Guards) isOutdated(id string, v changevector.Vector) bool {
 	guard, written := g.indexByKey[values.GuardKey(id)], g.clusterTxIndex(v)
 	if written == 0 {

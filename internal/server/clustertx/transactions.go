@@ -63,7 +63,9 @@ func (s *Service) Transact(
 	}
 	db, err := s.DatabaseAt(ctx, cmd.Name, result.Index)
 	if err == nil {
-		err = db.TrackCommitted(ctx) // another goroutine may have written the documents
+		// Another goroutine may have written the documents, but the caller's write concern must
+		// still cover them.
+		err = db.TrackCommitted(ctx)
 	}
 	if err != nil {
 		err = fault.Errorf(fault.Of(err),
@@ -179,7 +181,8 @@ func (rep *Replica) ApplyUpTo(ctx context.Context, index uint64) error {
 		return err
 	}
 	for rep.appliedIndex.Load() < index {
-		appliedIndex := s.cluster.State().Index // all transactions up to this index are readable
+		// all transactions up to this index can be read from the cluster's storage
+		appliedIndex := s.cluster.State().Index
 		batch, more, err := rep.nextTransactions(s.cluster)
 		if err == nil && len(batch.Commands) > 0 {
 			err = rep.DB.Do(ctx, batch)

@@ -7,6 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
+// Each case gives the expected state of the node's http address, and then the settings.
+// loopbackHTTP and wildcardHTTP describe a secured node that also has an http address.
 func TestPlainAddress_IsNeverOpenByAccident(t *testing.T) {
 	const (
 		loopbackHTTP, wildcardHTTP = "--ServerUrl=https://0.0.0.0:1;http://127.0.0.1:2", "--ServerUrl=https://0.0.0.0:1;http://0.0.0.0:2"

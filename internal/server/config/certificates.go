@@ -201,6 +201,9 @@ func (c *Config) completeCertificates() error {
 	return nil
 }
 
+// completeCipherSuites resolves the names in Security.TlsCipherSuites, which may be separated by
+// commas or semicolons. It accepts the suites that crypto/tls considers secure, except for the CBC
+// suites.
 func (c *Config) completeCipherSuites() error {
 	const key = "Security.TlsCipherSuites"
 	known := slices.DeleteFunc(tls.CipherSuites(), func(s *tls.CipherSuite) bool { return strings.Contains(s.Name, "_CBC_") })

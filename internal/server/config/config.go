@@ -43,7 +43,8 @@ type Config struct {
 	Patching                 Patching
 	Logs                     Logs
 
-	entries []Entry          // every setting of the table, then the keys with an accepted prefix, in a stable order
+	// every setting of the table, then the keys that match acceptedPrefixes, in a stable order
+	entries []Entry
 	byKey   map[string]Entry // the same entries, by lower-case key
 }
 
@@ -53,7 +54,7 @@ type Entry struct {
 	Value   string // the value as text; secrets are masked
 	Default string
 	Origin  Origin
-	Doc     string // one-line description; empty for a key that only has an accepted prefix
+	Doc     string // one-line description; empty for a key that is not in the table
 	Effect  Effect
 	Class   Class
 
@@ -63,8 +64,8 @@ type Entry struct {
 // Origin returns where the value of key came from. For an unknown key, the source is Default.
 func (c Config) Origin(key string) Origin { return c.byKey[strings.ToLower(key)].Origin }
 
-// Entries yields every known setting with its value, in table order, followed by the keys that were
-// given with an accepted prefix.
+// Entries yields every known setting with its value, in table order. They are followed by the
+// unknown keys that were given and accepted because of their prefix (see acceptedPrefixes).
 func (c Config) Entries() iter.Seq[Entry] {
 	return func(yield func(Entry) bool) {
 		for _, e := range c.entries {

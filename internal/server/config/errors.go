@@ -40,7 +40,8 @@ func (e *InvalidSettingError) Error() string {
 
 // ArgumentError reports a command-line argument that is not a setting, or that lacks its value.
 type ArgumentError struct {
-	Arg  string
+	Arg string
+	// Want says what is wrong with the argument, such as "needs a value".
 	Want string
 }
 

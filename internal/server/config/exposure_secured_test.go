@@ -20,6 +20,8 @@ func startupError(args string) string {
 	return ""
 }
 
+// Each case gives the arguments and a part of the expected error, or "" if the server may start. In
+// the arguments, --allow is short for --Security.UnsecuredAccessAllowed.
 func TestStart_WithTLSAndProductionMode(t *testing.T) {
 	check := func(args, want string) {
 		t.Helper()
@@ -33,8 +35,8 @@ func TestStart_WithTLSAndProductionMode(t *testing.T) {
 		check("--ServerUrl=https://localhost --ServerUrl.Tcp=tcp://"+host+":2", "")
 		check("--ServerUrl=http://localhost --ServerUrl.Tcp=tcp://"+host+":2", "UnsecuredAccessAllowed=PublicNetwork")
 	}
-	// An http address next to an https one is checked as if it were alone, and needs the setting
-	// even on loopback.
+	// An http address next to an https one is checked as if it were alone. In addition,
+	// Security.UnsecuredAccessAllowed must be set explicitly, even for a loopback address.
 	const both = "--ServerUrl=https://0.0.0.0;http://"
 	check(both+"127.0.0.1", "UnsecuredAccessAllowed=Local if you mean it")
 	check(both+"127.0.0.2 --allow=Local", "")
@@ -68,6 +70,9 @@ func TestProduction_EmbeddedNodeNeedsNoTLS(t *testing.T) {
 	}
 }
 
+// Each case gives the arguments, one environment variable, and a part of the expected warnings or
+// error. The secret is always "canary", which no message may contain. The warning "is a secret" is
+// expected exactly in the cases that expect the name of a ROOKERY variable.
 func TestParse_WarnsAboutSecretsInArguments(t *testing.T) {
 	check := func(args, env, want string) {
 		t.Helper()

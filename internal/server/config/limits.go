@@ -10,7 +10,7 @@ const (
 	// suggestDistanceMax is the largest edit distance at which a known key is suggested for an
 	// unknown one.
 	suggestDistanceMax = 6
-	// typoDistanceMax is the largest edit distance at which an unknown key with an accepted prefix
-	// is considered a typo for an Active setting, and rejected.
+	// typoDistanceMax is the largest edit distance at which an unknown key is considered a typo for
+	// an Active setting. Such a key is rejected even if it matches acceptedPrefixes.
 	typoDistanceMax = 2
 )

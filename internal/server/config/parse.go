@@ -67,9 +67,10 @@ func ParseSettings(settings map[string]string) (Config, error) {
 
 // parser collects the effective value of each key. It keeps the first error.
 type parser struct {
-	table        *table
-	values       map[string]rawSetting // by lower-case key
-	prefixedKeys []string              // lower-case keys with an accepted prefix, in order of first occurrence
+	table  *table
+	values map[string]rawSetting // by lower-case key
+	// unknown keys that match acceptedPrefixes, in lower case and in order of first occurrence
+	prefixedKeys []string
 	warnings     []Warning
 	err          error
 }

@@ -47,7 +47,9 @@ func TestParse_DefaultsAreSafeAndLocal(t *testing.T) {
 	if c.Storage != want {
 		t.Errorf("Storage = %+v, want %+v", c.Storage, want)
 	}
-	c.Cluster.Observer = config.Observer{} // docs/settings.md pins these defaults
+	// Not compared here: TestMarkdown_MatchesDocs checks the Observer defaults against
+	// docs/settings.md.
+	c.Cluster.Observer = config.Observer{}
 	if want := (config.Cluster{
 		ElectionTimeout: 300 * time.Millisecond, OperationTimeout: 15 * time.Second, CommandBytesMax: 128 << 20, ValueExpirationInterval: time.Minute,
 	}); c.Cluster != want {
@@ -121,6 +123,8 @@ func TestParse_ConvertsValuesByType(t *testing.T) {
 	}
 }
 
+// The arguments with which test drivers and start scripts launch a server are accepted without
+// warnings.
 func TestParse_AcceptsTestDriverArguments(t *testing.T) {
 	wantNoWarnings := func(args ...string) {
 		t.Helper()
@@ -170,7 +174,8 @@ func TestParse_RejectsInvalidInput(t *testing.T) {
 	wantError(`unknown setting "DataDri" (command line): did you mean DataDir?`, "", "--DataDri=x")
 	wantError(`did you mean ServerUrl.Tcp?`, "", "--ServerURL.Tpc", "x")
 	wantError(`unknown setting "Zzzzzzzzzz" (command line)`, "", "--Zzzzzzzzzz")
-	// an accepted prefix does not hide a typo
+	// An unknown key that begins with "Storage." normally causes only a warning, but a near miss of
+	// a real key is an error.
 	wantError(`did you mean Storage.TimeToSyncAfterFlushInSec?`, "", "--Storage.TimeToSyncAfterFlushInSecs=1")
 	wantError(`unknown setting "datadirr" (settings file s.json): did you mean DataDir?`, `{"datadirr":"x"}`, "-c", "s.json")
 	// Invalid values.

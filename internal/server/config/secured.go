@@ -9,7 +9,8 @@ import (
 
 // Security holds the settings for TLS and authentication.
 type Security struct {
-	Required   bool // TLS is required, by Setup.Mode or by a setting that implies it
+	Required bool // TLS is required, by Setup.Mode or by a setting that implies it
+	// NoRedirect disables the redirect for browsers that use http on an https port.
 	NoRedirect bool
 
 	KeysOverHTTP bool // accept API keys without TLS

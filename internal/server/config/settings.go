@@ -243,8 +243,8 @@ func firstURL(list []Endpoint) string {
 	return list[0].String()
 }
 
-// Storage holds the settings that apply to every storage environment. The table has a default for
-// each, so the numbers are never zero.
+// Storage holds the settings that apply to every storage environment. See storageSettings for their
+// meanings. Each has a default, so the numbers are never zero.
 type Storage struct {
 	CompressAboveBytes   int
 	SyncInterval         time.Duration

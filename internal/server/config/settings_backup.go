@@ -7,8 +7,10 @@ import (
 
 // Backup holds the settings for backups and restores.
 type Backup struct {
-	TempDir         string   // if empty, inside the data directory
-	LocalRoot       string   // if empty, operators may choose any local folder, and other users none
+	TempDir string // if empty, inside the data directory
+	// directory that must contain all local backup folders; if empty, only operators may use local
+	// folders, anywhere
+	LocalRoot       string
 	Programs        []string // programs that backup definitions may run
 	BytesPerSecond  int64    // upload rate of each task; 0 means no limit
 	HeldLogBytesMax int64    // limit of the journals that a database retains for an unreachable backup target

@@ -8,10 +8,10 @@ import (
 
 // ETL holds the settings for ETL tasks.
 type ETL struct {
-	DocumentsMax, FileDocumentsMax int // per batch; at least 1
+	DocumentsMax, FileDocumentsMax int // documents per batch, and per batch of Parquet files; at least 1
 	BatchBytesMax                  int
 	TransformTimeMax, BackoffMax   time.Duration
-	FailedThreshold                float64 // a fraction in (0, 1]
+	FailedThreshold                float64 // share of failed documents above which a task pauses; in (0, 1]
 	LoadTimeoutSeconds             int     // timeout of requests to other databases
 	CommandTimeoutSeconds          int     // timeout of SQL statements; 0 leaves it to the driver
 }

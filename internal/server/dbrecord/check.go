@@ -87,6 +87,8 @@ func (c *checker) warnf(format string, args ...any) {
 	c.result.Warnings = append(c.result.Warnings, fmt.Sprintf(format, args...))
 }
 
+// checkProperty checks one top-level property of the record, under the name that the client has
+// sent.
 func (c *checker) checkProperty(name string, text json.RawMessage) error {
 	value := decode(text)
 	if value == nil {
@@ -175,6 +177,8 @@ func (c *checker) checkSeparator(text json.RawMessage) {
 	}
 }
 
+// checkUnsupported rejects a property that enables an unsupported feature. If the stored record
+// already enables the feature in the same way, it only warns.
 func (c *checker) checkUnsupported(name, feature string, value, stored any) error {
 	switch {
 	case !isActive(name, value):
@@ -186,16 +190,19 @@ func (c *checker) checkUnsupported(name, feature string, value, stored any) erro
 	return &UnsupportedError{Property: name, Feature: feature}
 }
 
-// checkTasks rejects new tasks, because a task only runs if it is created through its own route. It
-// ignores tasks that already run: the server compares those with their entries in the record
-// separately.
+// checkTasks rejects new tasks, because a task only runs if it is created through its own route. A
+// task that is disabled, or that is already stored in the record without running, only causes a
+// warning. Tasks that already run are ignored here: the server compares them with their entries in
+// the record separately.
 func (c *checker) checkTasks(name string, value any) error {
 	tasks, isList := value.([]any)
 	if !isList {
 		tasks = []any{value}
 	}
 	visible, _ := c.clientView[name].([]any)
-	var inactive []any // stored by an earlier release, or disabled
+	// Tasks in the stored record itself never run. They were stored by an earlier release, or are
+	// disabled.
+	var inactive []any
 	if c.Stored != nil {
 		inactive, _ = decode(c.Stored.Field(name)).([]any)
 	}

@@ -75,7 +75,8 @@ func (c *checker) warnUnknown(prefix, name string, value any, known []string) {
 	const message = "property %s%s of the database record is unknown to this version: it is stored, and has no effect"
 	switch nearest := spelling.Nearest(name, editsMax, known...); {
 	case value != nil && prefix == "Revisions." && strings.EqualFold(name, "DefaultConfig"):
-		// The Node.js client only renames this property to Default in ConfigureRevisionsOperation.
+		// The Node.js client calls this property DefaultConfig. It renames it to Default in
+		// ConfigureRevisionsOperation, but not when it sends a whole record.
 		c.warnf(message+"; name it Default, or use ConfigureRevisionsOperation", prefix, name)
 	case value != nil && nearest != "":
 		c.warnf(message+"; did you mean %s?", prefix, name, nearest)

@@ -37,6 +37,8 @@ func (e Event) sanitized() Event {
 	return e
 }
 
+// sanitize makes text printable, and truncates it to at most bytesMax bytes at a rune boundary.
+// Truncated text ends with an ellipsis.
 func sanitize(text string, bytesMax int) string {
 	const ellipsis = "…"
 	text = Printable(text[:min(len(text), utf8.UTFMax*slotBytes)])

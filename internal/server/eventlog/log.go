@@ -136,7 +136,8 @@ func (l *Log) List(q Query) ([]Event, Status) {
 		if q.OldestFirst {
 			number = after + i + 1
 		}
-		// If the slot holds an event with a different number, the wanted event was lost in a crash.
+		// If the slot holds an event with a different number, the wanted event was lost in a crash,
+		// or its slot was corrupt.
 		if e := &l.ring[min(slotIndex(number), len(l.ring)-1)]; e.Number == number && q.matches(e) {
 			list = append(list, *e)
 		}

@@ -67,7 +67,8 @@ func TestLog_KeepsNewestEventsInFixedSizeFile(t *testing.T) {
 func TestLog_SurvivesPowerCuts(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	synctest.Test(t, func(t *testing.T) {
-		for _, existingEvents := range []int{0, EventsMax - 3} { // start with a new file, and near the end of the ring
+		// start with a new file, and near the end of the ring
+		for _, existingEvents := range []int{0, EventsMax - 3} {
 			base := memfs.New()
 			l := openLog(t, base)
 			addEvents(l, existingEvents)
@@ -99,6 +100,8 @@ func TestLog_SurvivesPowerCuts(t *testing.T) {
 	})
 }
 
+// Of four saved events, event 2 gets a flipped bit and event 4 is truncated. Events 1 and 3
+// survive, and two new events get the numbers 4 and 5.
 func TestLog_DropsOnlyCorruptSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New()
@@ -115,6 +118,9 @@ func TestLog_DropsOnlyCorruptSlots(t *testing.T) {
 	})
 }
 
+// The test covers three failures in turn: a disk that is too small for the file, a file that cannot
+// be read, and a sync that hangs. None of them blocks Add, and a hanging sync does not keep Close
+// from returning.
 func TestLog_ToleratesDiskFailures(t *testing.T) {
 	wantStatus := func(t *testing.T, l *Log, last, saved uint64, wantErr bool) {
 		t.Helper()
@@ -176,6 +182,8 @@ func TestLog_ListFilters(t *testing.T) {
 	})
 }
 
+// One event occurs twice a minute for a day, and 1000 distinct events arrive in one burst. Every
+// occurrence must be counted, but in only a few slots.
 func TestLog_CoalescesRepeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := openLog(t, memfs.New(memfs.WithoutCrashes()))

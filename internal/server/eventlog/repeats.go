@@ -43,6 +43,9 @@ func (l *Log) Tick() { l.flushRepeats(false) }
 // FlushRepeats logs summaries for all repeats counted so far. Call it before the node stops.
 func (l *Log) FlushRepeats() { l.flushRepeats(true) }
 
+// flushRepeats ends the counting periods that have expired, or all periods if all is set. A counter
+// that has seen repeats logs their count and starts a longer period. A counter without repeats is
+// removed, so the next occurrence of its event is logged immediately.
 func (l *Log) flushRepeats(all bool) {
 	now := l.opts.Now()
 	l.mu.Lock()

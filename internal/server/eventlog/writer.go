@@ -29,7 +29,7 @@ func (l *Log) writeLoop() {
 		}
 		if err := w.save(list); err != nil {
 			// The file's content is unknown after a failed sync, so the next attempt reopens the
-			// file and rewrites these events.
+			// file and rewrites these events. New events do not wake the writer before then.
 			w.close()
 			l.fail(fmt.Errorf("write the event log: %w", err))
 			added, retry = nil, time.After(retryInterval)

@@ -22,7 +22,8 @@ const (
 
 var tokenEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithPadding(base32.NoPadding)
 
-// Token authorizes a node to join one cluster. It also identifies that cluster's CA to the node.
+// Token authorizes a node to join one cluster. It also identifies that cluster's CA to the node, by
+// a truncated SHA-256 hash of the CA's public key.
 type Token struct {
 	authority [authorityBytes]byte
 	secret    [secretBytes]byte

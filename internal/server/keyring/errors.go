@@ -28,7 +28,7 @@ const (
 
 // SourceError reports that a key, usually the master key, could not be obtained from its source.
 type SourceError struct {
-	Source string // description of the source, such as: master key file "/etc/rookery/masterKey.key"
+	Source string // description of the source, such as: master key file "/etc/rookery/master.key"
 	Reason Reason
 	Bytes  int    // number of bytes received, for TooShort, TooLong and WrongLength
 	Stderr string // the end of the program's standard error output

@@ -1,6 +1,6 @@
 package keyring
 
-// DecodeKeyFile decodes b as a key file, and returns it encoded again.
+// ReencodeKeyFile decodes b as a key file, and returns it encoded again.
 func DecodeKeyFile(b []byte) ([]byte, error) {
 	f, err := decodeKeyFile(b, "db")
 	if err != nil {

@@ -54,7 +54,8 @@ func TestFormat_ReadsVersion1File(t *testing.T) {
 	wantKey(t, openKeyring(t, textOptions(disk, sequentialKey(9))), database("shop", idA), *sequentialKey(7))
 }
 
-// Decoding never panics, and every accepted input encodes back to the same bytes.
+// Decoding never panics, and every accepted input encodes back to the same bytes, except for the
+// reserved bytes. The third seed is a file with two slots, made by repeating the slot of key.v1.
 func FuzzDecodeKeyFile(f *testing.F) {
 	file, err := os.ReadFile("testdata/key.v1")
 	if err != nil {

@@ -97,7 +97,8 @@ func TestLoad_RejectsWrongMasterKey(t *testing.T) {
 	wantKey(t, openKeyring(t, textOptions(disk, right)), database("a", idA), key)
 }
 
-// A modified key file is rejected. It never yields a different key.
+// A key file with a flipped bit, or a truncated one, is rejected. It never yields a different key.
+// Only the reserved bytes of the header are not checked.
 func TestLoad_DetectsEveryFlippedBit(t *testing.T) {
 	disk := newDisk(t)
 	k := openKeyring(t, fileOptions(disk))

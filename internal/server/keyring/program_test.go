@@ -21,8 +21,8 @@ func TestMain(m *testing.M) {
 	os.Exit(fakeKeyProgram(os.Args[1:]))
 }
 
-// fakeKeyProgram prints a master key, or misbehaves in the way that args[0] selects. It returns the
-// exit status.
+// fakeKeyProgram prints a master key, or misbehaves in the way that args[0] selects. For an unknown
+// selector, such as "silent", it prints nothing. It returns the exit status.
 func fakeKeyProgram(args []string) int {
 	request, _ := io.ReadAll(os.Stdin)
 	key := sequentialKey(9)

@@ -117,8 +117,8 @@ func TestRotate_SurvivesFailureOfAnyDiskOperation(t *testing.T) {
 	}
 }
 
-// This test rotates an externally managed master key. Between the two steps, both master keys
-// unwrap all keys.
+// This test rotates an externally managed master key. Between AddMasterKey and DropOtherMasterKeys,
+// both the old and the new master key unwrap all keys.
 func TestAddAndDropMasterKeys_RotateExternalKey(t *testing.T) {
 	disk := newDisk(t)
 	old, next, third := sequentialKey(1), sequentialKey(2), sequentialKey(3)
@@ -157,7 +157,8 @@ func TestAddAndDropMasterKeys_RotateExternalKey(t *testing.T) {
 	}
 }
 
-// If one key file lacks the new master key, all other key files keep the old one.
+// If one key file has no slot for the new master key, DropOtherMasterKeys fails and changes
+// nothing, so the old master key still unwraps every key.
 func TestDropOtherMasterKeys_RequiresAllKeysToUnwrap(t *testing.T) {
 	disk := newDisk(t)
 	old, next := sequentialKey(1), sequentialKey(2)

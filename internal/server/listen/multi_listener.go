@@ -41,7 +41,7 @@ func (m *multiListener) forward(l net.Listener) {
 		case m.accepted <- acceptResult{conn, err}:
 		case <-m.closed:
 			if conn != nil {
-				_ = conn.Close() // as the kernel does with connections still in the backlog
+				_ = conn.Close() // the kernel likewise drops the connections in a closed listener's backlog
 			}
 			return
 		}

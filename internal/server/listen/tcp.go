@@ -66,7 +66,9 @@ func (bind binder) addIPv6(v4 net.Listener) (net.Listener, error) {
 	case IsAddrInUse(err):
 		return v4, err
 	}
-	return v4, nil // systems and sandboxes report missing IPv6 with many different errors
+	// Treat any other error as missing IPv6, which systems and sandboxes report in many different
+	// ways.
+	return v4, nil
 }
 
 // IsAddrInUse reports whether err means that another socket is bound to the port.

@@ -112,7 +112,9 @@ func TestLogin_RejectsReplaysAndTampering(t *testing.T) {
 }
 
 // An impostor presents its own public key, so it can decrypt a request and re-encrypt it for the
-// real server.
+// real server. The server must reject that request, because the signature covers the public key
+// that the client saw. It also covers the client's ephemeral key, so the response cannot be
+// redirected.
 func TestLogin_CannotBeRelayedByImpostor(t *testing.T) {
 	v := loadVectors()
 	var other Server

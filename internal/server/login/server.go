@@ -14,6 +14,11 @@ import (
 )
 
 // The sizes of the two messages. They do not depend on the key or the account.
+//
+// A request consists of a hint that identifies the server's key pair, HPKE's encapsulated key, the
+// encrypted content (the API key's ID, the client's ephemeral public key and a signature), and the
+// tag. A response consists of the encapsulated key, the encrypted content (the token, its lifetime
+// in seconds and a MAC), and the tag.
 const (
 	RequestBytes  = hintBytes + shareBytes + len(ID{}) + shareBytes + ed25519.SignatureSize + tagBytes
 	ResponseBytes = shareBytes + tokenBytes + 8 + sha256.Size + tagBytes
@@ -138,7 +143,8 @@ func (r *Request) Accept(public ed25519.PublicKey) bool {
 }
 
 // Respond returns the response to an accepted request, which only the request's sender can decrypt.
-// The proof is the result of Key.Proof.
+// The proof is the result of Key.Proof. The response has a MAC made with it, which shows the client
+// that this server knows the API key.
 func (r *Request) Respond(t Token, lifetime time.Duration, proof []byte) ([]byte, error) {
 	plain := binary.BigEndian.AppendUint64(t[:], uint64(lifetime/time.Second))
 	plain = append(plain, mac(proof, r.message, plain)...)

@@ -115,9 +115,11 @@ func (s *Service) moveReplicas(ctx context.Context, available map[string]bool) {
 // moveStep is the next step in moving a replica off a draining node. If neither target nor drop is
 // set, the replica has to wait.
 type moveStep struct {
-	target       string // the node that gets a new replica, if any
-	drop         bool   // the replica on the draining node can be deleted
-	losesReplica bool   // with drop: no node is left to hold a replacement
+	target string // the node that gets a new replica, if any
+	drop   bool   // the replica on the draining node can be deleted
+	// only with drop: no node can hold a replacement, so the database ends up with one replica
+	// fewer
+	losesReplica bool
 	reason       string // the reason that the replica is still on the node; shown to users
 }
 

@@ -135,7 +135,9 @@ func (p *DrainProgress) checkQuorum(st *state.State, self state.Node, available 
 	}
 	switch voters := st.Voters(); {
 	case self.Role != state.Member || 2*(voters-1-len(unavailable)) > voters:
-	case len(unavailable) == 0: // waiting would not help
+	case len(unavailable) == 0:
+		// No other voter is unavailable, so waiting would not help. This is the case with one or
+		// two voters.
 		p.Warnings = append(p.Warnings, fmt.Sprintf("the cluster has no majority while node %s is down", self.Tag))
 	default:
 		p.Waiting = append(p.Waiting, "the cluster would lose its majority; unreachable or draining: "+strings.Join(unavailable, ", "))

@@ -25,7 +25,8 @@ import (
 )
 
 // PublishAddress informs the cluster that this node listens for other nodes at address, a host with
-// a port, and that its HTTP API is at url.
+// a port, and that its HTTP API is at url. It passes address to the local cluster.Cluster, and then
+// calls Announce.
 func (s *Service) PublishAddress(url, address string) {
 	s.cluster.SetListenAddress(address)
 	s.Announce(url, address)
@@ -210,7 +211,9 @@ func fetchNodeInfoHTTP(ctx context.Context, nodeURL string) (NodeInfo, error) {
 	}
 	if addr, err := netip.ParseAddr(host); security.IsLoopback(host) && !security.IsLoopback(u.Hostname()) ||
 		err == nil && addr.IsUnspecified() {
-		host = u.Hostname() // the advertised host is of no use here, but the host of the URL works
+		// The node advertises a loopback or unspecified address, which this node cannot connect to.
+		// The host of the URL has just worked.
+		host = u.Hostname()
 	}
 	info.NodeAddress = net.JoinHostPort(host, port)
 	return info, nil

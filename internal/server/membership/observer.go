@@ -34,7 +34,9 @@ type cachedReport struct {
 	record     *gossip.Record
 }
 
-// RunObserver runs the cluster observer whenever this node is the leader, until ctx ends.
+// RunObserver runs the cluster observer whenever this node is the leader, until ctx ends. While the
+// cluster version has no observer, or the cluster is a single node that is not marked as away, it
+// does not poll, and only waits for the cluster's state to change.
 func (s *Service) RunObserver(ctx context.Context) {
 	o := observerLoop{service: s}
 	ticker := time.NewTicker(s.config.Cluster.ElectionTimeout / checksPerElectionTimeout)

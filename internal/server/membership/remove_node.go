@@ -23,7 +23,7 @@ type Removal struct {
 // other node has. An unreachable node is removed at once, and warnings describes what may be lost.
 // If ReplaceNode has reserved the tag, the reservation is canceled.
 //
-// The error is a *DrainError or an error of kind fault.Conflict, or comes from ChangeMembers.
+// The error is a *RemovalError or an error of kind fault.Conflict, or comes from ChangeMembers.
 func (s *Service) RemoveNode(ctx context.Context, removal Removal) (result cluster.MemberResult, warnings []string, err error) {
 	tag := removal.Tag
 	if err := s.checkRemoval(ctx, removal); err != nil {
@@ -50,6 +50,8 @@ func (s *Service) checkRemoval(ctx context.Context, removal Removal) error {
 	return s.cluster.CheckRemoval(ctx, removal.Tag)
 }
 
+// removeNode takes a node out of its database groups, and then out of the cluster. The caller must
+// have called checkRemoval.
 func (s *Service) removeNode(ctx context.Context, removal Removal) (result cluster.MemberResult, warnings []string, err error) {
 	tag := removal.Tag
 	pending, err := s.leaveDatabaseGroups(ctx, tag)
@@ -152,8 +154,8 @@ func (s *Service) dropReplicas(ctx context.Context, tag string, names []string, 
 	return err
 }
 
-// DrainError reports a node that stays in the cluster because it may have writes that no other node
-// has.
+// RemovalError reports a node that stays in the cluster because it may have writes that no other
+// node has.
 type DrainError struct{ Tag, Reason, Remedy string }
 
 func (e *DrainError) Kind() fault.Kind { return fault.Conflict }
@@ -168,7 +170,7 @@ func (e *DrainError) Error() string {
 func (s *Service) CheckLastMember(name string, from []string) error {
 	d, ok := s.cluster.State().Database(name)
 	if !ok {
-		return nil // the cluster reports the missing database
+		return nil // the command that deletes the replicas reports the missing database
 	}
 	isRemoved := func(tag string) bool { return slices.Contains(from, tag) }
 	catchingUp := slices.DeleteFunc(slices.Concat(d.Topology.Promotables, d.Topology.Rehabs), isRemoved)

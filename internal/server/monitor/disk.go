@@ -12,8 +12,8 @@ import (
 
 const (
 	// stallTimeoutMin is the lower bound for the time after which a durable write counts as
-	// stalled. With a probe at half this interval and an election of up to 0.6 s, a leader with a
-	// stalled disk is replaced within 2 s.
+	// stalled. RunDiskProbe writes at half this interval, and an election takes up to 0.6 s, so a
+	// leader with a stalled disk is replaced within 2 s.
 	stallTimeoutMin = 900 * time.Millisecond
 	// stallCooldown is how long a disk is still treated as stalled after a stall has ended, because
 	// a slow disk stalls again on the next write.

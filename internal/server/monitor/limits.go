@@ -26,9 +26,9 @@ const (
 	// checks for events, so that thousands of changes per second cause only ten checks.
 	watchDebounce = 100 * time.Millisecond
 
-	// partitionRounds is the number of rounds for which a running node must be unreachable before
-	// it counts as partitioned from this one. A node that has just restarted becomes reachable
-	// sooner.
+	// partitionRounds is the number of rounds (calls of watcher.checkReports, one per second) for
+	// which a running node must be unreachable before it counts as partitioned from this one. A
+	// node that has just restarted becomes reachable sooner.
 	partitionRounds = 3
 
 	// taskEventsMax is the largest number of tasks with the same change that each get their own

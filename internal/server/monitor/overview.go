@@ -21,7 +21,8 @@ type ClusterOverview struct {
 // NodeOverview is one node of the cluster.
 type NodeOverview struct {
 	Tag string
-	// when the last report arrived, by the local clock; zero if none has since this node started
+	// LastReport is when the node's last report arrived, by the local clock. It is zero if no
+	// report has arrived since the local node started.
 	LastReport time.Time
 	Responsive bool // the last report is recent
 	Record     gossip.Record

@@ -14,7 +14,7 @@ func stateEvents(before, after *state.State) (list []eventlog.Event) {
 	if before == after {
 		return nil
 	}
-	// Skip a single node, which raises its version automatically.
+	// A cluster of one node raises its version automatically, which needs no event.
 	if version := after.ClusterVersion(); version != before.ClusterVersion() && len(before.Nodes) > 1 {
 		list = append(
 			list,

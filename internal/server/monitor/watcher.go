@@ -20,10 +20,10 @@ type watcher struct {
 	service  *Service
 	previous ClusterOverview          // the previous overview; empty at the first check
 	problems map[string]gossip.Record // the last reported problems and unreachable peers of each node, by tag
-	// joined is when this node moved to another cluster. Reports from before then are this node's
+	// joinedAt is when this node moved to another cluster. Reports from before then are this node's
 	// own, sent under its former tag.
 	joined time.Time
-	// the nodes that this node cannot connect to, by tag
+	// failing holds the nodes that this node cannot connect to, by tag.
 	failing      map[string]failingLink
 	lastRefusal  uint64 // number of the last refused connection that was recorded
 	lastElection uint64 // sequence number of the last leader change that was recorded
@@ -243,7 +243,7 @@ func (w *watcher) checkConnections(current ClusterOverview) {
 // failingLink tracks a node that this node cannot connect to.
 type failingLink struct {
 	lastReport time.Time // time of the node's last report, as of the previous round
-	rounds     int       // number of rounds in which the node has shown that it is running
+	rounds     int       // number of rounds in which the node was running, but could not be connected to
 }
 
 // partitionedNodes returns the tags of the nodes that are running, but that this node cannot

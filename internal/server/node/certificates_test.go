@@ -58,8 +58,9 @@ func (f *certFixture) newCA() *cert.Pair {
 	return ca
 }
 
-// issue returns a server and client certificate for db.test that expires in the given number of
-// days. Both key and change may be nil.
+// issue returns a server and client certificate for db.test that ca has signed and that expires in
+// the given number of days; -1 yields an expired certificate. If key is nil, issue generates one.
+// If change is not nil, it modifies the template before signing.
 func (f *certFixture) issue(ca *cert.Pair, days int, key crypto.Signer, change func(*x509.Certificate)) *cert.Pair {
 	var err error
 	if key == nil {
@@ -106,7 +107,7 @@ func (f *certFixture) writeServerCert(pair *cert.Pair) string {
 }
 
 // writeScript writes a shell script that runs in the fixture's directory, and returns the settings
-// that make it the certificate program with the given name.
+// that configure it as Security.Certificate.<name>.Exec.
 func (f *certFixture) writeScript(name, text string) []string {
 	if runtime.GOOS == "windows" {
 		f.t.Skip("needs a shell")
@@ -149,7 +150,8 @@ func (f *certFixture) send(transport *http.Transport, method, path string, body 
 	text, _ := json.Marshal(body)
 	req, _ := http.NewRequestWithContext(f.t.Context(), method, "https://"+f.address+path, strings.NewReader(string(text)))
 	if body == nil {
-		// keep net/http from hiding a broken connection by retrying
+		// A body that cannot be replayed keeps net/http from retrying, which would hide a broken
+		// connection.
 		req.Body, req.ContentLength, req.GetBody = io.NopCloser(strings.NewReader("")), -1, nil
 	}
 	resp, err := transport.RoundTrip(req)
@@ -175,7 +177,9 @@ func (f *certFixture) wantResponse(client *cert.Pair, method, path string, body 
 func (f *certFixture) wantCaller(client *cert.Pair, want string) {
 	f.t.Helper()
 	transport := f.newTransport(client)
-	// always send the certificate, so that a rejection is about that certificate
+	// Send the certificate even if the server does not list its issuer, so that a rejection is
+	// about that certificate. If want is ClusterNode or ClusterAdmin, the transport is left as it
+	// is, which also checks that the server lists the issuer.
 	if !strings.HasPrefix(want, "Cluster") {
 		transport.TLSClientConfig.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return client.TLS(), nil }
 	}
@@ -373,7 +377,8 @@ func TestRenewedCertificate_NeedsTheSameKeyAndIssuer(t *testing.T) {
 	fixture.wantCaller(fixture.issue(ownCA, 30, ownCA.Key, nil), errcode.UnknownIssuer.Code)
 }
 
-// Half of the clients reuse their connection, and the others open a new one for each request.
+// The server's certificate is reloaded repeatedly under load. Half of the 8 clients reuse their
+// connection, which must survive the reloads, and the others open a new one for each request.
 func TestReload_FailsNoRequest(t *testing.T) {
 	fixture := newCertFixture(t)
 	reloads, requestsPerReload := 50, 200

@@ -56,7 +56,7 @@ func plainAddresses(o Options, nodeListener net.Listener) (list []config.BoundAd
 		}
 	}
 	for i, l := range o.Listeners {
-		// otherwise the address requires an API key
+		// An http address that is not open requires an API key, so it is not listed.
 		if !o.Config.ServerURLs[i].IsTLS() && o.Config.PlainHTTPIsOpen() {
 			add("ServerUrl", "http", l)
 		}

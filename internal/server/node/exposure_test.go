@@ -34,6 +34,8 @@ func (w exposureWarnings) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
+// Each case gives the settings, the addresses that the listeners report, the number of warnings
+// expected at startup and again an hour later, and a part of the expected startup error.
 func TestStart_ChecksExposureOfBoundAddresses(t *testing.T) {
 	check := func(settings string, bound []string, warningsPerHour int, wantErr string) {
 		t.Helper()

@@ -274,7 +274,8 @@ func TestStream_EndsWhenRightsAreRevoked(t *testing.T) {
 	user := newSecuredShopClient(t, n, &http.Transport{TLSClientConfig: n.TLS(userCert)})
 	worker := user.openStream("")
 	n.Register(userCert, grant(access.Read))
-	// the server sends one heartbeat byte per second
+	// The server sends one heartbeat byte per second, so the limit gives it about 30 seconds to
+	// break the stream.
 	if rest, err := io.ReadAll(io.LimitReader(worker, 30)); err == nil {
 		t.Errorf("the stream continued with %q after the rights were revoked, want an error", rest)
 	}

@@ -86,7 +86,7 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone 
 		isBehind, err := n.Server.Membership().Discover(ctx, seed)
 		// The other node's refusal arrives as plain text, so search the text for the error code.
 		if !isBehind && (err == nil || !strings.Contains(err.Error(), errcode.NodeRetired.Code)) {
-			return false, err // this node may still learn that it was removed
+			return false, err // not done yet: this node may still learn that it was removed
 		}
 	}
 	address, err := membership.TLSAddress(seed)

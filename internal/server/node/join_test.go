@@ -120,8 +120,9 @@ func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 	wantStartError(errcode.HasDatabases, other.Dir, singleUseToken)
 }
 
-// Six nodes join concurrently with a token that allows six uses. Each is killed at a random step,
-// and restarted on another port.
+// Six nodes start to join with a token that allows six uses, and each is killed at a random step.
+// All are then restarted on other ports with the same token, and must join without using it up
+// again.
 func TestJoin_KilledNodesJoinWithTheSameCommand(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts twelve nodes")

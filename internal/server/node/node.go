@@ -151,7 +151,8 @@ func (n *Node) serveNodes(o Options) error {
 	}
 	n.Server.Membership().PublishAddress(o.URL, address)
 	if o.Config.Secured() {
-		// close the HTTP listener, since this port serves no HTTP
+		// The dedicated port serves only other nodes and TCP workers, so close the HTTP listener
+		// that openPort returns.
 		return n.openPort(l, o, n.Server.Subscriptions().WorkerCertificate).Close()
 	}
 	port := tlsport.WithoutTLS(l, o.Logger)
@@ -191,8 +192,8 @@ func withStudio(api, studio http.Handler) http.Handler {
 // Handler returns the handler for all HTTP requests to the node.
 func (n *Node) Handler() http.Handler { return n.http.Handler }
 
-// Served returns a channel that receives an error for each listener that stops serving. Before Stop
-// is called, that is a failure.
+// ServeErrors returns a channel that receives an error for each listener that stops serving. Before
+// Stop is called, that is a failure.
 func (n *Node) Served() <-chan error { return n.serveErrs }
 
 // Failed returns a channel that receives an error if the node can never join the cluster that it is

@@ -43,6 +43,8 @@ func (n *Node) openPort(l net.Listener, o Options, certificate func(*tls.ClientH
 	return port.Listener(tlsport.HTTP)
 }
 
+// closePorts closes the ports and the connections of TCP workers, and waits for the goroutines in
+// n.acceptors.
 func (n *Node) closePorts() (err error) {
 	for _, port := range n.ports {
 		err = errors.Join(err, port.Close())

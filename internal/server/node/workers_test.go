@@ -23,8 +23,11 @@ import (
 )
 
 const (
+	// workerHeader is the first message that a worker sends on its TCP connection.
 	workerHeader = `{"DatabaseName":"Shop","Operation":"Subscription","OperationVersion":40}`
-	ownerPath    = "/info/remote-task/tcp?database=Shop&remote-task=feed"
+	// ownerPath is the route that returns the TCP address of the node that owns the subscription
+	// "feed".
+	ownerPath = "/info/remote-task/tcp?database=Shop&remote-task=feed"
 )
 
 // tcpWorker is a minimal client for the TCP subscription protocol.
@@ -50,7 +53,7 @@ func dialWorker(t *testing.T, info string, tlsConfig *tls.Config, text string) *
 	_ = conn.SetDeadline(time.Now().Add(time.Minute)) // so that a missing message does not hang the test
 	w := &tcpWorker{Conn: conn, t: t}
 	if tlsConfig != nil {
-		// the official Go client requires this version
+		// The official Go client requires TLS 1.2.
 		tlsConfig.ServerName, tlsConfig.MaxVersion = "127.0.0.1", tls.VersionTLS12
 		tlsConfig.VerifyConnection = func(s tls.ConnectionState) error {
 			if base64.StdEncoding.EncodeToString(s.PeerCertificates[0].Raw) != tcpInfo.Certificate {

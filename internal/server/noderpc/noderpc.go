@@ -52,9 +52,9 @@ func Call(ctx context.Context, dialer Dialer, to Endpoint, request, response any
 	return json.Unmarshal(body, response)
 }
 
-// Serve reads one request from conn, and sends the response that handle returns. An empty message
-// is the zero request. Serve sends nothing if the request cannot be decoded or handle returns
-// false. The caller closes conn.
+// Serve reads one request from conn, and sends the response that handle returns. For an empty
+// message, handle receives the zero Request. Serve sends nothing if the request cannot be decoded
+// or handle returns false. The caller closes conn.
 func Serve[Request, Response any](conn *transport.Conn, handle func(Request) (Response, bool)) {
 	var request Request
 	_, body, err := conn.Receive()
@@ -67,6 +67,6 @@ func Serve[Request, Response any](conn *transport.Conn, handle func(Request) (Re
 	}
 	body, err = json.Marshal(response)
 	if err == nil && conn.Send(messageKind, body) == nil {
-		_, _, _ = conn.Receive() // The client closes the connection when it has read the response.
+		_, _, _ = conn.Receive() // Wait for the client, which closes the connection when it has read the response.
 	}
 }

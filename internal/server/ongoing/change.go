@@ -23,22 +23,24 @@ type Change struct {
 	// Replace makes a change without an ID replace the task with the same name, if there is one. A
 	// change to a replication hub always behaves this way.
 	Replace bool
-	// Etag, unless it is 0, is the etag of the task on which Definition is based. If the task has
-	// changed since, the error is a *state.OngoingConflictError.
+	// Etag, unless it is 0, is the etag that the task had when the caller read it. If the task has
+	// changed since, Put returns a *state.OngoingConflictError.
 	Etag uint64
 
 	Definition       json.RawMessage   // see state.OngoingTask
 	Secrets          map[string]string // by property name; the value redact.Mask keeps the stored secret
 	ConnectionString string
 	Disabled         bool
-	Mentor           string
-	Pinned           bool
+	// Mentor is the tag of the node that should own the task, or empty.
+	Mentor string
+	Pinned bool
 
+	// RequestID identifies the request, so that a retry returns the result of the first attempt.
 	RequestID string
 }
 
-// unknownTaskError reports a change of a task that does not exist. Its kind is not NotFound, which
-// official clients treat as an empty result.
+// unknownTaskError reports an attempt to change a task that does not exist. Its kind is Invalid
+// instead of NotFound, because official clients treat a 404 as an empty result.
 type unknownTaskError struct{ error }
 
 func (e unknownTaskError) Kind() fault.Kind { return fault.Invalid }
@@ -67,6 +69,9 @@ func (s *Service) Find(ctx context.Context, database string, ref taskconfig.Ref)
 
 // Put creates or replaces an ongoing task of any kind. It does not connect to the task's
 // destination or source.
+//
+// The ID of a task is a Raft log index. An ETL task gets the index of each Put as its new ID,
+// whereas tasks of the other kinds keep their ID when they are replaced.
 func (s *Service) Put(ctx context.Context, database string, change Change) (taskconfig.Result, error) {
 	clusterState := s.taskConfig.SyncedState(ctx)
 	d, err := clusterState.Find(database)
@@ -149,7 +154,7 @@ func (c *Change) findReplaced(d *state.Database, kind state.OngoingKind) (old st
 		if old, err = (taskconfig.Ref{Kind: c.Kind, ID: c.ID}).FindOngoing(d); err != nil &&
 			slices.ContainsFunc(taskconfig.InactiveTasks(d, kind.RecordProperty),
 				func(inactive taskconfig.InactiveTask) bool { return inactive.TaskID == c.ID }) {
-			err = nil // the new task replaces an inactive task in the database record
+			err = nil // c.ID identifies an inactive task in the database record, which the new task replaces.
 		}
 	case c.Replace || c.Kind == state.HubKind:
 		old, _ = taskconfig.Ref{Kind: c.Kind, Name: c.Name}.FindOngoing(d)

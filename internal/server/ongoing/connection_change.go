@@ -14,7 +14,9 @@ func connectionName(c connection.String) state.ConnectionName {
 }
 
 // PutConnectionString creates or replaces a connection string of a database, which restarts the
-// tasks that use it. It does not test the connection.
+// tasks that use it. It does not test the connection. byOperator is true if the caller is an
+// operator; only an operator can approve a connection string that uses the node's own resources
+// (see checkPrivileges).
 func (s *Service) PutConnectionString(
 	ctx context.Context, requestID, database string, c connection.String, byOperator bool,
 ) (cluster.Result, error) {
@@ -33,6 +35,9 @@ func (s *Service) PutConnectionString(
 // prepareConnection validates c and returns it in the form in which the cluster stores it. old is
 // the connection string that c replaces, or zero if c is new. d is nil for a server-wide connection
 // string.
+//
+// If c may inherit secrets or an operator's approval from old, the result carries the etag of old,
+// so that the command fails if old has changed in the meantime.
 func (s *Service) prepareConnection(
 	d *state.Database, old state.ConnectionString, c connection.String, byOperator bool,
 ) (stored state.ConnectionString, err error) {
@@ -89,7 +94,8 @@ func (s *Service) DeleteConnectionString(
 		return cluster.Result{}, err
 	}
 	// Proposing the command may raise the cluster version of a single-node cluster, which an
-	// invalid request must not do.
+	// invalid request must not do. Below OngoingVersion, the only connection strings that can exist
+	// are opaque ones in the database record (IsKept), so any other name is rejected here.
 	if missing := d.MissingConnectionError(name); st.ClusterVersion() < state.OngoingVersion && !missing.IsKept {
 		return cluster.Result{}, missing
 	}

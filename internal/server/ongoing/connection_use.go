@@ -28,7 +28,9 @@ func (s *Service) Connection(d *state.Database, name state.ConnectionName) (conn
 	if err != nil {
 		return connection.String{}, err
 	}
-	// this node's settings may differ from those of the node that accepted the connection string
+	// Check the privileges again, because this node's settings may differ from those of the node
+	// that accepted the connection string. On an unsecured node, every connection string counts as
+	// approved.
 	if err := s.checkPrivileges(c, stored.ByOperator || s.security == nil); err != nil {
 		return connection.String{}, fmt.Errorf("an operator has to save the connection string %q: %w", c.Name, err)
 	}

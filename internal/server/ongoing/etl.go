@@ -18,7 +18,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// etlKind returns the hooks that all five kinds of ETL share.
+// etlHooks returns the hooks that all five kinds of ETL share.
 func etlKind() kindHooks {
 	return kindHooks{
 		Check: checkETL, Run: runETL, Lag: etlLag, Position: etlPosition, Seek: seekETL, Details: addETLDetails,
@@ -48,9 +48,9 @@ func (s *Service) newETLRunner(rep *replica.Replica) *etl.Runner {
 	})
 }
 
-// etlTask returns the ETL task with the connection string and the driver of its destination. If
-// only the connection string or the driver is unavailable, the task that is returned with the error
-// still has its definition.
+// etlTask returns the ETL task with the connection string and the driver of its destination. If the
+// definition is valid but the connection string or the driver is unavailable, etlTask returns an
+// error together with a task whose Definition is set.
 func (bound boundTask) etlTask() (task etl.Task, err error) {
 	task.Key = bound.def.Key
 	if task.Definition, err = etl.ParseDefinition(bound.def); err != nil {

@@ -51,8 +51,11 @@ func (s *Service) ETLStatuses(ctx context.Context, database, name string) (list 
 	return list, nil
 }
 
-// transformStatuses returns the status of each transform. If the task as a whole cannot run, the
-// cause becomes the reason of every transform that is not paused.
+// transformStatuses returns the status of each transform. If the task as a whole is failing or
+// stopped, every transform that is not paused is reported as retrying, with the task's reason. The
+// exception is a running task with a transform that is retrying already: the task's error is then
+// attributed to that transform, and the others keep their status. Batch statistics are only
+// reported on the task's owner.
 func (bound boundTask) transformStatuses(status job.TaskStatus) ([]etl.Status, error) {
 	var list []etl.Status
 	var err error

@@ -33,14 +33,15 @@ type InboundPeer struct {
 	Address string
 	TLS     bool
 	Chain   []*x509.Certificate // the certificates that the peer presented in the TLS handshake
-	// Caller identifies the peer by its regular credentials, according to their status at the time
-	// of the call. It never blocks.
+	// Caller identifies the peer by its ordinary user credentials, as opposed to a certificate that
+	// is registered for a hub. Each call checks the credentials again, so it fails once they are
+	// revoked. It never blocks.
 	Caller func() (access.Caller, error)
 }
 
 // Admission holds the response to an InboundPeer and the terms on which it may replicate.
 type Admission struct {
-	Response dial.Response // if Why is set, this node does not serve the peer
+	Response dial.Response // if Response.Why is not empty, this node does not serve the peer, and Why is the reason
 	Caller   access.Caller // for the audit log; has no grant if the peer uses a sink's certificate
 
 	service *Service
@@ -81,8 +82,9 @@ func (s *Service) Admit(ctx context.Context, peer InboundPeer) (*Admission, erro
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
-	// This is the cluster's first replication with another cluster, so its version must be raised;
-	// see state.StartsReplication.
+	// Below OngoingVersion, the cluster has never replicated with another cluster, so its version
+	// must be raised. OngoingVersion is required, and DurabilityVersion is preferred;
+	// state.StartsReplication explains why.
 	if st.ClusterVersion() < state.OngoingVersion {
 		if err := s.cluster.PreferVersion(ctx, state.DurabilityVersion); err != nil {
 			return nil, err
@@ -145,8 +147,10 @@ func (s *Service) authorizePeer(st *state.State, peer InboundPeer) (terms sessio
 	return terms, err
 }
 
-// identifyPeer sets terms.caller and checks its permission. A certificate that is registered for
-// the hub gets the rights of that registration, whatever other permissions it has.
+// identifyPeer sets terms.caller and checks the caller's permission. If the peer presents a
+// certificate that is registered for the hub, isHubCertificate is true and paths are those of the
+// registration; any other permissions of that certificate are ignored. Otherwise the peer needs
+// read access to the database to connect to a hub, and write access for an external replication.
 func (s *Service) identifyPeer(terms *sessionTerms, peer InboundPeer) (paths repldef.Paths, isRegistered bool, err error) {
 	if terms.task.Key != 0 && s.security != nil {
 		if found, ok, err := s.security.IdentifySink(hubID(terms.record, terms.task), peer.Chain); ok {
@@ -188,13 +192,15 @@ func errMissingHub(d *state.Database, name string) error {
 	if i := slices.IndexFunc(d.Ongoing, func(def state.OngoingTask) bool { return def.Kind == state.HubKind }); i >= 0 {
 		text += fmt.Sprintf("; there is %q", d.Ongoing[i].Name)
 	}
-	// some clients treat a 404 as success, even for a revocation
+	// The kind is Invalid instead of NotFound, because some clients treat a 404 as success, even
+	// when they revoke access.
 	return &kindError{FaultKind: fault.Invalid, Text: text}
 }
 
-// buildResponse returns the URLs of the nodes that can serve a peer, and the reason if this node
-// will not. Unless the hub is pinned, any member of the database group can serve the peer, because
-// a peer behind a tunnel can reach only one node.
+// buildResponse returns the URLs of the nodes that can serve a peer, with the hub's preferred node
+// (its Mentor) first. If this node will not serve the peer, the response also has the reason.
+// Unless the hub is pinned, any member of the database group can serve a peer that sets
+// ignorePreferred, because a peer behind a tunnel can reach only one node.
 func (s *Service) buildResponse(st *state.State, terms sessionTerms, ignorePreferred bool) dial.Response {
 	self := s.cluster.Tag()
 	response, tags, hub := dial.Response{DatabaseID: terms.record.ID, NodeTag: self, Mode: terms.mode}, slices.Clone(terms.record.Topology.Members), terms.record.Task(terms.task.Task())

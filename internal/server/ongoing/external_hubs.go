@@ -163,6 +163,7 @@ func (s *Service) localSinks(req sinksRequest) (list []ConnectedSink) {
 	return list
 }
 
+// peerMode returns the directions in which a hub replicates with the connected sink p.
 func sinkMode(p replication.PeerStatus) (m repldef.Mode) {
 	if p.Sends {
 		m |= repldef.HubToSink

@@ -41,12 +41,15 @@ func parseLinkDetails(text string) (details linkDetails) {
 // outgoingLink holds the state of an external replication or a sink for one run of its job.
 type outgoingLink struct {
 	boundTask
-	handle     *job.Task
-	target     connection.String
+	handle *job.Task
+	target connection.String
+	// query holds the URL parameters with which a sink requests its hub and mode. It is nil for an
+	// external replication.
 	query      url.Values
 	newSession func(granted repldef.Mode) (replication.Session, error)
 
-	dialer     *dial.Dialer
+	dialer *dial.Dialer
+	// targetHash identifies the destination; see linkDetails.Of.
 	targetHash string
 }
 
@@ -121,9 +124,10 @@ func (l *outgoingLink) reconnectLoop(ctx context.Context, certificate string) er
 	}
 }
 
-// reconnectBackoff returns about a tenth of the time for which a task has been failing, so that an
-// outage lasts only a little longer than its cause. jitter, from 0 to 1, shortens the result by up
-// to a quarter, so that the sinks of one hub do not reconnect at the same time.
+// reconnectBackoff returns about a tenth of the time for which a task has been failing, so that the
+// task reconnects soon after a short outage, and tries rarely during a long one. jitter, from 0 to
+// 1, shortens the result by up to a quarter, so that the sinks of one hub do not reconnect at the
+// same time.
 func reconnectBackoff(failingFor time.Duration, jitter float64) time.Duration {
 	backoff := min(max(failingFor/10, reconnectBackoffMin), reconnectBackoffMax)
 	return backoff - time.Duration(jitter*float64(backoff)/4)
@@ -135,7 +139,8 @@ func (l *outgoingLink) prepare(certificate string) error {
 		return err
 	}
 	settings := target.RavenSettings
-	// AllowEtlOnNonEncryptedChannel does not apply to replication
+	// Overwrite RequireTLS, because resolveConnection honors AllowEtlOnNonEncryptedChannel, which
+	// does not apply to replication.
 	if node.RequireTLS = l.record.Encrypted; certificate != "" {
 		settings.APIKey, settings.Certificate = "", certificate
 	}
@@ -184,7 +189,9 @@ func (l *outgoingLink) runSession(ctx context.Context) (duration time.Duration, 
 		duration = time.Since(since)
 	case err = <-result:
 	}
-	if op, ok := errors.AsType[*net.OpError](err); ok { // drop the local port, which differs for each connection
+	// Drop the addresses from the error: the local port differs for each connection, so a repeated
+	// failure would be logged as a new one.
+	if op, ok := errors.AsType[*net.OpError](err); ok {
 		err = op.Err
 	} else if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		err = errors.New("the other side has closed it")

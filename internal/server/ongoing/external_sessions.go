@@ -38,6 +38,8 @@ type externalSession struct {
 // sessionInputs is the part of the cluster's state on which sessions depend. Sessions are
 // revalidated only when it changes.
 type sessionInputs struct {
+	// taskSummary encodes, as a comparable string, whether this node is a member of the database
+	// group, and the etag, paused flag and assignment of each replication task.
 	tasks       string
 	hubAccesses *state.SecurityTable
 }
@@ -180,6 +182,7 @@ func isExternalKind(kind string) bool {
 	return kind == state.ReplicationKind || kind == state.HubKind || kind == state.SinkKind
 }
 
+// linkName returns the name of a task's replication.Link: the task's key in decimal.
 func linkName(def state.OngoingTask) string { return strconv.FormatUint(def.Key, 10) }
 
 // ExternalLinks returns the replication links for the tasks of d that replicate with other

@@ -7,8 +7,8 @@ const (
 	// node.
 	externalSessionsMax = 2000
 
-	// sessionCheckInterval is how often the credentials of such a connection are checked, and thus
-	// how long the connection may outlive them.
+	// sessionCheckInterval is how often the credentials of a connection with another cluster are
+	// checked, and thus how long the connection may outlive them.
 	sessionCheckInterval = time.Second
 
 	// reconnectBackoffMin and reconnectBackoffMax bound the delay between two attempts to connect.

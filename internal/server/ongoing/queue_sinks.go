@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// queueSinkKind returns the hooks of queue sinks.
+// queueSinkHooks returns the hooks of queue sinks.
 func queueSinkKind() kindHooks {
 	return kindHooks{
 		Check: checkQueueSink, Run: runQueueSink, Lag: queueSinkLag, Seek: seekQueueSink, Details: addQueueSinkDetails,
@@ -92,7 +92,8 @@ func runQueueSink(ctx context.Context, bound boundTask, handle *job.Task) error 
 	if err != nil {
 		return err
 	}
-	if err := def.Check(bound.service.scripts); err != nil { // a restore or an import stores the definition unchecked
+	// a restore or an import stores the definition unchecked
+	if err := def.Check(bound.service.scripts); err != nil {
 		return err
 	}
 	node.Logger = bound.service.log.With("db", bound.record.Name, "task", bound.def.Name)

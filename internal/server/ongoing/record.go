@@ -92,9 +92,9 @@ func (s *Service) PutRecord(
 	return result, err
 }
 
-// stripOngoingTasks returns list without the tasks that AddToRecord has added. It returns an error
-// if the client has modified one of them, because ignoring the modification would look like a
-// success.
+// stripOngoingTasks returns list without the tasks that AddToRecord has added, which leaves the
+// inactive tasks. It returns an error if the client has modified one of the real tasks, because
+// ignoring the modification would look like a success.
 func stripOngoingTasks(d *state.Database, kind state.OngoingKind, list jsondoc.Value) ([]byte, error) {
 	kept, inactive := []json.RawMessage{}, taskconfig.InactiveTasks(d, kind.RecordProperty)
 	for item := range list.Items() {
@@ -117,9 +117,12 @@ func stripOngoingTasks(d *state.Database, kind state.OngoingKind, list jsondoc.V
 	return state.MustMarshal(kept), nil
 }
 
-// stripConnections returns the connection strings in byName that stay in the record: the ones that
-// the record already contained, and the ones that cannot be stored as real connection strings. It
-// appends new and changed connection strings to toStore, and omits unchanged ones.
+// stripConnections handles the connection strings of one type in a record that a client has sent,
+// and returns those that stay in the record:
+//   - One that is equivalent to the real connection string of that name is dropped.
+//   - One without a real counterpart stays if the record already contained it, if it is null, or if
+//     the cluster version does not support real connection strings.
+//   - Any other is appended to toStore, or causes an error if it is invalid.
 func (s *Service) stripConnections(
 	d *state.Database, typ connection.Type, byName jsondoc.Value, toStore *[]connection.String,
 ) ([]byte, error) {
@@ -142,7 +145,8 @@ func (s *Service) stripConnections(
 		switch wasInRecord := existing[name] != nil && equivalentJSON(value.Raw(), existing[name]); {
 		case exists && err != nil:
 			return nil, err
-		case err != nil && !wasInRecord && value.Kind() != jsondoc.Null: // no task could use this connection string
+		case err != nil && !wasInRecord && value.Kind() != jsondoc.Null:
+			// Reject a new invalid connection string, because no task could use it.
 			return nil, fmt.Errorf("connection string %q in the database record: %w", name, err)
 		case !exists && (err != nil || wasInRecord || !s.node.HasVersion(state.OngoingVersion)):
 			kept[name] = value.Raw()
@@ -164,6 +168,9 @@ func equivalentJSON(sent, shown []byte) bool {
 	return json.Unmarshal(sent, &a) == nil && json.Unmarshal(shown, &b) == nil && equivalentValues("", a, b)
 }
 
+// equivalentValues implements equivalentJSON for the decoded values of property. A null in sent
+// matches anything, and properties that only one side has are ignored. Where shown is null, sent
+// may be a client's default: false, 0, "", a zero time span, or an empty object or array.
 func equivalentValues(property string, sent, shown any) bool {
 	switch sent := sent.(type) {
 	case nil:

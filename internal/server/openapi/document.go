@@ -57,7 +57,7 @@ func (w *writer) types() schema {
 		s := w.parseSchema(t.Name, t.Definition)
 		if t.Description != "" {
 			described := schema{"description": t.Description}
-			maps.Copy(described, s) // copy s, because it may be shared
+			maps.Copy(described, s) // Copy s instead of modifying it, because it may be one of builtinTypes.
 			s = described
 		}
 		out[t.Name] = s

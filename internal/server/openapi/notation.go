@@ -38,6 +38,8 @@ type typeParser struct {
 	err  error
 }
 
+// fail records that want was expected at the current position, unless there is an earlier error,
+// and skips the rest of the text.
 func (p *typeParser) fail(want string) {
 	if p.err == nil {
 		p.err = fmt.Errorf("type %q: expected %s at byte %d", p.text, want, p.pos)

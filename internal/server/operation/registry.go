@@ -244,8 +244,9 @@ func (r *Registry) pruneLocked() {
 	r.finished = slices.Delete(r.finished, 0, expired)
 }
 
-// Status returns the status of an operation of database, or of the server if database is empty. It
-// returns a *MissingError if there is no such operation, or it finished too long ago.
+// Status returns the status of an operation of database, or of the server if database is empty. An
+// ID that is only reserved is reported as InProgress. Status returns a *MissingError if there is no
+// such operation, or it finished too long ago.
 func (r *Registry) Status(database string, id ID) (Status, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

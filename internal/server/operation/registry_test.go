@@ -186,6 +186,8 @@ func TestStatus_FinishedOperationsExpire(t *testing.T) {
 	})
 }
 
+// A second registry simulates the restarted server. IDs must not exceed 2^53, so that they stay
+// exact as JSON numbers.
 func TestIDs_AreUniqueAcrossRestarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		before := newRegistry(t)
@@ -241,7 +243,7 @@ func TestRun_RecordsOutcomeBeforeReturning(t *testing.T) {
 		errBroken := errors.New("broken")
 		_, err := r.Run(t.Context(), id, insertSpec, func(context.Context, func(any)) (any, error) { return nil, errBroken })
 		if s, _ := r.Status("Shop", id); !errors.Is(err, errBroken) || s.State != operation.Faulted {
-			t.Errorf("Run error = %v and Status = %+v, want both to report the work's error", err, s)
+			t.Errorf("Run error = %v and Status = %+v, want both to report the error that ended the work", err, s)
 		}
 		_, err = r.Run(t.Context(), id, insertSpec, waitForCancel)
 		wantKind(t, err, fault.Conflict)
@@ -255,7 +257,7 @@ func TestRun_RecordsOutcomeBeforeReturning(t *testing.T) {
 		}()
 		_, err = r.Run(t.Context(), killed, insertSpec, waitForCancel)
 		if s, _ := r.Status("Shop", killed); !errors.Is(err, context.Canceled) || s.State != operation.Canceled {
-			t.Errorf("Run error = %v and Status = %+v, want both to report the work's error", err, s)
+			t.Errorf("Run error = %v and Status = %+v, want both to report the error that ended the work", err, s)
 		}
 		canceledCtx, cancel := context.WithCancel(t.Context())
 		cancel()

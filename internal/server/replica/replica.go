@@ -50,9 +50,9 @@ func (r *Replica) ExternalKeys() func() *crypt.ExternalKeys {
 	}
 }
 
-// LagCounter returns a function that adds the lag to the status of a task, for use in one listing
-// of tasks. After lagTimeMax, the function returns statuses unchanged, because thousands of
-// subscriptions may each have a long backlog.
+// LagFiller returns a function that fills in the lag in the status of a task, for use in one
+// listing of tasks. After lagTimeMax, the function returns statuses unchanged, because thousands of
+// subscriptions may each have a long backlog to count.
 func (r *Replica) LagCounter(now func() time.Time) func(job.TaskStatus) job.TaskStatus {
 	deadline := now().Add(lagTimeMax)
 	return func(status job.TaskStatus) job.TaskStatus {

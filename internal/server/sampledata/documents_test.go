@@ -17,9 +17,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/sampledata"
 )
 
-// goldenHash is the hash of every ID and text, each followed by a newline. It should only change
-// when the sample data is changed on purpose. In that case, update it and mention the change in the
-// changelog, because guides quote these documents.
+// goldenHash is the SHA-256 hash of the ID and the JSON text of every document, each followed by a
+// newline. It should only change when the sample data is changed on purpose. In that case, update
+// it and mention the change in the changelog, because guides quote these documents.
 const goldenHash = "fd6d2c05ea63fbd0d7ff236a56b166dbe15be370a8d8df6c9b5965728e3aef3a"
 
 func allDocuments(t *testing.T) map[string]map[string]any {
@@ -83,7 +83,7 @@ func TestDocuments_IsDeterministic(t *testing.T) {
 }
 
 // Every string that looks like the ID of a sample document refers to a document that was yielded
-// earlier.
+// earlier. Employees are exempt, but their managers must exist.
 func TestDocuments_ReferToEarlierDocuments(t *testing.T) {
 	seen := map[string]bool{}
 	references := 0
@@ -97,7 +97,8 @@ func TestDocuments_ReferToEarlierDocuments(t *testing.T) {
 				continue
 			}
 			references++
-			mayReferForward := collectionName(doc.(map[string]any)) == "Employees" // employees may report to a later employee
+			// employees may report to a later employee
+			mayReferForward := collectionName(doc.(map[string]any)) == "Employees"
 			if !seen[s] && !mayReferForward {
 				t.Errorf("%s refers to %s, which did not come before", id, s)
 			}

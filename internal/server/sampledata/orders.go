@@ -25,7 +25,7 @@ type orderLine struct {
 	ProductName  string
 	PricePerUnit cents
 	Quantity     int
-	Discount     cents // fraction of the price; 0.05 in JSON means 5%
+	Discount     cents // the fraction of the price in hundredths; 5 is encoded as 0.05, and means 5%
 }
 
 // orderDays is the number of days over which the orders are spread, starting at firstOrderDate.
@@ -71,8 +71,9 @@ func (g *generator) newOrder(n int) order {
 // newLines generates one to six lines for order n. The first line has product n modulo
 // productCount, so that every product is ordered at least once.
 //
-// The other lines follow at a fixed step. Their products are distinct, because 77 is coprime to 1
-// through 5, so up to five equal steps never return to an earlier product.
+// Each further line advances the product by the same random step. The products are distinct,
+// because productCount (77) is coprime to 1 through 5, so up to five equal steps never return to an
+// earlier product.
 func (g *generator) newLines(n int) []orderLine {
 	step := g.intBetween(1, productCount-1)
 	var lines []orderLine

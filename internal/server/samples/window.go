@@ -25,7 +25,8 @@ type sampleRun[T comparable] struct {
 
 // Add records a sample, and drops the samples that have become too old.
 func (w *Window[T]) Add(at time.Time, value T) {
-	// The value of a missed sample is unknown, so a gap ends the run.
+	// Extend the last run only if the value is the same and no sample was missed. The value of a
+	// missed sample is unknown, so a gap ends the run. Half an Interval of jitter is tolerated.
 	if n := len(w.runs); n > 0 && w.runs[n-1].value == value && at.Sub(w.runs[n-1].last).Abs() < Interval*3/2 {
 		w.runs[n-1].last = at
 	} else {
@@ -43,7 +44,8 @@ func (w *Window[T]) Newest() (value T, ok bool) {
 	return w.runs[len(w.runs)-1].value, true
 }
 
-// Samples returns the samples, oldest first.
+// Samples returns the samples, oldest first. A run does not store the time of each of its samples,
+// so Samples reconstructs the times by stepping back from the end of the run by Interval.
 func (w *Window[T]) Samples() (list []Sample[T]) {
 	for _, run := range slices.Backward(w.runs) {
 		for at := run.last; run.first.Sub(at) < Interval/2; at = at.Add(-Interval) {

@@ -5,6 +5,7 @@ import (
 	"time"
 )
 
+// A full window has 61 samples: five minutes at an Interval of five seconds, including both ends.
 func TestWindow_BoundsRunsAndSamples(t *testing.T) {
 	begin := time.Unix(1e9, 0)
 	check := func(step time.Duration, value func(i int) int, wantRuns, wantSamples int) {

@@ -36,8 +36,9 @@ type acmeManager struct {
 
 type sealedValue struct{ Sealed []byte }
 
-// orderLease records which node is working on an order. It only avoids duplicate work. Correctness
-// relies on the etag condition of each change.
+// orderLease records which node is working on an order. The lease only avoids duplicate work: if
+// two nodes order at once, the etag condition in sealedStore.Save keeps them from overwriting each
+// other's records.
 type orderLease struct {
 	Node  string // tag of the node
 	Until time.Time
@@ -182,8 +183,8 @@ func (s *Service) publicCertificate(snapshot *state.State, name string) (ServedC
 // the work of the node that took over.
 type sealedStore struct {
 	service *Service
-	// snapshot is the cluster state as of the store's last change. If it is nil, the store is
-	// read-only and reads the latest state.
+	// snapshot is the cluster state that the store reads. It is set at creation, and advanced by
+	// each successful Save. If it is nil, the store is read-only and reads the latest state.
 	snapshot *state.State
 }
 

@@ -27,8 +27,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// testCluster is three nodes that share a cluster key and a clock. Only the server certificate part
-// of their services is open.
+// testCluster is three nodes that share a cluster key and a clock. Their services are not created
+// by Open: only the part that manages server certificates (openServing) is initialized.
 type testCluster struct {
 	t           *testing.T
 	nodes       []*Service
@@ -125,7 +125,7 @@ func TestPebble_RenewalContinuesAfterOrderingNodeIsKilled(t *testing.T) {
 	kill()
 	c.clockOffset.Store(int64(82 * 24 * time.Hour))
 	if c.awaitPresented("b.db.test", first, 1, 2); acmeServer.Orders() != 2 {
-		t.Errorf("got %d orders, want  2", acmeServer.Orders())
+		t.Errorf("got %d orders, want 2", acmeServer.Orders())
 	}
 }
 
@@ -133,7 +133,8 @@ func TestPebble_AnotherNodeResumesTheOrder(t *testing.T) {
 	acmeServer := acmetest.Start(t)
 	c := newTestCluster(t, acmeServer.Arguments("db.test")...)
 	stuckSettings := acmeServer.Settings("db.test")
-	stuckSettings.Hook.Path = "true" // the TXT record never appears
+	// This hook succeeds without creating the TXT record, so node A's order gets stuck.
+	stuckSettings.Hook.Path = "true"
 	a := c.nodes[0]
 	var err error
 	a.serving.acme.client, err = acme.New(acme.Options{ACME: stuckSettings, Transport: a.serving.acme.transport, Now: a.opts.Now, Logger: a.opts.Logger})
@@ -145,7 +146,7 @@ func TestPebble_AnotherNodeResumesTheOrder(t *testing.T) {
 	c.run(2)
 	c.clockOffset.Store(int64(acme.AttemptTimeout + time.Minute))
 	if c.awaitPresented("db.test", nil, 1, 2); acmeServer.Orders() != 1 {
-		t.Errorf("got %d orders, want  1", acmeServer.Orders())
+		t.Errorf("got %d orders, want 1", acmeServer.Orders())
 	}
 }
 
@@ -199,7 +200,7 @@ func TestReplace_ReachesAllNodes(t *testing.T) {
 	lateNode.opts.FS = memfs.New()
 	c.must(lateNode.openServing(t.Context()))
 	if got, err := lateNode.chooseServerCert(lateNode.state(), newer); got != newer {
-		t.Errorf("chooseServerCert did not prefer the newer file to an old upload (error: %v)", err)
+		t.Errorf("chooseServerCert did not prefer the newer configured certificate to an old upload (error: %v)", err)
 	}
 }
 

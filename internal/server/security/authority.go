@@ -20,13 +20,14 @@ type authority struct {
 	Certificate []byte // DER
 	// encrypted PEM of the certificate and key; set only for the signing CA
 	Sealed []byte `json:",omitempty"`
-	// cross-signed certificates: this CA signed by its predecessor, that CA by its own predecessor,
-	// and so on
+	// Chain holds cross-signed certificates: this CA's certificate signed by its predecessor, the
+	// predecessor's certificate signed by the CA before it, and so on. They let a client that
+	// trusts only an earlier CA verify the nodes.
 	Chain   [][]byte `json:",omitempty"`
 	Retired bool     `json:",omitempty"`
 }
 
-// signingRecord returns the record of the CA that issues certificates. There is none on a node that
+// signingRecord returns the record of the CA that issues certificates. ok is false on a node that
 // is joining or was removed.
 func (s *Service) signingRecord(st *state.State) (name string, r row[authority], ok bool) {
 	for name, r := range s.authorities.rows(st) {

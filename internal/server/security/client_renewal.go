@@ -9,9 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
-// withIssuer records which of the candidates signed leaf, so that renewals by that issuer are
-// accepted. An issuer with the holder's own key is ignored, because holders could otherwise extend
-// their own certificates.
+// withIssuer returns c with IssuerCertificate set to the candidate that signed leaf, if any, so
+// that renewals by that issuer are accepted. A candidate with the same key as leaf is ignored,
+// because the holder of leaf could otherwise extend its own certificate.
 func (c Client) withIssuer(leaf *x509.Certificate, candidates []*x509.Certificate) Client {
 	for _, issuer := range candidates {
 		if cert.KeyHash(issuer) != c.KeyHash && leaf.CheckSignatureFrom(issuer) == nil {
@@ -46,9 +46,9 @@ func (s *Service) latestWithKey(keyHash string) (Client, bool) {
 	return c, ok
 }
 
-// findRenewed returns the registered certificate that leaf renews, which has the same key, subject
-// and issuer, but expires earlier. It verifies leaf against the issuer certificate from the
-// registration, never against one that the client presents.
+// findRenewed returns the registered certificate that leaf renews: one with the same key, subject
+// and issuer as leaf, but an earlier expiration. It verifies leaf against the issuer certificate
+// from the registration, never against one that the client presents.
 func (s *Service) findRenewed(leaf *x509.Certificate) (Client, error) {
 	old, ok := s.latestWithKey(cert.KeyHash(leaf))
 	if !ok || !leaf.NotAfter.After(old.NotAfter) {

@@ -76,7 +76,8 @@ type issuerHints struct {
 
 // Issuers returns the names of the issuers of all accepted client certificates, for the TLS
 // certificate request. Browsers and Go clients only offer certificates from these issuers. It
-// returns nil if there are too many issuers, or some are unknown.
+// returns nil, which lets clients offer any certificate, if the names are too large in total, or if
+// the settings admit certificates by thumbprint, whose issuers are unknown.
 //
 // The pool contains only names and no keys, so it cannot verify anything.
 func (s *Service) Issuers() *x509.CertPool {

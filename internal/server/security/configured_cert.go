@@ -27,8 +27,8 @@ type configuredCert struct {
 	pair     atomic.Pointer[cert.Pair] // nil if neither setting is used
 	password atomic.Pointer[string]    // the last output of Password.Exec
 
-	// held during a load, so that an older certificate cannot overwrite a newer one; guards the
-	// fields below
+	// loadMu is held during a load, so that an older certificate cannot overwrite a newer one. It
+	// also guards the fields below.
 	loadMu   sync.Mutex
 	lastHash [sha256.Size]byte // hash of the content when it was last read
 	retryAt  time.Time         // when to retry the same content; zero unless the last load failed
@@ -48,8 +48,9 @@ func (s *Service) Refresh(ctx context.Context) error {
 func (s *Service) reloadIfChanged(ctx context.Context) error { return s.reload(ctx, false) }
 
 // reload loads the configured certificate. Unless force is set, it skips content that has not
-// changed. It compares content rather than modification times, which also works when a symlink is
-// swapped, as with Kubernetes secrets.
+// changed, except that content that failed to load is tried again after retryInterval. It compares
+// content rather than modification times, which also works when a symlink is swapped, as with
+// Kubernetes secrets.
 func (s *Service) reload(ctx context.Context, force bool) error {
 	configured, settings := &s.serving.configured, &s.opts.Config.Certificates
 	if !settings.Configured() {
@@ -75,8 +76,9 @@ func (s *Service) reload(ctx context.Context, force bool) error {
 	if err := checkValidityPeriod(pair.Leaf, now, source); err != nil && old != nil {
 		return err
 	} else if err != nil {
-		// This is the first load, so start anyway: the node's own certificate works, and an
-		// uploaded certificate may have replaced the configured one.
+		// The certificate is expired or not yet valid, but this is the first load, so start anyway:
+		// the node's own certificate works, and an uploaded certificate may have replaced the
+		// configured one.
 		s.opts.Logger.Warn("server certificate not in use", "err", err)
 	}
 	configured.pair.Store(pair)

@@ -56,7 +56,8 @@ func (s *Service) serveJoin(ctx context.Context, conn net.Conn, hooks JoinHooks)
 	defer cancel()
 	context.AfterFunc(ctx, func() { _ = conn.Close() })
 	if !s.canSign() {
-		// this is also the response when a member dials back to check reachability
+		// A member that dials back to a joining node (see checkReachable) also ends up here. It
+		// only needs the TLS handshake, and ignores the refusal.
 		join.Refuse(conn, errNoAuthority())
 		return
 	}

@@ -97,7 +97,8 @@ func (s *Service) tokenRemovals(match func(JoinToken) bool) (changes []state.Sec
 	return changes
 }
 
-// joinCandidate is a node that presents a join token.
+// joinCandidate is a node that presents a join token. instance is its node ID, and keyHash
+// identifies the key of the certificate that it presented.
 type joinCandidate struct {
 	token             join.Token
 	instance, keyHash string

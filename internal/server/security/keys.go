@@ -21,8 +21,8 @@ import (
 // apiKeys holds a node's state for API keys. All tables are indexed by key ID. See ADR 0068.
 type apiKeys struct {
 	records table[keyRecord]
-	// times of last use; separate from records, so that recording a use never conflicts with an
-	// edit
+	// uses holds the time of each key's last use. It is separate from records, so that recording a
+	// use never conflicts with an edit.
 	uses     table[time.Time]
 	signOuts table[signOuts]
 
@@ -47,8 +47,8 @@ type APIKey struct {
 type keyRecord struct {
 	APIKey
 	Public ed25519.PublicKey
-	// encrypted; holds the secret that signs the key's tokens, followed by the server's proof
-	// (login.Key.Proof)
+	// Sealed is encrypted. It holds the secret that signs the key's tokens (tokenSecretBytes),
+	// followed by the server's proof (login.Key.Proof).
 	Sealed []byte
 }
 

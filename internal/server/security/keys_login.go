@@ -58,8 +58,9 @@ func (s *Service) Login(ctx context.Context, source, origin string, message []by
 	return response, caller, nil
 }
 
-// checkOrigin rejects a login that the client sent to another server, which relayed it here. The
-// client would reveal the token to that server with its next request.
+// checkOrigin rejects a login that the client sent to another server, which relayed it here. If
+// such a login succeeded, the client would reveal its token to the other server with its next
+// request. It also rejects a login over plain HTTP, unless the settings allow that.
 func (s *Service) checkOrigin(origin string) error {
 	u, err := url.Parse(origin)
 	switch {
@@ -95,9 +96,12 @@ func (s *Service) completeLogin(
 	return s.acceptKey(r, via)
 }
 
-// authenticateKey returns the record of the key id if verify accepts it. Only failed attempts are
-// throttled: a 256-bit key cannot be guessed, and a flood of wrong keys must not lock out valid
-// keys from the same address.
+// authenticateKey returns the record of the key id if verify accepts it. If the first attempt
+// fails, it waits for the throttling delay, catches up with the cluster in case the key was just
+// created, and tries once more.
+//
+// Only failed attempts are throttled: a 256-bit key cannot be guessed, and a flood of wrong keys
+// must not lock out valid keys from the same address.
 func (s *Service) authenticateKey(ctx context.Context, source string, id login.ID, verify func(*keyRecord) bool) (*keyRecord, error) {
 	name := id.String()
 	lookupAndVerify := func() *keyRecord {
@@ -124,8 +128,9 @@ func (s *Service) authenticateKey(ctx context.Context, source string, id login.I
 	return nil, errKeyRefused
 }
 
-// catchUp waits until this node has applied all committed changes. It is used for an unknown key,
-// which another node may have just created.
+// catchUp waits until this node has applied all committed changes, for at most catchUpTimeout. It
+// is used for an unknown key, which another node may have just created. If ctx itself ends, catchUp
+// returns nil, so that the caller rejects the key instead of blaming the cluster.
 func (s *Service) catchUp(ctx context.Context) error {
 	timeoutCtx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()

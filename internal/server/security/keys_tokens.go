@@ -42,7 +42,7 @@ func (s *Service) RecheckKey(id string) (access.Caller, error) {
 }
 
 // authenticateToken verifies a token, and returns it with the record of its key. It does not check
-// whether the token has expired. For an invalid token, it returns refusal.
+// whether the token has expired. For an invalid token, it returns the error refusal.
 func (s *Service) authenticateToken(
 	ctx context.Context, source, text string, use login.Use, refusal error,
 ) (login.Token, *keyRecord, error) {
@@ -58,6 +58,9 @@ func (s *Service) authenticateToken(
 	return token, r, err
 }
 
+// verifyToken reports whether token was issued for use with the secret of the key r. For dummyKey
+// it does a verification whose result it discards, so that the timing does not reveal an unknown
+// key.
 func (s *Service) verifyToken(r *keyRecord, token login.Token, use login.Use) bool {
 	if r == dummyKey() {
 		token.Verify(use, r.Public)

@@ -44,11 +44,15 @@ func readPair(disk vfs.FS, name, password string) (*cert.Pair, error) {
 // admission is the record that a node publishes about its certificate. The record is kept after the
 // node is removed from the cluster, and then serves to revoke the certificate.
 type admission struct {
-	RaftID    uint64
+	RaftID uint64
+	// Authority is the key hash of the CA that issued the certificate.
 	Authority string
 	NotAfter  time.Time
 }
 
+// admissionName returns the name of a node's admission record. cert.Node.Admission is a random
+// string that is chosen for each join and kept by renewals, so a node that joins again after its
+// removal gets a new record, and its old certificates stay revoked.
 func admissionName(n cert.Node) string { return n.Instance + "/" + n.Admission }
 
 // maintainNodeCert renews the node's certificate when it is due, and performs this node's part of a
@@ -71,7 +75,8 @@ func (s *Service) maintainNodeCert(ctx context.Context) {
 			s.opts.Logger.Info("failed to record node certificate or finish CA rotation; retrying", "err", err)
 		}
 		wait := ticker.C
-		// poll, because leadership can change without a change of the cluster state
+		// Check more often after an error or during a rotation. The leader finishes a rotation, and
+		// this node can become the leader without a change of the cluster state.
 		if err != nil || s.isRotating() {
 			wait = time.After(recheckInterval)
 		}

@@ -27,8 +27,8 @@ type replacementState struct {
 	records table[upload]
 	marker  *uploadMarker // nil until loaded; guarded by servingState.mu
 
-	// renewAt and announceAt are the earliest times of the next runs of Renew.Exec and Change.Exec.
-	// Each is only used by the goroutine that runs the program.
+	// renewExecAt and changeExecAt are the earliest times of the next runs of Renew.Exec and
+	// Change.Exec. Each is only used by the goroutine that runs the program.
 	renewAt, announceAt time.Time
 }
 
@@ -78,7 +78,9 @@ func (s *Service) storeUpload(ctx context.Context, requestID string, pair *cert.
 }
 
 // chooseServerCert returns the uploaded or the configured certificate, whichever this node received
-// last, or nil if there is neither. The caller must hold s.serving.mu.
+// last, or nil if there is neither. To determine the order, it records in the upload marker which
+// certificate was configured when it first saw the upload; any other configured certificate must
+// have arrived later. The caller must hold s.serving.mu.
 func (s *Service) chooseServerCert(st *state.State, configured *cert.Pair) (*cert.Pair, error) {
 	record, ok := s.serving.replacement.records.rows(st)[uploadedName]
 	// The configured certificate also wins if it was issued after the upload, as on a node that
@@ -132,12 +134,15 @@ func (s *Service) updateMarker(change func(*uploadMarker)) (marker uploadMarker,
 	return marker, nil
 }
 
-// renewIfDue runs Renew.Exec if this node is the leader. The result only replaces the current
-// certificate if it expires later, so that an outdated vault cannot undo a replacement.
+// renewIfDue runs Renew.Exec once per programInterval if this node is the leader, and uploads the
+// certificate that the program prints. That certificate only replaces the current one if it expires
+// later, so that a program that prints an outdated certificate cannot undo a replacement.
 func (s *Service) renewIfDue(ctx context.Context) error {
 	replacement, renewer, now := &s.serving.replacement, s.opts.Config.Certificates.Renew, s.opts.Now()
 	if _, keyErr := s.newAEAD(); keyErr != nil || now.Before(replacement.renewAt) || s.opts.Cluster.Leadership().Leader != s.opts.Cluster.Tag() {
-		return nil // a joining node has no cluster key, and nothing to renew
+		// Only the leader renews. A joining node leads a cluster of its own, but has no cluster
+		// key, and nothing to renew.
+		return nil
 	}
 	replacement.renewAt = now.Add(programInterval)
 	data, err := runProgram(ctx, renewer, "RenewCertificate", certificateBytesMax)

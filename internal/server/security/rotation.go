@@ -124,7 +124,8 @@ func (s *Service) Rotate(ctx context.Context) error {
 }
 
 // RotateNow is like Rotate, for use after a compromise. It revokes all join tokens, and retires the
-// old CA without waiting for offline nodes, which then have to join again.
+// old CA without waiting for offline nodes, which then have to join again. If the voters that have
+// renewed are not a majority, it leaves the old CA trusted and returns an error.
 func (s *Service) RotateNow(ctx context.Context) error {
 	if err := s.barrier(ctx); err != nil {
 		return err
@@ -146,7 +147,9 @@ func (s *Service) RotateNow(ctx context.Context) error {
 // the changes in extra.
 func (s *Service) replaceSigner(ctx context.Context, extra ...state.SecurityChange) error {
 	name, old, _ := s.signingRecord(s.state())
-	ca, err := s.signer() // if the signing CA has changed since, the etag condition rejects the change
+	// If the signing CA has changed since old was read, the etag condition below rejects the
+	// change.
+	ca, err := s.signer()
 	if err != nil {
 		return err
 	}

@@ -52,8 +52,8 @@ func (s *Service) seal(label string, plain []byte) ([]byte, error) {
 	return aead.Seal(nil, nil, plain, []byte(label)), nil
 }
 
-// SealBackup encrypts the credentials and key of a backup task. They can only be decrypted with the
-// same owner.
+// SealBackup encrypts the credentials and key of a backup task. UnsealBackup can only decrypt them
+// if it is given the same owner string.
 func (s *Service) SealBackup(owner string, plain []byte) ([]byte, error) {
 	return s.seal("backup task of "+owner, plain)
 }

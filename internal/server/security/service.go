@@ -140,7 +140,9 @@ func (s *Service) state() *state.State { return s.opts.Cluster.State() }
 // Unlike propose, it fails if the cluster has no signing CA.
 func (s *Service) applyChanges(ctx context.Context, requestID string, changes ...state.SecurityChange) error {
 	if !s.canSign() {
-		return errNoAuthority() // the state of a node that is waiting to join will be discarded
+		// Do not change the state of a node that is waiting to join, because that state will be
+		// discarded.
+		return errNoAuthority()
 	}
 	return s.propose(ctx, requestID, changes...)
 }

@@ -27,8 +27,8 @@ const (
 	// programInterval is how often Load.Exec and Renew.Exec run, and how often an expiring
 	// certificate is logged.
 	programInterval = time.Hour
-	// warnBeforeMax is the earliest time before a certificate's expiration at which warnings start.
-	// It matters for long-lived certificates.
+	// warnBeforeMax limits how long before a certificate's expiration the warnings start. Without
+	// it, checkExpiry would warn about a long-lived certificate for months.
 	warnBeforeMax = 30 * 24 * time.Hour
 	// certificateBytesMax limits the size of a certificate with its chain and key, so that it fits
 	// in a record of the cluster state after encryption and base64 encoding.
@@ -65,7 +65,7 @@ type servingState struct {
 	verifyCache verifyCache
 	byKey       atomic.Pointer[keyIndex]
 
-	mu      sync.Mutex // held while current is recomputed; guards inputs and replacement.marker
+	mu      sync.Mutex // mu is held while current is recomputed. It also guards inputs and replacement.marker.
 	inputs  servingInputs
 	current atomic.Pointer[servingCerts]
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
-// trustStore holds the CAs that are trusted for node certificates. It is valid for one version of
-// the table of CAs and one certificate of this node.
+// trustStore holds the CAs that are trusted for node certificates. It is rebuilt when the table of
+// CAs (source) or this node's certificate (nodeCert) changes.
 type trustStore struct {
 	source      *state.SecurityTable
 	nodeCert    *cert.Pair

@@ -57,8 +57,8 @@ func (s *Service) loadWellKnown() error {
 }
 
 // clearanceBySettings returns the clearance that this node's settings grant to chain, or "" if
-// there is none. The settings take precedence over the registry, where an operator could lower the
-// clearance.
+// there is none. The settings take precedence over the registry, so that an operator cannot lower
+// an administrator's clearance by registering the same certificate.
 func (s *Service) clearanceBySettings(chain []*x509.Certificate) access.Clearance {
 	leaf, thumbprints := chain[0], s.opts.Config.Certificates.AdminThumbprints
 	switch serverCert := s.currentCerts().admin; {

@@ -102,7 +102,8 @@ type editAttempt struct {
 }
 
 // retryEdit calls attempt with the current state, and retries if a concurrent request has changed
-// or created the subscription. It makes at most editAttemptsMax attempts.
+// or created the subscription. A name that is taken only counts as such a race if the attempt's own
+// state did not have it yet. retryEdit makes at most editAttemptsMax attempts.
 func (s *Service) retryEdit(
 	ctx context.Context, requestID, dbName string, attempt func(*editAttempt) (Result, error),
 ) (result Result, err error) {

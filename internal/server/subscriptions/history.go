@@ -38,8 +38,9 @@ func (rep *Replica) Sample(now time.Time, lastEtag int64) {
 	rep.history.add(now, view.sampleDeliveries(lastEtag, now.Add(historyLagTimeMax)))
 }
 
-// sampleDeliveries returns a sample of each subscription that this node owns, by ID. After
-// deadline, it no longer computes lag.
+// sampleDeliveries returns a sample of each subscription that this node owns, by ID. etag is the
+// database's last etag. After deadline, the samples get no lag, unless that of the previous sample
+// is still valid.
 func (v *subscriptionView) sampleDeliveries(etag int64, deadline time.Time) map[uint64]Delivery {
 	byID := map[uint64]Delivery{}
 	for _, def := range v.record.Subscriptions {

@@ -27,7 +27,7 @@ type Replica struct {
 	hub     *subscription.Hub
 	history history
 
-	sources map[string]feed.Source // by query; only FeedTasks uses it
+	sources map[string]feed.Source // a cache of feedSource by query text; only FeedTasks uses it
 }
 
 // NewReplica returns the service's state for a replica that was just opened. The caller closes it

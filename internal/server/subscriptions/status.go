@@ -27,13 +27,13 @@ type workersRequest struct {
 	Names                []string
 	Drop                 bool   `json:",omitempty"`
 	WorkerID             string `json:",omitempty"` // the worker to drop; empty means all
-	History              bool   `json:",omitempty"` // requests only the history
+	History              bool   `json:",omitempty"` // if set, the response has the history instead of the status
 }
 
 // workersResponse is the owner's response for one subscription.
 type workersResponse struct {
 	subscription.Status
-	// computed from the owner's position, which may be ahead of the saved one
+	// Lag is computed from the owner's current position, which may be ahead of the saved position.
 	Lag     *job.Lag                   `json:",omitempty"`
 	History []samples.Sample[Delivery] `json:",omitempty"`
 }
@@ -152,7 +152,7 @@ func (v *subscriptionView) handleRequest(req workersRequest) []workersResponse {
 	responses, withLag := make([]workersResponse, len(req.Names)), v.replica.LagCounter(v.service.now)
 	for i, name := range req.Names {
 		switch def, ok := v.record.Subscription(name); {
-		case !ok: // the requesting node has a newer or an older state
+		case !ok: // The subscription is unknown here, because the requesting node has a newer or an older state.
 		case req.History:
 			responses[i].History = v.replica.history.deliverySamples(def)
 		case req.Drop:

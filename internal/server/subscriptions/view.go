@@ -49,7 +49,8 @@ type subscriptionView struct {
 // leader, if there is one, because another node may have just confirmed a worker's batch or created
 // a subscription.
 func (s *Service) viewSubscriptions(ctx context.Context, database string) (subscriptionView, error) {
-	s.taskConfig.SyncedState(ctx) // The view reads the state again once the database is open.
+	// The result is not needed, because the state is read again once the database is open.
+	s.taskConfig.SyncedState(ctx)
 	rep, err := s.replicas.Await(ctx, database)
 	if err != nil {
 		return subscriptionView{}, err

@@ -15,7 +15,8 @@ const (
 	// It is needed because the cluster's state does not contain the certificates of nodes.
 	WorkerPortService = "worker-port"
 	// workerPortTimeout is how long a worker waits for a response from WorkerPortService. After
-	// that, the worker is directed to the node that it has contacted.
+	// that, the worker is directed to the node that it has contacted. It also limits how long Owner
+	// waits to catch up with the leader.
 	workerPortTimeout = 2 * time.Second
 )
 
@@ -91,7 +92,7 @@ func (s *Service) fetchWorkerPort(ctx context.Context, tag string) (p WorkerPort
 }
 
 // ServeWorkerPort handles a connection to WorkerPortService. Nodes connect to the same address as
-// workers.
+// workers, so the local address of conn selects the certificate that a worker would get.
 func (s *Service) ServeWorkerPort(conn *transport.Conn) {
 	noderpc.Serve(conn, func(struct{}) (WorkerPort, bool) { return s.OwnWorkerPort(conn.LocalAddr()), true })
 }
@@ -112,8 +113,8 @@ func (s *Service) Owner(ctx context.Context, database, name string) (string, err
 			return "", err
 		}
 		timeoutCtx, cancel := context.WithTimeout(ctx, workerPortTimeout)
-		// the subscription may have just been created on another node; without a leader, use the
-		// local state
+		// The database or the subscription may have just been created on another node, so catch up
+		// and look once more. If there is no leader, the second attempt uses the local state.
 		_ = s.cluster.Barrier(timeoutCtx)
 		cancel()
 	}

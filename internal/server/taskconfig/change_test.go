@@ -33,7 +33,7 @@ func TestServerWide_SelectsByIDBeforeName(t *testing.T) {
 		t.Error("Find selected a task for the zero Ref")
 	}
 	if got, want := taskconfig.UnusedName("daily", tasks.HasName), "daily #2"; got != want {
-		t.Errorf("got free name %q, want %q", got, want)
+		t.Errorf("UnusedName = %q, want %q", got, want)
 	}
 }
 

@@ -24,8 +24,9 @@ func (s *Service) CheckPrivileges(privileges []connection.Privilege, targets obj
 	return nil
 }
 
-// isInDataDir reports whether folder is in the data directory, and that directory is below
-// Backup.LocalRootPath. Only in that case could the root path give access to the data directory.
+// isInDataDir reports whether folder is in the data directory, and the data directory is itself
+// below Backup.LocalRootPath. If the data directory is elsewhere, the check that folders stay below
+// the root path already protects it.
 func (s *Service) isInDataDir(folder string) bool {
 	if !filepath.IsAbs(folder) {
 		folder = filepath.Join(s.config.Backup.LocalRoot, folder)

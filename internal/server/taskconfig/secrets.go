@@ -11,7 +11,8 @@ import (
 )
 
 // The secrets of backup tasks, ongoing tasks and connection strings are all sealed in the same way,
-// under the labels of backup tasks. The first byte of the stored form identifies the key. See ADR 0088.
+// which is why the encryption labels say "backup task" for all of them. The first byte of the
+// stored form is one of these constants, and identifies the key. See ADR 0088.
 const (
 	sealedWithClusterKey  = 'c' // in a secured cluster
 	sealedWithDatabaseKey = 'd' // in an unsecured cluster, for a task of an encrypted database

@@ -13,8 +13,8 @@ import (
 )
 
 // authorize rejects a connection that lacks write permission for database, which is required
-// because acknowledgments change a subscription for all its workers. Until done is called, revoke
-// is called if the connection loses that permission.
+// because acknowledgments change a subscription for all its workers. If the connection loses that
+// permission later, authorize calls revoke, unless the caller has called done by then.
 //
 // An unsecured node requires no credentials. A secured node always requires a client certificate,
 // even if it also has an http address without authentication.

@@ -39,7 +39,8 @@ func TestSession_DistinguishesDeadHostFromBusyOne(t *testing.T) {
 		t.Skip("waits for the kernel")
 	}
 	busyNode, busyClient := connectBySocket(t)
-	// larger than the socket buffers of both sides
+	// The batch is larger than the socket buffers of both sides, so the server's write blocks while
+	// this client is busy and reads nothing.
 	busyNode.batches <- &subscription.Batch{Items: []subscription.Item{{Data: []byte(`"` + strings.Repeat("x", 32<<20) + `"`)}}}
 
 	deadNode, deadClient := connectBySocket(t)

@@ -33,7 +33,9 @@ type encoder struct {
 func (e *encoder) send(message any) error { return e.sendIfIdle(nil, message) }
 
 // sendIfIdle is like send, but writes nothing if unacknowledged is true, which means that a batch
-// has just been sent. If unacknowledged is nil, it always sends.
+// has just been sent. It checks the flag under the same lock under which sendBatch sets it, so the
+// message cannot follow a batch and be mistaken for a reply to it. If unacknowledged is nil, it
+// always sends.
 func (e *encoder) sendIfIdle(unacknowledged *atomic.Bool, message any) error {
 	text, err := json.Marshal(message)
 	if err != nil {

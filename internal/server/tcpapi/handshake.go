@@ -7,7 +7,8 @@ import (
 	"slices"
 )
 
-// The protocol versions, named after the feature that each one added.
+// The protocol versions, named after the feature that each one added. versionNone in a reply means
+// that the server offers no version to fall back to.
 const (
 	versionBase        = 40
 	versionIncludes    = 41_400

@@ -12,7 +12,7 @@ const (
 	// oldest is closed, so that idle connections cannot lock workers out.
 	handshakesMax = 1000
 	// heartbeatInterval is the time between heartbeats. They keep proxies from closing the
-	// connection, and provide the packets by which a dead host is detected.
+	// connection, and a host that does not acknowledge their packets is detected as dead.
 	heartbeatInterval = time.Second
 	// writeBytes is the size of the largest single write of a batch. Splitting a batch gives each
 	// write the full Http.StalledClientTimeoutInSec, and avoids a second copy of a large batch in

@@ -76,7 +76,8 @@ type Server struct {
 	stopped     bool
 }
 
-// New returns a server without connections. The caller must call Close before it closes s.
+// New returns a Server without connections, which serves the subscriptions of host. Close the
+// returned Server before closing host.
 func New(s *server.Server, log *slog.Logger) *Server {
 	return newServer(serverNode{s}, s.Config().StalledClientTimeout, log)
 }
@@ -132,7 +133,7 @@ func (s *Server) removeSession(sess *session) {
 }
 
 // Shutdown asks all workers to reconnect, and waits until they have disconnected, which takes at
-// most two seconds. New connections are closed immediately.
+// most closeTimeout. New connections are closed immediately.
 func (s *Server) Shutdown() { s.stop(func(sess *session) { sess.end(errStopping) }) }
 
 // Close is like Shutdown, but closes the connections without notifying the workers.

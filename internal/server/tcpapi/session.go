@@ -197,6 +197,8 @@ func (s *session) deliver(ctx, connCtx context.Context, w worker, version int) e
 	return ctx.Err()
 }
 
+// awaitAck waits for the worker to acknowledge the outstanding batch. If the server is stopping,
+// the worker gets stopGrace to finish the batch.
 func (s *session) awaitAck(ctx context.Context, w worker) error {
 	select {
 	case <-s.acks:
@@ -221,9 +223,9 @@ func (s *session) awaitAck(ctx context.Context, w worker) error {
 	return ctx.Err()
 }
 
-// awaitHandler delays the end of the connection while the worker is handling a batch. The Node.js
-// client cannot react any earlier, and an earlier end causes an unhandled promise rejection that
-// terminates its process.
+// awaitHandler delays the end of the connection while the application's handler is still processing
+// a batch. The Node.js client cannot react until its handler returns, and an earlier end causes an
+// unhandled promise rejection that terminates its process.
 func (s *session) awaitHandler(ctx context.Context) {
 	if !s.unacknowledged.Load() || s.out.hasFailed() {
 		return
@@ -258,7 +260,9 @@ func (s *session) readLoop() {
 			err = &protocolError{fmt.Sprintf("Type is %.40q: expected Acknowledge", m.Type)}
 		case s.unacknowledged.CompareAndSwap(true, false):
 			s.acks <- struct{}{}
-		default: // no batch is outstanding; the client acknowledges what it regards as an empty batch
+		default:
+			// No batch is outstanding. The client has acknowledged what it regards as an empty
+			// batch, and expects a confirmation.
 			err = s.out.sendIfIdle(&s.unacknowledged, message{Type: "Confirm"})
 		}
 	}
@@ -288,8 +292,9 @@ func (s *session) heartbeatLoop(ctx context.Context) {
 func (s *session) sendFinalMessage(cause error) {
 	m, ok := finalMessage(cause, s.server.node.NodeTag())
 	if canReconnect, _ := m.Data["CanReconnect"].(bool); canReconnect && s.server.node.isRevisionsSubscription(s.database, s.subscriptionName) {
-		// a Node.js worker for revisions treats every Data as a pair of revisions, so it would miss
-		// CanReconnect and stop permanently
+		// A Node.js worker for revisions parses the Data of every message as a pair of revisions,
+		// so it would miss CanReconnect and stop permanently. This status makes it reconnect
+		// without reading Data.
 		m.Status = "ConcurrencyReconnect"
 	}
 	if ok && s.out.send(m) != nil || s.out.hasFailed() {

@@ -21,7 +21,8 @@ import (
 
 const testWriteTimeout = time.Minute
 
-// fakeNode is a node with a single worker, whose batches and end are controlled by the test.
+// fakeNode implements both node and its single worker. The test controls the worker's batches and
+// its end.
 type fakeNode struct {
 	t      *testing.T
 	server *Server

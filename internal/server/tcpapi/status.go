@@ -32,8 +32,8 @@ type connectError struct {
 
 func (e *connectError) Unwrap() error { return e.error }
 
-// finalMessage returns the message that explains to the client why its connection ends. It returns
-// false if no message should be sent.
+// finalMessage returns the message that explains to the client why its connection ends. tag is the
+// tag of this node. ok is false if no message should be sent.
 func finalMessage(err error, tag string) (m message, ok bool) {
 	status := func(name string, data map[string]any) (message, bool) {
 		return message{Type: "ConnectionStatus", Status: name, Message: err.Error(), Exception: err.Error(), Data: data}, true
@@ -54,7 +54,8 @@ func finalMessage(err error, tag string) (m message, ok bool) {
 		// Do not use the status Closed, after which some clients never reconnect.
 		return status("Redirect", redirectData(tag, "", err))
 	case errors.Is(err, errRevoked):
-		// the next attempt is then rejected with the error type and reason that clients recognize
+		// Let the client reconnect: its next handshake is then rejected with the error type and
+		// reason that clients recognize.
 		return status("Closed", map[string]any{"CanReconnect": true})
 	case isErrorType[*subscription.InUseError](err):
 		return status("InUse", nil)
@@ -74,7 +75,8 @@ func finalMessage(err error, tag string) (m message, ok bool) {
 
 // redirectData returns the Data of a Redirect status. Its properties appear in both Pascal case and
 // camel case, because the Node.js client reads them in camel case. That client only prints the
-// reasons, so it gets them as a string. targetTag is empty if the target node is unknown.
+// reasons, so it gets them as a string. targetTag is empty if the target node is unknown. A tick is
+// 100 nanoseconds.
 func redirectData(currentTag, targetTag string, cause error) map[string]any {
 	var target any
 	if targetTag != "" {

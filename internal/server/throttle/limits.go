@@ -11,7 +11,8 @@ const (
 	failureTTL   = time.Minute
 
 	// successTTL is how long a successful login exempts a source from the failures that other
-	// sources have with the same name. It spans several token renewals.
+	// sources have with the same name. It is longer than the lifetime of a bearer token, so a
+	// client that keeps logging in stays exempt.
 	successTTL = time.Hour
 
 	// entriesMax limits the size of each table. A full table evicts the oldest of evictionSample

@@ -91,7 +91,8 @@ func newConfig(o Options) *tls.Config {
 	c := &tls.Config{
 		MinVersion: tls.VersionTLS12, ClientAuth: tls.RequestClientCert, GetCertificate: o.Certificate,
 		NextProtos: append(slices.Clone(o.Protocols), HTTP), CipherSuites: o.CipherSuites,
-		// small initial records help web pages render, but only cost a database more system calls
+		// Dynamic sizing starts with small TLS records, which help web pages render sooner. For a
+		// database they only add system calls.
 		DynamicRecordSizingDisabled: true,
 	}
 	if c.CipherSuites == nil {
@@ -212,9 +213,9 @@ func (p *Port) handshake(ctx context.Context, conn net.Conn) (protocolConn net.C
 	if !p.opts.Workers {
 		return tlsConn, HTTP, nil
 	}
-	// A client that sends nothing in time has opened the connection for later use, so treat it as
-	// HTTP. The HTTP server has its own timeout for that, and encounters any other error again when
-	// it reads.
+	// A client that sends nothing before the handshake deadline has opened the connection for later
+	// use, so treat it as HTTP; the HTTP server has its own timeout for idle connections. If peek
+	// failed for another reason, the HTTP server gets the same error when it reads.
 	if peeked, err = peek(tlsConn); err != nil {
 		return tlsConn, HTTP, nil
 	}

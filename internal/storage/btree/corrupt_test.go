@@ -78,8 +78,8 @@ func exerciseFixedTree(t testing.TB, pages *memPages, state btree.FixedState, ke
 	_ = btree.DropFixed(pages, tree.State())
 }
 
-// splitIntoPages splits data into pages numbered from 3. It sets each page's number, and maps its
-// kind byte to one of kinds.
+// splitIntoPages splits data into at most eight pages, numbered from 3. It sets each page's number,
+// and maps its kind byte to one of kinds.
 func splitIntoPages(data []byte, kinds ...page.Kind) *memPages {
 	pages := newMemPages()
 	for len(data) > 0 && pages.next < 11 {
@@ -223,7 +223,7 @@ func TestCheck_FindsDamage(t *testing.T) {
 			t.Errorf("got errors %q, want one that contains %q", got, want)
 		}
 	}
-	firstLeaf := func(pages *memPages) []byte { // returns the first leaf
+	firstLeaf := func(pages *memPages) []byte { // Page 3 is the first page that memPages allocates.
 		return pages.runs[3]
 	}
 	swapSlots := func(p []byte, i, j int) {
@@ -302,10 +302,12 @@ func TestCheckFixed_FindsDamage(t *testing.T) {
 	}
 	keyBytes := func(p []byte, i int) []byte { return p[64+8*i : 72+8*i] }
 	wantReported("out of order", func(p *memPages, _ *btree.FixedState) { copy(keyBytes(p.runs[3], 7), keyBytes(p.runs[3], 6)) })
-	wantReported("out of order", func(p *memPages, s *btree.FixedState) { // the first leaf's range starts after its first key
+	// the first leaf's range starts after its first key
+	wantReported("out of order", func(p *memPages, s *btree.FixedState) {
 		copy(keyBytes(p.runs[s.Root], 0), keyBytes(p.runs[3], 1))
 	})
-	wantReported("above the range", func(p *memPages, s *btree.FixedState) { // the first leaf's range ends before its last key
+	// the first leaf's range ends before its last key
+	wantReported("above the range", func(p *memPages, s *btree.FixedState) {
 		copy(keyBytes(p.runs[s.Root], 1), keyBytes(p.runs[3], 507))
 	})
 	wantReported("out of bounds", func(p *memPages, _ *btree.FixedState) { page.SetUpper(p.runs[3], 8000) })

@@ -139,7 +139,7 @@ func (c *Cursor) NextBatch(batch []Pair, dir int) int {
 	for i := c.slot; n < len(batch) && i >= 0 && i < c.slotCount; i += dir {
 		off := c.leaf.off(i)
 		if off == prevOff {
-			continue // a gap slot, which repeats the previous entry's offset
+			continue // a gap slot (see node.isGap), which repeats the previous entry's offset
 		}
 		if !c.leaf.readPair(off, &batch[n]) {
 			c.fail(newCorruptError(c.leafNo, entryReason))
@@ -172,8 +172,9 @@ func (c *Cursor) Prev() bool {
 // branchLevels returns the number of branch pages on the path to a leaf, or zero for an empty tree.
 func (c *Cursor) branchLevels() int { return max(0, min(int(c.view.state.Depth), depthMax)-1) }
 
-// Skip is equivalent to n calls of Next if dir is 1, or of Prev if dir is -1, but only counts the
-// entries of the leaves in between. The cursor must be Valid, and n must not be negative.
+// Skip is equivalent to n calls of Next if dir is 1, or of Prev if dir is -1. It is faster, because
+// it counts the entries of the leaves in between without decoding them. The cursor must be Valid,
+// and n must not be negative.
 func (c *Cursor) Skip(n, dir int) bool {
 	for inLeaf := c.remaining(dir); n > inLeaf; inLeaf = c.remaining(dir) {
 		if !c.nextLeafNoPrefetch(dir) {

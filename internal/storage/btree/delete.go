@@ -40,7 +40,7 @@ func (t *Tree) removeEntry(n node, level, i int) error {
 	if err != nil {
 		return err
 	}
-	if n.isBranch() && i == 0 { // the second child becomes the first, whose key must stay empty
+	if n.isBranch() && i == 0 {
 		return t.removeFirstChild(n, level)
 	}
 	if !n.remove(i) {
@@ -49,7 +49,8 @@ func (t *Tree) removeEntry(n node, level, i int) error {
 	return t.afterRemove(n, level)
 }
 
-// removeFirstChild removes the first child of n.
+// removeFirstChild removes the first child of n. The first key of a branch must stay empty, so it
+// points entry 0 at the second child and removes entry 1.
 func (t *Tree) removeFirstChild(n node, level int) error {
 	second, ok := n.child(1)
 	if !ok || !n.remove(1) || !n.setChild(0, second) {

@@ -72,7 +72,7 @@ func (n node) fillSlots(i, end, off int) {
 }
 
 // releaseEntry marks the bytes of entry i as dead, or adds them to the contiguous free space if
-// they are adjacent to it. It does not change the slot.
+// they are adjacent to it. It does not change the slot. It returns false if the page is malformed.
 func (n node) releaseEntry(i int) bool {
 	e, ok := n.entry(i)
 	if !ok {

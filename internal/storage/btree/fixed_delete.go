@@ -26,7 +26,9 @@ func (t *FixedTree) removeEntry(n fixedNode, level, i int) error {
 	if err != nil {
 		return err
 	}
-	if n.isBranch() && i == 0 { // the second child becomes the first, whose key is never compared
+	// Point entry 0 at the second child and remove entry 1, so that the page keeps its first key;
+	// see merge.
+	if n.isBranch() && i == 0 {
 		n.setChild(0, n.child(1))
 		i = 1
 	}
@@ -120,8 +122,9 @@ func (t *FixedTree) loadSiblings(parent fixedNode, i int, kind page.Kind) (left,
 }
 
 // merge appends all entries of parent's child i to child i-1, and frees child i. Both are at the
-// given level. A branch's first key has been equal to its separator in the parent since the split,
-// so it is a valid separator in the merged page too.
+// given level. If they are branches, the first key of child i becomes an ordinary separator. That
+// is valid because the split that created the page made this key equal to the page's separator in
+// the parent, and removeEntry preserves it.
 func (t *FixedTree) merge(parent fixedNode, level, i int) error {
 	leftNo, rightNo := parent.child(i-1), parent.child(i)
 	left, right, err := t.loadSiblings(parent, i, fixedKindAtHeight(int(t.state.Depth)-1-level))

@@ -142,8 +142,7 @@ func (n fixedNode) moveTail(from int, dst fixedNode) {
 	dst.setCount(dstCount + moved)
 }
 
-// moveHead moves the first entries of n, as many as moved, to the end of dst, which must have space
-// for them.
+// moveHead moves entries 0 to moved-1 of n to the end of dst, which must have space for them.
 func (n fixedNode) moveHead(moved int, dst fixedNode) {
 	count := n.count()
 	n.copyHead(moved, dst)
@@ -152,8 +151,8 @@ func (n fixedNode) moveHead(moved int, dst fixedNode) {
 	n.setCount(count - moved)
 }
 
-// copyHead appends the first entries of n, as many as copied, to dst, which must have space for
-// them. It does not modify n.
+// copyHead appends the first count entries of n to dst, which must have space for them. It does not
+// modify n.
 func (n fixedNode) copyHead(copied int, dst fixedNode) {
 	dstCount := dst.count()
 	copy(dst.page[fixedKeyOff(dstCount):], n.page[fixedKeyOff(0):fixedKeyOff(copied)])

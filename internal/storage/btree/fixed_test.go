@@ -254,7 +254,8 @@ func TestFixedPut_RejectsWrongValueSize(t *testing.T) {
 	wantRejected(9, fault.TooLarge)
 }
 
-// TestFixedTree_PropagatesPageErrors fails the page operations of a workload one at a time.
+// TestFixedTree_PropagatesPageErrors fails the page operations of a workload one at a time. A first
+// run, with a countdown that never expires, counts the operations.
 func TestFixedTree_PropagatesPageErrors(t *testing.T) {
 	workload := func(pages *memPages) error {
 		tree := btree.NewFixed(pages, btree.FixedState{ValueBytes: 64})

@@ -117,9 +117,9 @@ func (n node) removeGaps(i int) int {
 	return newIndex
 }
 
-// addGaps defragments the leaf n and spreads gaps evenly between its slots, one for each further
-// entry of average size that fits. scratch must be one page long. It returns false if the page is
-// malformed.
+// addGaps defragments the leaf n and spreads gaps evenly between its slots. It adds as many gaps as
+// there is space for further entries of average size. scratch must be one page long. It returns
+// false if the page is malformed.
 func (n node) addGaps(scratch []byte) bool {
 	n.removeGaps(0)
 	if !n.defragment(scratch) {

@@ -127,7 +127,8 @@ func changedBytes(before, after []byte) (n int) {
 	return n
 }
 
-// A Put or Delete may reuse the result of the immediately preceding Get, but of no earlier one.
+// A Put or Delete may reuse the result of the immediately preceding Get, but of no earlier one. The
+// tree starts with 2000 even keys, so key/3000 exists and key/3001 does not.
 func TestPut_ReusesOnlyTheLastLookup(t *testing.T) {
 	operations := map[string]func(tree *btree.Tree, pages *memPages, key string){
 		"get":    func(tree *btree.Tree, _ *memPages, key string) { _, _, _ = tree.Get([]byte(key)) },

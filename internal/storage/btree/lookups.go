@@ -44,8 +44,8 @@ func (v View) GetMany(l *Lookups, n int) {
 }
 
 // beginSearches starts the search for each key in the page that the key has reached, and returns
-// the largest number of entries that any search has to consider. An abandoned search has a nil
-// page.
+// the largest number of entries that any search has to consider. If a page is unreadable or
+// malformed, the search for that key is abandoned, which sets its data to nil.
 func (l *Lookups) beginSearches(pages Reader, n int, kind page.Kind) (remainingMax int) {
 	for k := range n {
 		search := &l.searches[k]
@@ -69,7 +69,8 @@ func (l *Lookups) beginSearches(pages Reader, n int, kind page.Kind) (remainingM
 	return remainingMax
 }
 
-// prefetchEnds prefetches the first and last entry of each page.
+// prefetchEnds prefetches the first and last entry of each page, from which branchlessSearch.begin
+// computes the common prefix.
 func (l *Lookups) prefetchEnds(n int) {
 	var sink uint64
 	for k := range n {

@@ -13,8 +13,9 @@ import (
 // was not copied, using a page's old bytes after Copy or Free, freeing twice, and accessing freed
 // pages.
 type memPages struct {
-	runs      map[page.No][]byte
-	copied    map[page.No]bool // pages that are writable in this transaction
+	runs   map[page.No][]byte
+	copied map[page.No]bool // pages that are writable in this transaction
+	// checksums holds the hash of each page at the last commit.
 	checksums map[page.No]uint64
 	free      map[int][]page.No // freed runs by length, for reuse
 	next      page.No
@@ -109,8 +110,8 @@ func poison(b []byte) {
 	}
 }
 
-// commit ends a transaction. It checks that pages that were not copied are unchanged, and makes all
-// pages read-only.
+// commit ends a transaction. It checks that pages that were not copied are unchanged, and that
+// every page still has the transaction ID 77 that Alloc gave it. It then makes all pages read-only.
 func (m *memPages) commit(t testing.TB) {
 	t.Helper()
 	for no, run := range m.runs {

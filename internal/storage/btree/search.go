@@ -83,8 +83,8 @@ func (n node) narrow(lo, hi, skip int, want uint64) (int, int) {
 	return lo + below, hi - above
 }
 
-// probes selects the entries at base + k*step>>shift, for k = 1, 2, and so on. Their heads are read
-// skip bytes into the keys.
+// probes selects the entries at index base + (k*step)>>shift, for k = 1, 2, and so on. Their heads
+// are read skip bytes into the keys.
 type probes struct{ base, step, shift, skip int }
 
 // compareHeads loads the heads of the first len(heads) probes, and counts how many are below and
@@ -126,8 +126,8 @@ func (n node) bisect(lo, hi int, key []byte) (i int, found, ok bool) {
 }
 
 // commonPrefix returns the length of the prefix shared by the keys in [lo, hi), which must contain
-// at least two entries. If the prefix alone determines how all of them compare with key, order is
-// that nonzero result.
+// at least two entries. order is negative if that prefix shows that all of these keys are less than
+// key, positive if all are greater, and zero if key has the same prefix.
 func (n node) commonPrefix(lo, hi int, key []byte) (common, order int, ok bool) {
 	first, firstOK := n.keyAt(n.off(lo))
 	last, lastOK := n.keyAt(n.off(hi - 1))

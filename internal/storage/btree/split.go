@@ -123,10 +123,10 @@ func (s *splitter) halfwayPoint() (leftCount int, ok bool) {
 // same size: at least one, and not all. count must be at least 2. It returns false if an entry is
 // malformed.
 //
-// Both sides always fit into a page. The entries come from one page plus one entry, or from a page
-// and a third, so they total at most 12,190 bytes. No entry exceeds 4062 bytes (see
-// inlineBytesMax), so the larger side has at most half the total plus half an entry, which is 8126
-// bytes.
+// Both sides always fit into a page's 8128 bytes. The entries come from one page plus one entry (in
+// a split), or from a page and a third (in borrow), so they total at most 12,190 bytes. No entry
+// exceeds 4062 bytes (see inlineBytesMax), so the larger side has at most half the total plus half
+// an entry, which is 8126 bytes.
 func midpoint(count int, entry func(j int) (entry, bool)) (leftCount int, ok bool) {
 	total := 0
 	for j := range count {

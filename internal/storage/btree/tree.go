@@ -12,9 +12,10 @@ import (
 // After making changes, the caller must store State with the transaction. After an error, the
 // transaction must be rolled back.
 type Tree struct {
-	pages    Pages
-	state    State
-	path     [depthMax]pathStep // path of the last descend: the page and the index in it for each level, from the root
+	pages Pages
+	state State
+	// path of the last descend: the page and the index in it for each level, from the root
+	path     [depthMax]pathStep
 	lastGet  cachedLookup
 	sameLeaf bool // the last two keys were in the same leaf and path still leads there, so try that leaf first
 	// recentLeaves are the last leaves searched, which are probably in the CPU cache. There are two
@@ -162,7 +163,8 @@ func (t *Tree) descend(key []byte) (leaf node, i int, found bool, err error) {
 	return t.searchLeaf(no, key)
 }
 
-// searchLeaf finds the index of key in leaf no, and records it as the last step of t.path.
+// searchLeaf finds the index of key in leaf no, and records it as the last step of t.path. For one
+// of recentLeaves it uses a plain binary search, because node.search only pays off on cache misses.
 func (t *Tree) searchLeaf(no page.No, key []byte) (leaf node, i int, found bool, err error) {
 	leaf, err = load(t.pages, no, page.Leaf)
 	if err != nil {

@@ -505,7 +505,8 @@ func TestDrop_FreesAllPages(t *testing.T) {
 	}
 }
 
-// TestTree_PropagatesPageErrors fails the page operations of a workload one at a time.
+// TestTree_PropagatesPageErrors fails the page operations of a workload one at a time. A first run,
+// with a countdown that never expires, counts the operations.
 func TestTree_PropagatesPageErrors(t *testing.T) {
 	workload := func(pages *memPages) error {
 		tree := btree.New(pages, btree.State{})

@@ -58,8 +58,9 @@ func coversRegistry(c zdict.Copies, tx storage.Tx) bool {
 	return true
 }
 
-// writeCopies durably rewrites both files with all committed dictionaries, all candidates, and
-// added unless it is nil. The caller must hold trainMu, unless the service is still being opened.
+// writeCopies durably rewrites both files with all committed dictionaries, all candidates
+// (dictionaries that are trained but not committed yet), and added unless it is nil. The caller
+// must hold trainMu, unless the service is still being opened.
 //
 // A dictionary that an uncommitted transaction has registered is still a candidate, and one that it
 // has dropped is still committed. The files therefore contain every dictionary that values need,

@@ -18,8 +18,8 @@ import (
 type history struct {
 	disk   *memfs.FS
 	states []map[string][]byte // states[n] is the contents after n commits
-	began  []int               // for each commit, the disk operation at which it began
-	acked  []int               // for each commit, the disk operation before which it was confirmed
+	began  []int               // for each commit, the number of disk operations before it began
+	acked  []int               // for each commit, the number of disk operations by the time it was confirmed
 }
 
 // recordHistory writes two eras of orders under a few keys, with trainings, rollbacks and dropped
@@ -142,7 +142,9 @@ func checkCopiesBeforeRepair(t *testing.T, disk *memfs.FS, env *storage.Env) {
 	})
 }
 
-// findState returns the index of the first state whose values all match tx.
+// findState returns the index of the first state whose values all match tx. The empty state would
+// match any contents, so if there are other states it only counts when tx lacks orders/0, which the
+// first commit writes.
 func findState(t *testing.T, s *testStore, tx storage.Tx, states []map[string][]byte) int {
 	t.Helper()
 	for i, state := range states {

@@ -173,7 +173,7 @@ func TestDamage_EachCopyIsEnough(t *testing.T) {
 	}
 }
 
-// Open rewrites copies that are missing, corrupt or outdated. They are not needed until then.
+// Open rewrites files of copies that are missing or corrupt.
 func TestOpen_RepairsCopies(t *testing.T) {
 	disk, all := flushedDisk(t)
 	firstFile, secondFile := storagetest.Dir+"/"+zdict.CopyNames()[0], storagetest.Dir+"/"+zdict.CopyNames()[1]
@@ -218,7 +218,7 @@ func TestOpen_RepairsCopies(t *testing.T) {
 }
 
 // Copies in a newer format must not be repaired as if they were corrupt, because that would destroy
-// them.
+// them. The test sets the file's version (offset 8) to 2, and recomputes its checksum (offset 24).
 func TestOpen_LeavesNewerCopiesAlone(t *testing.T) {
 	disk, _ := flushedDisk(t)
 	name := storagetest.Dir + "/" + zdict.CopyNames()[0]

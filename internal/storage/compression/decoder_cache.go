@@ -20,8 +20,10 @@ type decoderCache struct {
 }
 
 type cachedDecoder struct {
-	decoder      *zdict.Decoder
-	registeredTx storage.TxID // transaction that registered the dictionary; 0 if the registry is corrupt
+	decoder *zdict.Decoder
+	// transaction that registered the dictionary; 0 if it is unknown, as for a dictionary read from
+	// the copies
+	registeredTx storage.TxID
 	used         atomic.Bool
 }
 

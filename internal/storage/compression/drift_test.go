@@ -132,7 +132,8 @@ func TestDrift_DictionariesOfANameAreBounded(t *testing.T) {
 		t.Errorf("Stats = %+v, want the ninth training postponed while values need all eight dictionaries", s.svc.Stats())
 	}
 	s.wantValues(t, all)
-	// Deleting the values of the early dictionaries makes space for another one.
+	// Deleting the values of the early dictionaries makes space for another one. key[3] is the
+	// letter of the era, so this deletes eras 0 to 6.
 	s.update(t, func(w *writeTx) {
 		for key := range all {
 			if key[3] < 'h' {

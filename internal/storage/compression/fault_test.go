@@ -43,7 +43,7 @@ func TestTrain_RetriesAfterDiskError(t *testing.T) {
 		disk.Fail(nil)
 		if err == nil && n == 1 && remaining >= 0 {
 			s.close(t)
-			break // every operation has failed once
+			break // Training performs fewer than i+1 operations, so each of them has failed once.
 		}
 		if !errors.Is(err, errDisk) || n != 0 {
 			t.Fatalf("operation %d failed: Train = %d, %v, want 0 and the injected error", i, n, err)

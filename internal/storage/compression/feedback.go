@@ -115,7 +115,8 @@ func (s *Service) mergeSession(session *Session) {
 }
 
 // dropStaleCandidateLocked drops name's candidate once the committed state has a different current
-// dictionary than the one it was meant to replace.
+// dictionary than the one that the candidate was meant to replace. Normally that is because the
+// candidate itself has been committed.
 func (s *Service) dropStaleCandidateLocked(tx storage.Tx, name string) {
 	c := s.candidates[name]
 	if c == nil {

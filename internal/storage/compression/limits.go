@@ -33,8 +33,8 @@ const (
 	monitorValuesMin = 2 * averageValues
 	// acceptPercentMax is the threshold for accepting a new dictionary: it must compress the
 	// held-out samples to at most this percentage of the size that the current dictionary achieves.
-	// With so few samples a smaller gain may be noise, and each dictionary is stored three times,
-	// at 32 KiB each.
+	// With so few samples a smaller gain may be noise, and each dictionary costs 32 KiB in the
+	// registry and in each of the two files of copies.
 	acceptPercentMax = 95
 	// After a training that produces no dictionary, a name waits for backoffFactor times
 	// Options.TrainAfterValues values. The wait doubles each time that there is nothing to gain, up

@@ -47,7 +47,7 @@ func TestService_MatchesMap(t *testing.T) {
 			},
 			"write and train": func(t *rapid.T) {
 				m.put(t)
-				if rapid.IntRange(0, 4).Draw(t, "dropped") > 0 {
+				if rapid.IntRange(0, 4).Draw(t, "commit") > 0 {
 					m.commit(t)
 				}
 				n, err := m.store.svc.Train()

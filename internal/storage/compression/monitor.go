@@ -31,7 +31,8 @@ func (m *monitor) setDictionary(current uint32, expected float64) {
 	*m = monitor{current: current, expectedRatio: expected, training: m.training}
 }
 
-// observe adds one session's values to the averages.
+// observe adds one session's values to the exponential moving averages, as if each of them had the
+// session's mean size, and counts them toward the backoff.
 func (m *monitor) observe(state *nameState) {
 	if state.values == 0 {
 		return

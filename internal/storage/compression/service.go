@@ -21,7 +21,8 @@ type Service struct {
 
 	mu       sync.Mutex // guards the fields below
 	monitors map[string]*monitor
-	// by name: trained and saved in the copies, but not yet known to be committed
+	// candidates holds, by name, the dictionaries that are trained and saved in the copies, but not
+	// yet known to be committed.
 	candidates      map[string]*candidate
 	nextID          uint32           // no dictionary with this or a higher ID has ever been created
 	encoders        []*zdict.Encoder // idle encoders, most recently used last
@@ -66,7 +67,7 @@ func (s *Service) openCopies() error {
 	}
 	defer tx.Close()
 	next, err := loadNextID(tx)
-	// writing anything would destroy data in the newer format
+	// Stop here, because repairing the copies would destroy data in the newer format.
 	if joined := errors.Join(copiesErr, err); isNewerFormat(joined) {
 		return joined
 	}
@@ -79,7 +80,9 @@ func (s *Service) openCopies() error {
 		return nil
 	}
 	if _, ok := errors.AsType[*zdict.SealedError](copiesErr); ok {
-		return copiesErr // the key is missing, or unencrypted files were planted, so there is nothing to repair
+		// The key is missing, or unencrypted files were planted in an encrypted environment.
+		// Neither is corruption that a rewrite should repair.
+		return copiesErr
 	}
 	if err := s.writeCopies(nil); isNewerFormat(err) {
 		return err

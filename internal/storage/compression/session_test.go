@@ -78,8 +78,8 @@ func TestCompress_DiscardsRolledBackRegistration(t *testing.T) {
 	}
 }
 
-// This is the same scenario with a restart in between. IDs that appear in the copies must not be
-// assigned to other dictionaries.
+// This is the scenario of TestCompress_DiscardsRolledBackRegistration, with a restart after the
+// rollback. IDs that appear in the copies must not be assigned to other dictionaries.
 func TestCompress_NeverReusesDictionaryID(t *testing.T) {
 	s := newStore(t)
 	orders := compressiontest.NewOrders(1)

@@ -9,8 +9,8 @@ import (
 // An eraser clears the key schedule of a library cipher, which has no method for that.
 //
 // It works on pointers to structs that contain no pointers, such as the ciphers of crypto/aes,
-// crypto/cipher and chacha20poly1305. It ignores any other type; a test then fails, but the program
-// keeps working.
+// crypto/cipher and chacha20poly1305. It ignores any other type: the program then keeps working,
+// but TestErase_SupportsCurrentCipherTypes fails.
 type eraser struct {
 	typ   reflect.Type // nil if the type cannot be cleared
 	bytes uintptr

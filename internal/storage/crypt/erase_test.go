@@ -76,9 +76,10 @@ func TestWipe_LeavesNoKey(t *testing.T) {
 	})
 }
 
-// TestKeys_StayOutOfTheHeap dumps the heap, including garbage, and searches it for the database key
-// and the key of a page that was sealed and opened. After Wipe, it also searches for the
-// environment's keys.
+// TestKeys_StayOutOfTheHeap dumps the heap, including garbage, and searches it for the database
+// key, the two intermediate values of key derivation, and the key of a page that was sealed and
+// opened. It also searches for the environment's three keys, which it must find before Wipe, and
+// must not find afterwards.
 func TestKeys_StayOutOfTheHeap(t *testing.T) {
 	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()

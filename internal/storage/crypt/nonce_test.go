@@ -86,7 +86,8 @@ func TestNonces_NeverRepeatForAPage(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// a hot page, then other pages that are written more than once
+		// One flush writes up to six consecutive pages. nextPage counts quarter pages, and steps
+		// back a little after each flush, so that later flushes write some pages again.
 		for range min(1+rng.IntN(6), writes-len(seals)) {
 			var seal [20]byte
 			binary.LittleEndian.PutUint64(seal[:], nextPage/4)

@@ -97,7 +97,8 @@ func TestOpenPage_ReportsReason(t *testing.T) {
 		plain := plainRun(7, 1)
 		page.Seal(plain)
 		wantTamperError(plain, 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
-		// A page sealed in another environment of the same database, or with the other algorithm.
+		// A page sealed in another environment of the same database, or with the other algorithm
+		// (the algorithms are numbered 1 and 2).
 		wantTamperError(sealedRun(crypt.NewKeys(k.Algorithm(), sequentialBytes(32, 0), sequentialBytes(16, 101)), 7, 1), 7,
 			crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")
 		wantTamperError(sealedRun(newKeys(3-k.Algorithm()), 7, 1), 7, crypt.TamperError{Reason: crypt.BadTag}, "encrypted page 7: the tag does not agree")

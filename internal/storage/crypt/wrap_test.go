@@ -70,7 +70,9 @@ func TestWrap_LeavesNoKeyInTheHeap(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	const mask = 0x5A
 	master, key, nonce := new([32]byte), new([32]byte), [24]byte{}
-	random := rand.New(rand.NewPCG(1, 2)) // this generator does not buffer its output
+	// Unlike ChaCha8, this generator does not buffer its output, which would leave a copy of the
+	// keys in the heap.
+	random := rand.New(rand.NewPCG(1, 2))
 	for i := range master {
 		master[i], key[i] = byte(random.Uint32()), byte(random.Uint32())
 	}

@@ -58,9 +58,9 @@ type Options struct {
 	NewerFormat func(found, readable uint32) error
 }
 
-// Store manages the two image files. Batches are appended to the current file, which is rewound
-// once all its pages are durable in the data file. Until then, a flush switches to the other file
-// if that one is free.
+// Store manages the two image files. A file is free once all the pages that it has images of are
+// durable in the data file. Each flush rewinds and reuses the current file if that is free, or else
+// the other file if that is free. If neither is, the flush appends to the current file.
 type Store struct {
 	opts      Options
 	tx        uint64 // the transaction being flushed
@@ -286,7 +286,8 @@ type decodedBatch struct {
 }
 
 // readBatch reads the batch at off. If there is no valid batch, it returns the zero decodedBatch
-// and no error. A batch in a newer format causes the error of Options.NewerFormat.
+// and no error. A batch in a newer format, whose magic differs from imagesMagic only by a higher
+// last digit, causes the error of Options.NewerFormat.
 func (s *Store) readBatch(f vfs.File, off, size int64) (decodedBatch, error) {
 	var head [headerBytes]byte
 	if size-off < page.SizeBytes {

@@ -94,8 +94,8 @@ func naiveRunsBack(cells freespace.Cells, pos int, unknownStart bool) []freespac
 func TestRunsBack_MatchesNaiveBackwardScan(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cells := drawCells(t)
-		pos := rapid.IntRange(0, len(cells)*8).Draw(t, "at")
-		unknownStart := rapid.Bool().Draw(t, "open")
+		pos := rapid.IntRange(0, len(cells)*8).Draw(t, "pos")
+		unknownStart := rapid.Bool().Draw(t, "unknown start")
 		want := naiveRunsBack(cells, pos, unknownStart)
 		var got []freespace.Run
 		runs := freespace.RunsBack{Cells: cells, Pos: pos, UnknownStart: unknownStart}
@@ -129,7 +129,7 @@ func TestRuns_MatchesNaiveScanFromAnyPosition(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		cells := drawCells(t)
 		total := rapid.IntRange(1, len(cells)*8).Draw(t, "total")
-		pos := rapid.IntRange(0, total).Draw(t, "at")
+		pos := rapid.IntRange(0, total).Draw(t, "pos")
 		knownLength := rapid.Bool().Draw(t, "known")
 		runs := freespace.Runs{Cells: cells, Pos: pos, Total: total}
 		if !knownLength {

@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// flatPages is an in-memory Pages without transactions, so that benchmarks measure little besides
-// the allocator.
+// flatPages is an in-memory Pages without transactions, so that benchmarks and long histories spend
+// little time outside the allocator.
 type flatPages struct {
 	bitmaps map[page.No][]byte
 	created int

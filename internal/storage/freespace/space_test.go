@@ -92,6 +92,8 @@ func mustFree(t testing.TB, s *freespace.Space, no page.No, n int) {
 	}
 }
 
+// Pages 0 and 1 are never allocated and page 2 is the first bitmap page, so allocation starts at
+// page 3.
 func TestAlloc_AllocatesPagesInOrder(t *testing.T) {
 	s, _ := newSpace(t)
 	for want := page.No(3); want < 500; want++ {
@@ -241,7 +243,7 @@ func TestSpace_DetectsCorruptBitmap(t *testing.T) {
 	}
 	wantDetected("number", func(p []byte) { page.Init(p, 7, page.Bitmap) })
 	wantDetected("kind", func(p []byte) { page.Init(p, freespace.FirstPage, page.Leaf) })
-	wantDetected("own cell", func(p []byte) { page.Payload(p)[0] &^= 1 })
+	wantDetected("bitmap page marked as free", func(p []byte) { page.Payload(p)[0] &^= 1 })
 }
 
 func TestAlloc_DetectsBusyCellsPastEndOfFile(t *testing.T) {
@@ -256,6 +258,8 @@ func TestAlloc_DetectsBusyCellsPastEndOfFile(t *testing.T) {
 	}
 }
 
+// The test runs the workload once to count its page operations, by how far failAt counts down from
+// 1<<30. It then makes each operation fail in turn.
 func TestSpace_PropagatesPageErrors(t *testing.T) {
 	workload := func(pages *memPages) error {
 		s, err := freespace.Create(pages)

@@ -12,7 +12,9 @@ func (r *Recorder) BusyTimeBetween(from, to time.Time) (spent BusyTime) {
 	add := func(kind Kind, start, end time.Time) {
 		spent[kind] += max(0, min(end.Sub(from), to.Sub(from))-max(0, start.Sub(from)))
 	}
-	running := r.Running() // read first: an operation that ends in between is counted twice rather than missed
+	// read before the completed events, so that an operation that ends in between is counted twice
+	// rather than missed
+	running := r.Running()
 	for _, op := range running {
 		add(op.Kind, op.Start, to)
 	}

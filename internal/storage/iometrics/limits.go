@@ -4,9 +4,9 @@ import "time"
 
 // Limits of a Recorder and of an export file.
 const (
-	// EventsMax is the number of events that a Recorder keeps, at 48 bytes each. It covers about
-	// one second of the fastest commits that a disk can make durable one at a time, so a reader
-	// that polls twice a second misses none.
+	// EventsMax is the number of events that a Recorder keeps, at 48 bytes each. At the highest
+	// rate at which a disk can make individual commits durable, that is about one second's worth,
+	// so a reader that polls twice a second misses none.
 	EventsMax = 8192
 	// eventsMin is the initial capacity of the ring buffer. It keeps the cost at 12 KiB per
 	// database on a node with hundreds of idle databases.

@@ -30,6 +30,8 @@ func TestRecorder_MatchesListOfEvents(t *testing.T) {
 	})
 }
 
+// model drives a Recorder and keeps the results that it should report: a list of all events, and
+// their totals.
 type model struct {
 	t        *rapid.T
 	clock    *fakeClock
@@ -178,7 +180,8 @@ func TestRecorder_AssignsEventsToMinuteOfTheirEnd(t *testing.T) {
 
 // Concurrent readers see every event of many concurrent writers exactly once.
 func TestRecorder_IsSafeForConcurrentUse(t *testing.T) {
-	const writers, eventsPerWriter = 20, 300 // more writers than can be tracked, but fewer events than the ring holds
+	// more writers than can be tracked, but fewer events than the ring holds
+	const writers, eventsPerWriter = 20, 300
 	r := iometrics.New(iometrics.Options{Now: time.Now})
 	var writing, reading sync.WaitGroup
 	stop := make(chan struct{})

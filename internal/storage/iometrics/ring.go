@@ -12,7 +12,7 @@ type ring struct {
 // compactEvent is a compact form of Event. The sequence number is implied by its position in the
 // ring.
 type compactEvent struct {
-	start, duration, bytes int64 // in nanoseconds since 1970, nanoseconds and bytes
+	start, duration, bytes int64 // start is in nanoseconds since 1970, and duration in nanoseconds
 	file                   string
 	kind                   Kind
 	failed                 bool

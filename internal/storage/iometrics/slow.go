@@ -111,9 +111,9 @@ type Watch struct {
 // Watch returns a new Watch that has not reported anything yet.
 func (r *Recorder) Watch() *Watch { return &Watch{recorder: r} }
 
-// Poll returns the operations that have become slow since the previous call: those still running
-// (each is reported as hanging only once), and those that have completed. Calls must not be
-// concurrent.
+// Poll returns the operations that have become slow since the previous call. hanging lists the ones
+// that are still running, each only once, and ended lists the ones that have completed. Calls must
+// not be concurrent.
 func (w *Watch) Poll() (hanging []Running, ended []Event) {
 	r := w.recorder
 	now := r.now()

@@ -15,7 +15,7 @@ import (
 // of the output.
 type Timeline struct {
 	Width int           // number of time columns, from 10 to 1000; 0 means 100
-	Last  time.Duration // draw only this much time before the end of the last event; 0 means the whole recording
+	Last  time.Duration // if not 0, draw only the final stretch of this length, which ends with the last event
 }
 
 // shades holds the characters that show the fraction of a column's time during which an operation

@@ -9,7 +9,7 @@ import (
 type Totals struct {
 	Kind          Kind
 	Count, Failed uint64
-	Slow          uint64 // slow operations, including those that are still running
+	Slow          uint64 // number of slow operations, including running ones that a Watch.Poll has found to be slow
 	Bytes         int64
 	Time, Longest time.Duration
 	Histogram     Histogram

@@ -87,6 +87,6 @@ func DecodeChange(src []byte) (c Change, rest []byte, err error) {
 }
 
 // PageChangeBytesMax returns an upper bound on the bytes that AppendPage appends for a page or run
-// of pageBytes bytes. The overhead is constant, because the unchanged bytes between two ranges
-// always outnumber the bytes of the second range's length and distance.
+// of pageBytes bytes. The overhead is constant, because the length and distance of a range always
+// take fewer bytes than the unchanged gap that separates it from the previous range.
 func PageChangeBytesMax(pageBytes int) int { return pageBytes + 64 }

@@ -36,7 +36,8 @@ var zeros [PageBytes]byte
 // range (uvarint), and its bytes. A length of 0 terminates the list. Ranges resolve to absolute
 // offsets and contain the new bytes themselves, so applying them is idempotent.
 func AppendDiff(dst, before, after []byte) []byte {
-	// an unconditional Assert would allocate for its two arguments on every page
+	// check first, because an unconditional Assert would allocate for its two arguments on every
+	// page
 	if len(before) != len(after) || len(after)%8 != 0 {
 		invariant.Assert(false, "diff of %d bytes against %d", len(after), len(before))
 	}

@@ -26,7 +26,7 @@ type fileInfo struct {
 // listing describes the contents of a journal directory.
 type listing struct {
 	journals  []fileInfo // sorted by number
-	spares    []fileInfo // in the order of their names
+	spares    []fileInfo // sorted by file name, which is not numeric order
 	tempFiles []string
 }
 

@@ -21,8 +21,10 @@ var ErrNoSuccessor = errors.New("the next record is not in the journals")
 // Follower never reads past the end position that it was given, because a write may be in progress
 // there.
 type Follower struct {
-	opts        Options
-	current     Start // the position may precede the next record, and may be in a file that no longer exists
+	opts Options
+	// point after the last record read; the next record may be in a later file, and this file may
+	// no longer exist
+	current     Start
 	end         Position
 	window      fileWindow
 	fileNumbers []uint64 // numbers of the files up to end; loaded on first use

@@ -311,7 +311,7 @@ func TestReplay_AfterPowerCut(t *testing.T) {
 			got, _, err := replay(testOptions(crashed), journal.Start{Position: journal.Position{Journal: 1}})
 			if err != nil {
 				if acked == 0 {
-					continue // the first file did not have its name yet
+					continue // the power cut came before the first journal file had its name
 				}
 				t.Fatalf("op %d, %v, %d acknowledged: %v", i, mode, acked, err)
 			}

@@ -17,7 +17,9 @@ import (
 type pool struct {
 	opts Options
 
-	needsNext atomic.Bool // can be checked after each commit without taking mu
+	// true if the next file has yet to be created; atomic, so that it can be checked after each
+	// commit without taking mu
+	needsNext atomic.Bool
 
 	mu          sync.Mutex
 	changed     *sync.Cond // signaled when next or creating changes
@@ -158,8 +160,9 @@ func (p *pool) createNextLocked(minBytes int64) error {
 	return nil
 }
 
-// nextSizeLocked returns the size of the next file: twice that of the current file, up to BytesMax.
-// A record that needs more gets a file that is large enough for it.
+// nextSizeLocked returns the size of the next file. The first file after opening has BytesMin
+// bytes, and each later one is twice as large as the current file, up to BytesMax. A record that
+// needs more gets a file that is large enough for it.
 func (p *pool) nextSizeLocked(minBytes int64) int64 {
 	size := p.opts.BytesMin
 	if n := len(p.files); n > 0 && p.rotations > 0 {
@@ -212,11 +215,13 @@ func (p *pool) createFile(number uint64, size int64, spare fileInfo, recycle boo
 		}
 		return nil, fmt.Errorf("name journal %d: %w", number, err)
 	}
-	if err := p.opts.FS.SyncDir(p.opts.Dir); errors.Is(err, vfs.ErrExhausted) { // the sync was not attempted
+	// the sync was not attempted, so it is safe to try again later
+	if err := p.opts.FS.SyncDir(p.opts.Dir); errors.Is(err, vfs.ErrExhausted) {
 		p.revertToSpare(fileInfo{Number: number, SizeBytes: size})
 		return nil, fmt.Errorf("sync the journal directory: %w", err)
 	} else if err != nil {
-		// fatal even if the disk is merely full, because the name may be lost
+		// A failed sync is fatal even if the disk is merely full, because the file's new name may
+		// be lost.
 		err = fmt.Errorf("sync the journal directory: %w", err)
 		return nil, &WriteError{At: Position{Journal: number}, Err: err}
 	}
@@ -292,7 +297,8 @@ func (p *pool) popRetirable(before uint64) (retired fileInfo, keep, ok bool) {
 	retired = p.files[0]
 	p.files = slices.Delete(p.files, 0, 1)
 	keep = len(p.spares) < SparesMax || p.smallestSpareLocked() < retired.SizeBytes
-	// keeping the file of a huge record would waste disk space forever
+	// A file above BytesMax was created for a huge record. Keeping it would waste disk space
+	// forever.
 	return retired, keep && retired.SizeBytes <= p.opts.BytesMax, true
 }
 

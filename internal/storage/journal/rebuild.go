@@ -25,6 +25,7 @@ func NewRebuilder(fsys vfs.FS, dir string) *Rebuilder {
 	return &Rebuilder{fs: fsys, dir: dir, out: bufio.NewWriterSize(nil, fillBytes)}
 }
 
+// padding is a block of zeros. It is never modified.
 var padding [BlockBytes]byte
 
 // Add appends a record, given without padding. It returns a *DecodeError if the record is malformed

@@ -82,7 +82,8 @@ func (d *Decoder) Decode(src []byte) (Record, error) {
 }
 
 // detach copies the parts of r, a result of Decode, that point into the source bytes. r then stays
-// valid until the next call of Decode, even if the source is overwritten.
+// valid until the next call of Decode, even if the source is overwritten. A decompressed payload is
+// already in d.raw, and is not copied again.
 func (d *Decoder) detach(r *Record) {
 	d.state = append(d.state[:0], r.State...)
 	r.State = d.state

@@ -84,6 +84,9 @@ func TestChange_RoundTrips(t *testing.T) {
 	}
 }
 
+// In each input, the first number is the page, and the second is the number of pages shifted left
+// by two bits, plus the kind. Thus 4 is a Diff of one page, which must be followed by an 8-byte
+// hash and by ranges.
 func TestDecodeChange_RejectsMalformedInput(t *testing.T) {
 	for _, src := range [][]byte{
 		nil,

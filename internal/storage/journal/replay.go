@@ -128,8 +128,8 @@ func (r *replayer) startApply(record Record, apply func(Record) error) (wait fun
 }
 
 // readSuccessor returns the valid record that follows the last one, either directly after it or at
-// the start of a later file. It skips files that never held a record, such as one that was too
-// small for a large record.
+// the start of a later file. In the second case it moves r.result.Position there. It skips files
+// that never held a record, such as one that was too small for a large record.
 func (r *replayer) readSuccessor() (Record, bool, error) {
 	record, ok, err := r.readRecord(r.result.Position)
 	if err != nil || (ok && r.isSuccessor(record)) {

@@ -5,9 +5,9 @@ package page
 type Prefetcher interface {
 	// InMemory reports whether pages are already in memory, so that reading one does not copy it.
 	InMemory() bool
-	// Prefetch loads the start of each page and the byte at its Off. It issues all loads before it
-	// waits for any, so that their cache misses overlap. It skips pages that do not exist. The
-	// result has no meaning; it only keeps the loads from being optimized away.
+	// Prefetch loads, for each location, the start of the page and the byte at Off. It issues all
+	// loads before it waits for any, so that their cache misses overlap. It skips pages that do not
+	// exist. The result has no meaning; it only keeps the loads from being optimized away.
 	Prefetch(at []Location) (seen uint64)
 }
 

@@ -64,7 +64,8 @@ func TestArena_ReportsStats(t *testing.T) {
 	wantStats(0, 0)
 	one, three := mustAlloc(t, a, frameBytes), mustAlloc(t, a, 3*frameBytes)
 	wantStats(secret.ChunkBytes, 4*frameBytes)
-	long := mustAlloc(t, a, secret.ChunkBytes+frameBytes) // gets its own chunk, which is released as soon as it is freed
+	// gets its own chunk, which is released as soon as it is freed
+	long := mustAlloc(t, a, secret.ChunkBytes+frameBytes)
 	wantStats(2*secret.ChunkBytes+frameBytes, secret.ChunkBytes+5*frameBytes)
 	a.Free(long)
 	wantStats(secret.ChunkBytes, 4*frameBytes)
@@ -156,8 +157,8 @@ func TestArena_PoisonsUnderInvariants(t *testing.T) {
 	a.Free(kept)
 }
 
-// TestArena_AllocationsDoNotOverlap runs random histories and checks that every allocation keeps
-// what its owner wrote.
+// TestArena_AllocationsDoNotOverlap allocates, frees and shrinks at random. It writes a mark into
+// each allocation, and checks that the mark is intact when the allocation is freed.
 func TestArena_AllocationsDoNotOverlap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := secret.NewArena(secret.Options{})
@@ -243,6 +244,7 @@ func TestArena_IsSafeForConcurrentUse(t *testing.T) {
 	}
 }
 
+// BenchmarkTakeGive measures allocating and freeing one frame.
 func BenchmarkTakeGive(b *testing.B) {
 	a := secret.NewArena(secret.Options{})
 	b.ReportAllocs()

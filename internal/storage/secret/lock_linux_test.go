@@ -16,7 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// mappingFlags returns the kernel's two-letter flags of the mapping that contains b.
+// mappingFlags returns the kernel's two-letter flags of the mapping that contains b. Among them,
+// "dd" means excluded from core dumps, and "lo" means locked in memory.
 func mappingFlags(t *testing.T, b []byte) string {
 	t.Helper()
 	flags := flagsAtAddress(t, uintptr(unsafe.Pointer(unsafe.SliceData(b))))

@@ -48,7 +48,7 @@ func (v View) GetBatch(b *Batch, n int) (count int, err error) {
 	for count < loaded {
 		row, rowErr := v.rowFromPage(b.Rows[count], b.IDs[count])
 		if rowErr != nil {
-			err = rowErr // this row precedes any page that failed to load
+			err = rowErr // takes precedence, because this row precedes any row whose page failed to load
 			break
 		}
 		b.Rows[count] = row

@@ -54,7 +54,8 @@ func TestGetBatch_MatchesGet(t *testing.T) {
 	}
 }
 
-// An error in one row does not hide the rows before it.
+// An error in one row does not hide the rows before it. The test builds invalid row IDs itself: the
+// low 10 bits of an ID are the slot, and the rest is the page number.
 func TestGetBatch_StopsAtFirstError(t *testing.T) {
 	f := newFixture(t)
 	first, second := f.insert(10), f.insert(5000)

@@ -222,7 +222,8 @@ func (c *checker) compareCounts() {
 	}
 	for _, no := range slices.Sorted(maps.Keys(c.pendingLevels)) { // the sections that are in no free list
 		highest := c.pendingLevels[no]
-		h, err := readHeaderPage(c.view.reader, no) // reads only one page per section
+		// no page.WithScope is needed, because this reads only one page per section
+		h, err := readHeaderPage(c.view.reader, no)
 		c.expect(err == nil && highest == levelFull && h.listLevel() == levelFull, no, "has room and is in no list")
 	}
 	if !c.damaged {

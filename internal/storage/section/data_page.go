@@ -186,9 +186,9 @@ func (d dataPage) canResize(slot, n int) bool {
 	return n <= d.freeBytes()+length&^stubBit
 }
 
-// resize resizes the cell in slot to n bytes and clears its stub flag. canResize must be true. A
-// cell that shrinks keeps its first n bytes; the contents of a cell that grows are unspecified. It
-// returns false if the page is inconsistent.
+// resize resizes the cell in slot to n bytes and clears its stub flag. The caller must have checked
+// canResize. A cell that shrinks keeps its first n bytes; the contents of a cell that grows are
+// unspecified. resize returns false if the page is inconsistent.
 func (d dataPage) resize(slot, n int) ([]byte, bool) {
 	off, length := d.slot(slot)
 	length &^= stubBit

@@ -52,9 +52,9 @@ const (
 	levelsOff     = 104
 )
 
-// Free space levels of a data page. A cell and its slot are guaranteed to fit in a page if they
-// need no more than the levelBytes of its level. There are only a few levels, so that headers
-// rarely change.
+// Free space levels of a data page. A cell is guaranteed to fit in a page if, together with its
+// slot, it needs no more than the levelBytes of the page's level. There are only a few levels, so
+// that section headers rarely change.
 const (
 	levelFull    = iota // less than 1 KiB
 	level1KiB           // at least 1 KiB

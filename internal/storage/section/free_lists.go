@@ -168,7 +168,9 @@ func (s *Sections) removeFromFreeList(h headerPage) error {
 	return s.unlink(h, &s.state.FreeLists[listed-level1KiB], nextInListOff, prevInListOff)
 }
 
-// newSection allocates a new section, twice as large as the previous one, up to SectionPagesMax.
+// newSection allocates a new section. Its size is SectionPagesMin, doubled for each existing
+// section, up to SectionPagesMax. slotBits serves only as a cap that keeps the shift from
+// overflowing.
 func (s *Sections) newSection() (page.No, error) {
 	pages := min(SectionPagesMin<<min(s.state.Sections, slotBits), SectionPagesMax)
 	no, err := s.pages.AllocRun(pages)

@@ -82,7 +82,7 @@ func (h headerPage) findPage(level uint8) int {
 }
 
 // highestLevel returns the level of the free list in which the section belongs: the highest level
-// of its pages, capped at levelAnyCell.
+// of its pages, capped at levelAnyCell. A page that has not been created yet counts as empty.
 func (h headerPage) highestLevel() uint8 {
 	if !h.allCreated() {
 		return levelAnyCell
@@ -94,8 +94,8 @@ func (h headerPage) highestLevel() uint8 {
 	return min(highest, levelAnyCell)
 }
 
-// isEmpty reports whether no data page has rows. The active page has level 0, so it counts as
-// having rows.
+// isEmpty reports whether no data page has rows. The active page is recorded as levelFull, so it
+// counts as having rows.
 func (h headerPage) isEmpty() bool {
 	for _, l := range h.levels() {
 		if l != levelEmpty {

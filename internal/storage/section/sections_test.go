@@ -108,6 +108,8 @@ func TestInsert_LongestCellsFillPages(t *testing.T) {
 	}
 }
 
+// A page has at most 1023 slots, so row 1024 goes to another page, although the first page still
+// has free bytes.
 func TestInsert_EmptyRowsUseAllSlots(t *testing.T) {
 	f := newFixture(t)
 	first := f.insert(0)
@@ -164,7 +166,7 @@ func TestReplace_MovesWhenThePageIsFull(t *testing.T) {
 	f.wantRow(neighbour, section.CellBytesMax)
 	var noRow *section.NoRowError
 	if _, err := f.Get(id); !errors.As(err, &noRow) || noRow.ID != id || fault.Of(err) != fault.Corrupt {
-		t.Errorf("the old id: got %v, want *NoRowError", err)
+		t.Errorf("Get of the old ID: got %v, want *NoRowError", err)
 	}
 }
 

@@ -51,8 +51,8 @@ func OpenWith(t testing.TB, opts storage.Options) *storage.Env {
 	return env
 }
 
-// Check reports every problem in the latest committed state as a test error. It does nothing if the
-// environment is closed.
+// Check reports every problem in the latest committed state as a test error. It does nothing if it
+// cannot begin a read transaction, as when the environment is closed.
 func Check(t testing.TB, env *storage.Env) {
 	t.Helper()
 	tx, err := env.Read()

@@ -28,7 +28,8 @@ func (w *Workload) RollBack(env *storage.Env, seed uint64) error {
 	return nil
 }
 
-// Parts returns the storage.Part values that copy everything a workload writes.
+// Parts returns a storage.Part for each structure that a workload writes, for use with
+// storage.Copy.
 func Parts() []storage.Part {
 	return []storage.Part{
 		storage.TreePart(treeName), storage.FixedTreePart(fixedName), storage.TreePart(tempName),

@@ -84,7 +84,8 @@ func openSmallEnv(t rapid.TB) *storagetest.Env {
 	return storagetest.NewEnvWith(t, opts)
 }
 
-// A table without a Uint64 index is copied in primary key order.
+// A table without a Uint64 index uses its primary index as the leading index. The copy must be
+// complete and consistent.
 func TestPart_UsesPrimaryKeyAsLeadingIndex(t *testing.T) {
 	e := storagetest.NewEnv(t)
 	defer e.MustClose(t)
@@ -191,4 +192,5 @@ func TestPart_RejectsCorruptTable(t *testing.T) {
 	})
 }
 
+// strayPerson returns a person whose keys no row of a churnTable in these tests has.
 func newPerson() person { return person{key: "k", number: 1000, town: "zz", name: "n", body: "b"} }

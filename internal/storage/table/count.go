@@ -7,7 +7,7 @@ import (
 )
 
 // countStride is the number of entries that CountPrefix initially skips at once, which spans a few
-// leaves.
+// leaves. CountPrefix halves the stride whenever a skip would pass the last key with the prefix.
 const countStride = 1024
 
 // CountPrefix counts the rows whose keys in the index start with prefix and are at least from. It

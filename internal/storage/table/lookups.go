@@ -39,7 +39,9 @@ func (t *Table) GetMany(tx storage.Tx, l *Lookups, n int) {
 			count++
 		}
 	}
-	fetched, _ := t.sections(tx).GetBatch(&l.rows, count) // the caller's fallback to Get will report the error
+	// after an error, Found returns false for the remaining rows, and the caller's call to Get
+	// reports the error
+	fetched, _ := t.sections(tx).GetBatch(&l.rows, count)
 	l.rows.PrefetchRest(fetched)
 	for i, b := range l.rows.Rows[:fetched] {
 		l.found[positions[i]] = b

@@ -281,7 +281,9 @@ func (w *writeOp) putPrimary() {
 	}
 }
 
-// putIndexes updates every secondary index from the old row to the new one.
+// putIndexes updates every secondary index from the old row to the new one. If the row has moved
+// but kept its key, the entry of a unique index is simply overwritten. A non-unique index has the
+// row ID in its key, so the old entry must be removed.
 func (w *writeOp) putIndexes() {
 	for i := range w.trees {
 		ix, tree := &w.table.indexes[i], &w.trees[i]

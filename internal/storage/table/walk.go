@@ -49,8 +49,8 @@ type walkSegment struct {
 	next  []byte // key of the segment's last row; after advanceKey, the key at which the next segment starts
 }
 
-// walk yields rows until it has read tx.PulseBytes of them, or tx.HeldBytes reaches that size. It
-// returns false if the whole Walk is finished.
+// walk yields rows until their total size, or tx.PinnedBytes, reaches tx.PulseBytes. It returns
+// false if the whole Walk is finished.
 func (s *walkSegment) walk(tx *storage.ReadTx, from []byte) (more bool) {
 	for row, err := range s.table.Ascend(tx, s.index.Name, from) {
 		if err != nil {

@@ -78,7 +78,8 @@ func TestWalk_YieldsUnchangedRowsExactlyOnce(t *testing.T) {
 			t.Fatalf("Walk did not yield the unchanged rows %v", unseen)
 		}
 		if env.Stats().Tx > startTx+20 && tx.ID() == startTx && env.Stats().UsedPages > 0 {
-			t.Log("the walk never renewed its transaction") // PulseBytes was large
+			// not an error, because the drawn PulseBytes may be too large to cause a renewal
+			t.Log("the walk never renewed its transaction")
 		}
 	})
 }

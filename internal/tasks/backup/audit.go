@@ -13,6 +13,11 @@ import (
 
 // audit lists the target to check that it still has the log files and backups that were uploaded,
 // and records a gap if some are missing.
+//
+// Files that are missing in the middle of the log show as a gap in the listing. Files that are
+// missing at its end show only because the log stops before s.auditedTx, the position at the
+// previous audit. In that case nothing up to the current position is trusted, and the log is
+// restorable again only after a new snapshot.
 func (s *shipper) audit(ctx context.Context, hold *storage.LogHold) error {
 	began, startTx := time.Now(), s.position.Tx
 	listing, err := s.listWhileSending(ctx, hold)
@@ -24,7 +29,8 @@ func (s *shipper) audit(ctx context.Context, hold *storage.LogHold) error {
 	if !s.isConnected() {
 		return nil
 	}
-	// Ignore the files that were uploaded while the listing ran, because it may lack any of them.
+	// Ignore the files that were uploaded while the listing ran. The listing may lack any of them,
+	// which would look like a gap.
 	if log := listing.catalog.Log(s.timeline.Name()); log != nil && s.position.Tx > startTx {
 		log.Files = slices.DeleteFunc(log.Files, func(f archive.LogFile) bool { return f.First > startTx })
 		listing.analyze(s.dest.state.Damaged)

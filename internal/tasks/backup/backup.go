@@ -46,9 +46,10 @@ type backupRun struct {
 
 	waitForSlow bool // do not drop a target for being slower than the others
 	started     time.Time
-	etag        int64
-	progress    Progress
-	sentBytes   atomic.Int64
+	// etag is the database's last etag when the current pass began.
+	etag      int64
+	progress  Progress
+	sentBytes atomic.Int64
 }
 
 // backUp backs up to the given destinations. Targets that were dropped from the first pass for
@@ -115,7 +116,9 @@ func (r *backupRun) runPass(ctx context.Context, uploads []*targetUpload) {
 	r.saveState()
 }
 
-// listTargets lists the targets, and returns a timeline that none of them contradicts.
+// listTargets lists the targets, and returns the timeline to write to. That is the current
+// timeline, unless a target has commits in it that are not in the database's history. In that case
+// the database was rolled back, and listTargets starts a new timeline.
 func (r *backupRun) listTargets(ctx context.Context, uploads []*targetUpload) *archive.Timeline {
 	timeline := r.currentTimeline()
 	var diverged atomic.Bool
@@ -253,7 +256,9 @@ func (r *backupRun) addSentBytes(up *targetUpload, bytes int64) {
 	up.result.SentBytes += bytes
 }
 
-// recordCompleted records a backup whose manifest has been stored in the target of up.
+// recordCompleted records a backup whose manifest has been stored in the target of up. The backup
+// becomes the target's base backup, unless a new timeline has begun in the meantime. mark is the
+// position of the backup's cluster data, or nil if it has none.
 func (r *backupRun) recordCompleted(up *targetUpload, m *archive.Manifest, mark *clusterdata.Mark) {
 	method, chainStart := MethodFull, m.Time
 	if !m.Full() {

@@ -169,7 +169,9 @@ func TestBackup_ResumesInterruptedSnapshot(t *testing.T) {
 	})
 }
 
-// A writer that stores the manifest too early is most likely to miss the last file before it.
+// The manifest is stored only after all other files have been read back. The test breaks the upload
+// of the cluster data, which is the last file before the manifest, and so the one that an early
+// manifest would most likely overtake.
 func TestBackup_ManifestComesLast(t *testing.T) {
 	withFixture(t, 4, 1, func(f *fixture) {
 		f.cluster = backuptest.Cluster(f.t, dbName)
@@ -456,7 +458,7 @@ func TestSpool_ReadsWhatWasWritten(t *testing.T) {
 	if n, err := s.ReadAt(got[5:], 5); n != len(want)-5 || !errors.Is(err, io.EOF) || !bytes.Equal(got[5:len(want)], want[5:]) || len(disk.Files()) != 1 {
 		t.Errorf("ReadAt = %d bytes, want %d; error %v, want io.EOF; files %q, want one", n, len(want)-5, err, disk.Files())
 	}
-	if r.removeSpools(); len(disk.Files()) > 0 { // as after a crash
+	if r.removeSpools(); len(disk.Files()) > 0 { // the spool was never closed, as after a crash
 		t.Errorf("removeSpools left %q, want no files", disk.Files())
 	}
 }
@@ -478,7 +480,7 @@ func TestYieldingTarget_PausesOnlyWhileClientsWrite(t *testing.T) {
 		busy := store("busy")
 		f.wait(busyWindow)
 		if idle := store("idle"); idle != 0 || busy != 2*yieldPause { // one pause while writing, one while reading
-			f.t.Errorf("paused for %v when idle and for %v when busy, want 0 when idle and the configured pauses when busy", idle, busy)
+			f.t.Errorf("paused for %v when idle and for %v when busy, want a pause only when busy, of the configured length", idle, busy)
 		}
 	})
 }
@@ -499,7 +501,7 @@ func TestPacer_PausesOnlyWhileClientsWrite(t *testing.T) {
 		f.wait(busyWindow)
 		synctest.Wait()
 		if idle += pauseAfterWork(); idle != 0 || busy != pauseFactor*time.Millisecond {
-			f.t.Errorf("paused for %v when idle and for %v when busy, want 0 when idle and the configured pauses when busy", idle, busy)
+			f.t.Errorf("paused for %v when idle and for %v when busy, want a pause only when busy, of the configured length", idle, busy)
 		}
 	})
 }

@@ -54,7 +54,8 @@ func (r *Runner) awaitClusterLog(ctx context.Context) {
 	}
 }
 
-// holdTransactions is Cluster.HoldTransactions for the runner's database.
+// holdTransactions calls Cluster.HoldTransactions for the runner's database. It does nothing if the
+// database has no record in a cluster.
 func (r *Runner) holdTransactions() (release func()) {
 	record, ok := r.databaseRecord()
 	if !ok {
@@ -63,8 +64,9 @@ func (r *Runner) holdTransactions() (release func()) {
 	return r.opts.Cluster.HoldTransactions(record.ID)
 }
 
-// recordChanges starts to record the changes of the database's values. It returns nil if the runner
-// has no cluster.
+// recordChanges starts to record the changes of the database's compare-exchange values and
+// identities, each with the database's last commit at that time. It returns nil if the runner has
+// no cluster, or the cluster has no such database.
 func (r *Runner) recordChanges() *values.Recorder {
 	record, ok := r.databaseRecord()
 	if !ok {
@@ -91,7 +93,8 @@ func (r *Runner) hasClusterData(up *targetUpload) bool {
 	return err == nil && !changed
 }
 
-// clusterCapture is the cluster data of one backup. It is nil if the Runner has no cluster.
+// clusterCapture is the cluster data of one backup: the database's record, compare-exchange values
+// and identities. A *clusterCapture is nil if the Runner has no cluster.
 type clusterCapture struct {
 	spool  *spool
 	stream archive.Stream
@@ -117,7 +120,7 @@ func (r *Runner) captureCluster(ctx context.Context, lastClusterTx uint64) (_ *c
 	return c, nil
 }
 
-// addTo adds the file to m and returns its description.
+// addTo names the file of cluster data, adds it to m, and returns its description.
 func (c *clusterCapture) addTo(m *archive.Manifest) archive.Object {
 	c.stream.Name = m.ClusterName(c.stream)
 	m.Cluster, m.ClusterIndex = &c.stream, c.mark.Index()
@@ -140,10 +143,11 @@ func (c *clusterCapture) close() {
 // clusterLog tracks the cluster data that is shipped along with the log to one target: a full file,
 // followed by deltas.
 type clusterLog struct {
-	index     uint64            // log index of the last stored file
-	mark      *clusterdata.Mark // nil if the next file must be a full one
+	index uint64            // Raft log index of the last stored file
+	mark  *clusterdata.Mark // position of the last stored file; nil if the next file must be a full one
+	// pending is the file that is packed but not stored yet, or nil.
 	pending   *packedCluster
-	coveredTx storage.TxID // the stored files have the values of all documents up to this commit
+	coveredTx storage.TxID // the stored files have the values of all cluster-wide transactions up to this commit
 
 	// The time and size of the last full file, and the number and size of the deltas since.
 	fullAt     time.Time
@@ -168,8 +172,8 @@ func resumeClusterLog(log *archive.LogFolder) (c clusterLog) {
 	return c
 }
 
-// sendCluster stores the current cluster data. It returns an error only if the target failed, in
-// which case the log must wait. Other problems do not hold up the log, and are left in
+// sendClusterData stores the current cluster data. It returns an error only if the target failed,
+// in which case the log must wait. Other problems do not hold up the log, and are left in
 // s.clusterErr.
 func (s *shipper) sendCluster(ctx context.Context) error {
 	if s.runner.opts.Cluster == nil {
@@ -192,7 +196,9 @@ func (s *shipper) sendCluster(ctx context.Context) error {
 	return err
 }
 
-// packCluster prepares the next file in s.cluster.pending, if the cluster data has changed.
+// packClusterData prepares the next file in s.cluster.pending, if the cluster data has changed. The
+// file is a delta, unless the deltas since the last full file are too many or too large, or that
+// file is too old.
 func (s *shipper) packCluster() error {
 	r, log := s.runner, &s.cluster
 	source := r.clusterSource()
@@ -213,7 +219,7 @@ func (s *shipper) packCluster() error {
 	if err != nil {
 		return fmt.Errorf("read cluster data: %w", err)
 	}
-	if mark.Index() <= log.index { // the target received it before a restart
+	if mark.Index() <= log.index { // the target received this state, or a later one, before a restart
 		if mark.Index() == log.index {
 			log.mark = mark
 		}

@@ -31,15 +31,17 @@ type destination struct {
 	shipper     *shipper
 }
 
-// baseBackup is the backup in a target on which the next incremental backup and the log build.
+// baseBackup is the backup in a target on which the next incremental backup and the log build: the
+// newest backup of the current timeline, provided that its chain is intact.
 type baseBackup struct {
 	id           archive.ID
 	name, folder string
 	end          storage.LogPoint
 	time         time.Time
-	chainStart   time.Time
-	keepUntil    time.Time
-	mark         *clusterdata.Mark // position of its cluster data; nil unless this Runner wrote it
+	// chainStart is the time of the chain's full backup.
+	chainStart time.Time
+	keepUntil  time.Time
+	mark       *clusterdata.Mark // position of its cluster data; nil unless this Runner wrote it
 }
 
 func newBaseBackup(m *archive.Manifest, chainStart time.Time) *baseBackup {

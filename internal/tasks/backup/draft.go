@@ -26,8 +26,11 @@ type envCopy struct {
 }
 
 // pageRange describes the pages from the End of the previous range up to, but not including, End.
-// Of these, the pages written after Since remain to be copied. A new backup, its later rounds and a
-// resumed backup differ only in their ranges.
+// Of these, the pages written after Since remain to be copied.
+//
+// A new backup, its later rounds and a resumed backup differ only in their ranges. For example, a
+// full backup that began at commit c and was interrupted at page 100 has two ranges: the pages
+// below 100 that were written after c, and all pages from 100 on.
 type pageRange struct {
 	End   storage.PageNo
 	Since storage.LogPoint
@@ -55,8 +58,12 @@ func (c *envCopy) canResume(name string, env *storage.Env) bool {
 }
 
 // resumableDraft returns the interrupted snapshot to resume in a target, or nil. An interrupted
-// full backup is resumed even if an incremental one was requested. A draft that cannot be resumed
-// is discarded.
+// full backup is resumed even if an incremental one was requested.
+//
+// A draft is discarded if it no longer fits the timeline, the configuration or the required object
+// lock; if it is too old, or a newer backup exists; if it is incremental and its parent is not
+// up.parent; if the target has an unreadable manifest under its ID; or if one of its files is
+// missing or has the wrong size.
 func (r *backupRun) resumableDraft(up *targetUpload) *draft {
 	r.mu.Lock()
 	d := up.state.Draft

@@ -13,8 +13,10 @@ import (
 type targetUpload struct {
 	*destination
 	*targetListing
-	err    error // once set, the target takes no further part in the backup
+	err error // once set, the target takes no further part in the backup
+	// parent is the backup on which this backup builds, or nil for a full backup.
 	parent *archive.Backup
+	// draft is the interrupted snapshot to resume, or nil.
 	draft  *draft
 	result TargetResult
 }
@@ -58,7 +60,7 @@ func startFanOut(ctx context.Context, uploads []*targetUpload, work func(context
 // upload fails with errLagging if it is still running lagMax after the first one succeeded.
 func (f *fanOut) wait(waitForSlow bool) {
 	for up, cancel := range f.cancels {
-		if up.err != nil { // it failed in the previous fanOut
+		if up.err != nil { // the upload failed in an earlier fanOut, after this one had started
 			cancel(up.err)
 		}
 	}

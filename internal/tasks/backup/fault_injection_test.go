@@ -168,13 +168,15 @@ func (fi *faultInjector) wantReportedPoints(s Status) {
 	}
 }
 
-// isSuperseded reports whether a target has a later backup, in which case retention may have
-// deleted this one.
+// isSuperseded reports whether retention is enabled and the target has a later backup than the one
+// whose manifest is named file. In that case retention may have deleted that backup.
 func (fi *faultInjector) isSuperseded(target *targettest.Memory, file string) bool {
 	all := fi.catalog(target).Backups
 	return fi.config.Retention != plan.Rule{} && len(all) > 0 && all[len(all)-1].FileName() > file
 }
 
+// wantListedPoint checks that no listed backup is incomplete, and restores a random point of those
+// that the listing offers.
 func (fi *faultInjector) wantListedPoint(target *targettest.Memory) {
 	points := plan.Points(fi.catalog(target))
 	for _, b := range points.Backups {
@@ -197,7 +199,9 @@ func (fi *faultInjector) wantListedPoint(target *targettest.Memory) {
 	fi.wantConsistent(r)
 }
 
-// ROOKERY_BACKUP_SCHEDULES sets the number of random schedules, and SEED the first seed.
+// Whatever faults the targets have, and whenever the power is cut, every point that Status reported
+// as safe must be restorable. ROOKERY_BACKUP_SCHEDULES sets the number of random schedules, and
+// SEED the first seed.
 func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 	tiertest.Medium(t)
 	first, _ := strconv.ParseUint(os.Getenv("SEED"), 10, 64)

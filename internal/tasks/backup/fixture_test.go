@@ -151,7 +151,8 @@ func (f *fixture) recordState() (p storage.LogPoint) {
 	return p
 }
 
-// change makes n changes, and records the state after the last one.
+// change makes n random changes, and more if none of them was committed. It records the resulting
+// state, and returns the last commit.
 func (f *fixture) change(n int) storage.LogPoint {
 	f.t.Helper()
 	for before := f.db.Env().LastCommit(); before.Tx == f.db.Env().LastCommit().Tx; n = 1 {
@@ -175,7 +176,7 @@ func (f *fixture) backUp(full bool, methods ...Method) Result {
 	must(f.t, err)
 	for i, want := range methods {
 		if got := result.Targets[i].Method; got != want {
-			f.t.Fatalf("target %d got a backup of the kind %s, want %s", i, got, want)
+			f.t.Fatalf("target %d got a backup with method %s, want %s", i, got, want)
 		}
 	}
 	return result

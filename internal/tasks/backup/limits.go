@@ -4,8 +4,9 @@ import "time"
 
 // Snapshots.
 const (
-	// partPages is the size of a part (16 MiB). A snapshot holds filesInFlight+1 parts in memory,
-	// which must fit on a small machine even if nothing compresses.
+	// partPages is the number of pages in a part, which is one file of a snapshot (16 MiB). A
+	// snapshot holds filesInFlight+1 parts in memory, which must fit on a small machine even if
+	// nothing compresses.
 	partPages     = 2048
 	filesInFlight = 2 // one file is read back while the next is written
 	// A snapshot runs another round, up to roundsMax, if more than tailBytesMax were journaled
@@ -18,12 +19,14 @@ const (
 	saveEvery   = 10 * time.Second // interval for saving a draft; bounds what is uploaded again after a crash
 	// lockSlack extends the object lock of a chain, so that the chain accepts incremental backups
 	// until the next full backup is complete, provided that it starts on time.
-	lockSlack        = time.Hour
+	lockSlack = time.Hour
+	// spoolMemoryBytes is how much a spool buffers in memory before it writes to a temporary file.
 	spoolMemoryBytes = 4 << 20
 )
 
 // The continuous log.
 const (
+	// pollEvery is how often the goroutines of Ship check for work.
 	pollEvery = time.Second
 	// barrierTimeout bounds how long a backup waits for the cluster's log, because a backup must
 	// also work without a quorum.
@@ -37,16 +40,17 @@ const (
 	// The pause between audits is at least auditPauseFactor times the duration of the last listing,
 	// so that a long log is not listed continuously.
 	auditPauseFactor = 100
-	// replayBytesMax limits the size of the log files since the last snapshot. This much takes
-	// about two minutes to restore.
+	// replayBytesMax limits the size of the log files since the last snapshot; beyond it, Ship
+	// takes another snapshot. This much log takes about two minutes to restore.
 	replayBytesMax = 2 << 30
 	// compareLogBytesMin is the log size below which the log serves as an incremental backup
 	// without a check whether the changed pages would be smaller. That check reads the data file.
 	compareLogBytesMin   = 32 << 20
 	deltasMax            = 256            // consecutive deltas of cluster data; a restore fetches each one
 	fullClusterDataEvery = 24 * time.Hour // retention can delete only deltas that are followed by a full file
-	retryMin             = 5 * time.Second
-	retryMax             = 10 * time.Minute
+	// retryMin and retryMax bound the backoff between the backups that Ship starts.
+	retryMin = 5 * time.Second
+	retryMax = 10 * time.Minute
 )
 
 // tuning holds the limits that tests reduce.
@@ -68,12 +72,15 @@ const (
 	// abandonAfter is how long the watchdog waits for a canceled call. A hung remote file system
 	// ignores the context.
 	abandonAfter = 5 * time.Second
+	// readBytesMax limits the buffer through which the watchdog passes each Read of a download.
 	readBytesMax = 256 << 10
 )
 
 // Pacing; see pacer.
 const (
-	busyWindow  = 100 * time.Millisecond
+	// busyWindow is how long after a commit the database still counts as busy.
+	busyWindow = 100 * time.Millisecond
+	// pauseFactor is the ratio of pause time to work time while the database is busy.
 	pauseFactor = 3
 	// firstRoundPauseFactor applies to the first round of a snapshot, which does most of the work
 	// and needs no log. Later rounds must catch up with the writers.
@@ -86,11 +93,15 @@ const (
 
 // Verification, and limits of the task's state.
 const (
-	watchEvery       = 10 * time.Minute
-	verifyEvery      = time.Hour
-	drillRetryAfter  = 6 * time.Hour
-	drillEvery       = 24 * time.Hour
-	verifyWithin     = 30 * 24 * time.Hour
+	// watchEvery is how often Watch checks whether a verification or a drill is due.
+	watchEvery  = 10 * time.Minute
+	verifyEvery = time.Hour
+	// drillRetryAfter is how long Watch waits before it repeats a failed drill.
+	drillRetryAfter = 6 * time.Hour
+	drillEvery      = 24 * time.Hour
+	// verifyWithin is the period within which Watch reads every stored file again.
+	verifyWithin = 30 * 24 * time.Hour
+	// sweepAfter is the age at which an unfinished upload is deleted from a target.
 	sweepAfter       = 24 * time.Hour
 	gapsMax          = 20
 	damagedMax       = 1000

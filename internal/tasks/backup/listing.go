@@ -59,7 +59,7 @@ func (r *Runner) listTarget(ctx context.Context, d *destination, timeline *archi
 	if listing.catalog, err = archive.ListOwn(ctx, target, r.config.Key, r.owner); err != nil {
 		return nil, err
 	}
-	staleListing := false // a listing may not show the newest files yet
+	staleListing := false // true if the known base backup exists although the listing lacks it
 	if knownBase != nil && !slices.ContainsFunc(listing.catalog.Backups, func(b *archive.Backup) bool { return b.ID == knownBase.id }) &&
 		!slices.ContainsFunc(listing.catalog.Unreadable, func(f archive.Unreadable) bool { return f.ID == knownBase.id }) {
 		if staleListing, err = archive.Exists(ctx, target, knownBase.name); err != nil {
@@ -79,8 +79,8 @@ func (r *Runner) listTarget(ctx context.Context, d *destination, timeline *archi
 	return listing, nil
 }
 
-// invalidateBase records that the current chain can no longer be relied on. The caller holds
-// Runner.mu.
+// invalidateBase forgets the base backup, because its chain can no longer be relied on, and moves
+// the safe point back to the start of that chain. The caller holds Runner.mu.
 func (d *destination) invalidateBase() {
 	if d.base == nil {
 		return
@@ -92,8 +92,8 @@ func (d *destination) invalidateBase() {
 	d.setBase(nil)
 }
 
-// analyze derives the timeline's newest backup, chain and log range from the catalog. damaged must
-// be sorted.
+// analyze derives the timeline's newest backup, chain and log range from the catalog. damaged holds
+// the names of the files that are known to be damaged, and must be sorted.
 func (l *targetListing) analyze(damaged []string) {
 	l.newest, l.chain, l.log = nil, nil, logRange{}
 	byID := map[archive.ID]*archive.Backup{}
@@ -199,8 +199,10 @@ func (r *Runner) findLogEnd(ctx context.Context, d *destination, listing *target
 	return end, false, nil
 }
 
-// hasDiverged reports whether the target's history of the timeline differs from the database's. Use
-// it for a target to which no log is being shipped.
+// hasDiverged reports whether the target's history of the timeline differs from the database's.
+// Unlike contradictsDatabase, it also reads the last log file, and checks its last commit against
+// the database's journals by taking a temporary hold there. Use it for a target to which no log is
+// being shipped; otherwise the shipper has made this check.
 func (r *Runner) hasDiverged(ctx context.Context, d *destination, listing *targetListing) (bool, error) {
 	if r.contradictsDatabase(listing) {
 		return true, r.checkOpen()

@@ -25,8 +25,8 @@ type Options struct {
 	Open    objstore.Opener
 
 	// DatabaseKey and Keys are set for an encrypted database. Snapshots store DatabaseKey wrapped
-	// with Config.Key. Keys returns the keys of the database's values in the cluster, for a single
-	// use.
+	// with Config.Key. Keys returns the keys that encrypt the database's values in the cluster
+	// state; each result is for a single use.
 	DatabaseKey *secret.Sealed
 	Keys        func() *crypt.ExternalKeys
 

@@ -19,8 +19,9 @@ type pacer struct {
 	firstRound bool
 	lastTx     storage.TxID
 	hasLastTx  bool
-	lastBusy   time.Time
-	workStart  time.Time // start of the current slice of work; zero before the first step
+	// lastBusy is the last time at which step saw a new commit.
+	lastBusy  time.Time
+	workStart time.Time // start of the current slice of work; zero before the first step
 }
 
 // resetWork starts a new slice of work. Call it after waiting for something else, so that the wait

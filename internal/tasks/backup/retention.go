@@ -147,7 +147,8 @@ func markDamage(c *archive.Catalog, damaged []string) {
 }
 
 // remove deletes the files of one removal in order. It stops at the first file that cannot be
-// deleted, because that file still needs the ones after it.
+// deleted, because that file (a manifest, for example) still depends on the files after it. A
+// deletion that the target refuses is recorded in the result, and is not an error.
 func (r *backupRun) remove(ctx context.Context, up *targetUpload, removal plan.Removal) error {
 	for i, name := range removal.Files {
 		err := up.target.Remove(ctx, name)

@@ -38,8 +38,9 @@ type Runner struct {
 	runMu  ctxMutex
 	saveMu sync.Mutex // held while the state file is written
 
-	mu      sync.Mutex // guards the fields below, and the marked fields of destination and shipper
-	state   taskState
+	mu    sync.Mutex // guards the fields below, and the marked fields of destination and shipper
+	state taskState
+	// running is the progress of the running backup, or nil.
 	running *Progress
 }
 

@@ -46,7 +46,8 @@ func (r *Runner) Ship(ctx context.Context) error {
 }
 
 // refreshLogStatus keeps the status current while a shipper is blocked on its target. It advances
-// SafeAt for an idle database, and detects that held journals were discarded.
+// SafeAt for an idle database. For a target that lags, it tries to read the first held record, to
+// find out whether the database has discarded the held journals.
 func (r *Runner) refreshLogStatus() {
 	now := r.opts.Now()
 	last := r.env.LastCommit()
@@ -195,8 +196,9 @@ func (r *backupRun) logSuffices(ctx context.Context, up *targetUpload) bool {
 	case !healthy || up.log.bytes > r.tuning.replayBytesMax:
 		return false
 	case rule.PointInTimeFor > 0 && r.started.Sub(up.parent.Time) >= min(rule.PointInTimeFor, 24*time.Hour)-lockSlack:
-		// Retention deletes the log earlier than the backups, and must leave a restore point for
-		// each day.
+		// Retention deletes the log after PointInTimeFor but keeps backups for longer. A real
+		// snapshot is therefore needed at least once per day and once per PointInTimeFor, so that
+		// restore points remain when the log is gone.
 		return false
 	}
 	return up.log.bytes < r.tuning.compareLogBytesMin || !r.pagesAreSmaller(ctx, up)
@@ -218,7 +220,8 @@ func (r *backupRun) pagesAreSmaller(ctx context.Context, up *targetUpload) bool 
 	pace, buf := pacer{env: r.env}, make([]byte, archive.FrameBytes)
 	for pagesLeft := float64(up.log.bytes) * pages / packedBytes; pagesLeft > 0; {
 		_, changed, err := export.Next(up.parent.Documents.Start.Tx, buf)
-		if err != nil || pace.step(ctx) != nil { // usually io.EOF
+		// usually io.EOF: the changed pages ran out before they reached the size of the log
+		if err != nil || pace.step(ctx) != nil {
 			return true
 		}
 		pagesLeft -= float64(len(changed) / archive.PageBytes)

@@ -290,7 +290,8 @@ func TestBackup_UsesLogAsIncrementalBackup(t *testing.T) {
 		f.backUp(false, MethodLog)
 
 		f.wait(2 * time.Hour)
-		f.backUp(false, MethodIncremental) // retention deletes the log earlier than the backups
+		// the last snapshot is older than PointInTimeFor, so the log no longer suffices
+		f.backUp(false, MethodIncremental)
 		f.wantProtected()
 	})
 }
@@ -356,7 +357,8 @@ func TestShip_ContinuesDuringListing(t *testing.T) {
 	})
 }
 
-// If the node is lost between two uploads, the target must not have documents without their values.
+// If the node is lost between two uploads, the target must not have the documents of a cluster-wide
+// transaction without its compare-exchange values.
 func TestShip_StoresClusterDataBeforeTheLog(t *testing.T) {
 	withFixture(t, 1, 1, func(f *fixture) {
 		f.cluster = backuptest.Cluster(f.t, dbName)

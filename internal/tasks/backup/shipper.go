@@ -37,23 +37,24 @@ type shipper struct {
 	cluster    clusterLog
 	changes    *values.Recorder // nil if the runner has no cluster
 	clusterErr error            // the error that kept the current step from storing cluster data
-	afterGap   bool             // no log file in the target ends at position
+	afterGap   bool             // the next log file follows a gap: no log file in the target ends at position
 	lastStep   time.Time
 	lastAudit  time.Time    // the next audit is due auditEvery after this time
-	auditedTx  storage.TxID // position at the last audit; even a stale listing must reach it
+	auditedTx  storage.TxID // position at the last audit; even a stale listing must show the log up to here
 
 	// The fields below are guarded by Runner.mu. Changing them also requires shipMu, except in
 	// dropHold, when damage is recorded, and when a backup completes.
-	timeline          *archive.Timeline
-	hold              *storage.LogHold // nil until the target has been listed
-	contiguousAfter   storage.TxID     // the target has every commit in (contiguousAfter, position]
+	timeline        *archive.Timeline
+	hold            *storage.LogHold // nil until the target has been listed
+	contiguousAfter storage.TxID     // the target has every commit in (contiguousAfter, position]
+	// position is the commit after which shipping continues.
 	position          storage.LogPoint
-	shippedUntil      time.Time // all commits before this time are at or before position
+	shippedUntil      time.Time // every commit made before this time has been shipped, or lies in a gap
 	logBytes          int64     // size of the log since the base backup
 	snapshotRequested bool      // a snapshot is needed although the log is restorable
 	failure           *Failure
 
-	clusterIndex        uint64       // index of the last cluster data that this shipper stored
+	clusterIndex        uint64       // Raft log index of the last cluster data that this shipper stored
 	auditRequested      bool         // damage was found, so an audit is due
 	verifiedTx          storage.TxID // position when the last verification began
 	damagedClusterFiles []string     // damaged files of cluster data for which a snapshot was already requested
@@ -74,8 +75,8 @@ func newShipper(r *Runner, d *destination) *shipper {
 	return s
 }
 
-// isConnected reports whether the shipper holds the journals for the current timeline. s may be
-// nil. It requires Runner.mu, as do the next three methods.
+// isConnected reports whether the shipper has listed the target and holds the journals for the
+// current timeline. s may be nil. It requires Runner.mu, as do the next three methods.
 
 func (s *shipper) isConnected() bool {
 	return s != nil && s.hold != nil && s.timeline == s.runner.state.Timeline
@@ -87,6 +88,8 @@ func (s *shipper) isRestorable() bool {
 	return s.dest.base != nil && s.dest.base.end.Tx >= s.contiguousAfter
 }
 
+// needsBackup reports whether the log needs a new base backup: it is not restorable, a snapshot was
+// requested, it has grown too long to replay, or the object lock of its chain ends too soon.
 func (s *shipper) needsBackup() bool {
 	return !s.isRestorable() || s.snapshotRequested || s.logBytes > s.runner.tuning.replayBytesMax || !s.runner.lockSuffices(s.dest.base.keepUntil)
 }
@@ -132,8 +135,9 @@ func (s *shipper) finish(ctx context.Context) {
 	}
 }
 
-// isDue reports whether it is time for the next step. Commits are batched for shipEvery, unless
-// there are many.
+// isDue reports whether it is time for the next step. Commits are batched for shipEvery. Unless the
+// last step failed, a step is due earlier if the shipper has yet to connect, or if enough commits
+// for several log files are waiting.
 func (s *shipper) isDue() bool {
 	s.runner.mu.Lock()
 	defer s.runner.mu.Unlock()
@@ -246,7 +250,8 @@ func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (dive
 	if err != nil {
 		return false, err
 	}
-	// The log can be restored without the timeline file, and a damaged one cannot be replaced.
+	// Ignore a bad upload of the timeline file: the log can be restored without that file, and a
+	// damaged file cannot be replaced.
 	if err := timeline.Put(ctx, listing.target, r.config.Key, r.keepUntil(r.opts.Now())); err != nil && !isBadUpload(err) {
 		return false, err
 	}
@@ -271,7 +276,7 @@ func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (dive
 }
 
 // holdFirstAvailable holds the journals from the first of points that is still available and not
-// before minTx, or else from the last commit.
+// before minTx, or else from the last commit. It returns the hold and the point at which it begins.
 func (s *shipper) holdFirstAvailable(points []storage.LogPoint, minTx storage.TxID) (*storage.LogHold, storage.LogPoint, error) {
 	for i := 0; ; i++ {
 		point := s.runner.env.LastCommit()
@@ -287,7 +292,7 @@ func (s *shipper) holdFirstAvailable(points []storage.LogPoint, minTx storage.Tx
 }
 
 // resumeAt records that shipping continues after resumePoint, and records the gap before that
-// point, if any. end is the end of the target's log, or zero.
+// point, if any. end is the last commit in the target's newest intact log file, or zero.
 func (s *shipper) resumeAt(listing *targetListing, hold *storage.LogHold, resumePoint, end storage.LogPoint) {
 	s.runner.mu.Lock()
 	defer s.runner.mu.Unlock()
@@ -304,7 +309,7 @@ func (s *shipper) resumeAt(listing *targetListing, hold *storage.LogHold, resume
 	switch head := listing.head(); {
 	case resumePoint.Tx == listing.log.end:
 		s.contiguousAfter = listing.log.after
-	case listing.log.end > end.Tx: // the last log file is damaged
+	case listing.log.end > end.Tx: // the last log file is damaged, and listing.log.gap describes that gap
 	case listing.log.end > 0:
 		gap = &Gap{AfterTx: end.Tx, From: end.Time, Reason: reasonJournalsGone}
 	case head != nil && resumePoint.Tx > head.Documents.End.Tx:

@@ -78,7 +78,7 @@ func (s *snapshot) write(ctx context.Context) error {
 	release := func() {}
 	defer func() { release() }()
 	documents, err := s.copyEnvironment(ctx, "", s.env, func() (afterEnd func() error, err error) {
-		release() // release the hold of an earlier round
+		release() // release the cluster-wide transactions that an earlier round held
 		release = s.holdTransactions()
 		endTime = s.opts.Now()
 		lastClusterTx, err := s.lastClusterTx()
@@ -150,6 +150,8 @@ func (s *snapshot) copyIndexes(ctx context.Context) error {
 	return nil
 }
 
+// descendsFrom reports whether e is a copy of env, and env's history includes the commit at which
+// that copy started.
 func descendsFrom(env *storage.Env, e *archive.Environment) bool {
 	return e.Identity == env.Identity() && env.DescendsFrom(e.Start)
 }
@@ -167,12 +169,14 @@ func (s *snapshot) parentStart(name string, env *storage.Env) storage.LogPoint {
 	return storage.LogPoint{}
 }
 
-// An endHook is called just before the end of a copy is determined. The function that it returns is
-// called just after.
+// An endHook is called just before the last commit of a copy is determined. The function that it
+// returns is called just after. A snapshot uses the pair to capture cluster data that matches that
+// commit.
 type endHook func() (afterEnd func() error, err error)
 
 // copyEnvironment copies an environment in rounds. Each round copies the pages that changed during
-// the previous one, until little log remains for a restore to replay.
+// the previous one, until little log remains for a restore to replay. name is the directory of an
+// index, or empty for the documents. beforeEnd may be nil.
 func (s *snapshot) copyEnvironment(ctx context.Context, name string, env *storage.Env, beforeEnd endHook) (archive.Environment, error) {
 	progress := &s.draft.Copy
 	if !progress.canResume(name, env) {

@@ -71,8 +71,9 @@ func (s *spool) close() {
 
 const spoolSuffix = ".spool"
 
-// removeSpools deletes this task's spool files that a crash left behind. One-time backups can run
-// concurrently, so their files are deleted only when they are old.
+// removeSpools deletes this task's spool files that a crash left behind. All one-time backups have
+// task ID 0 and can run concurrently, so a spool file of theirs may still be in use, and is deleted
+// only when it is old.
 func (r *Runner) removeSpools() {
 	names, _ := r.opts.TempFS.List(r.opts.TempDir) // the directory usually does not exist
 	for _, name := range names {

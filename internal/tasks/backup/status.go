@@ -66,7 +66,7 @@ type TargetResult struct {
 type Summary struct {
 	Method    Method
 	Folder    string // the folder of the backup's chain
-	File      string // the name to pass to a restore as the last file, without Folder
+	File      string // the manifest's name without Folder; a restore selects this backup by it
 	Time      time.Time
 	Duration  time.Duration
 	Tx        storage.TxID // the last transaction in the backup; snapshots only

@@ -27,10 +27,12 @@ const (
 // copied back, the worst outcome is a full backup.
 type taskState struct {
 	Timeline *archive.Timeline `json:",omitempty"` // immutable; replaced as a whole
-	Kind     archive.Kind
-	KeyID    string                  `json:",omitempty"`
-	Targets  map[string]*targetState // keyed by the name of the target's hold
+	// Kind and KeyID are the task's kind and the ID of its key when Timeline began.
+	Kind    archive.Kind
+	KeyID   string                  `json:",omitempty"`
+	Targets map[string]*targetState // keyed by the name of the target's hold
 
+	// discarded is set by Cleanup, so that the state file is not written again.
 	discarded bool
 }
 
@@ -39,7 +41,8 @@ type taskState struct {
 type targetState struct {
 	LastFull, LastIncremental *Summary `json:",omitempty"`
 	Error                     *Failure `json:",omitempty"`
-	// Manifest is the name of the newest backup's manifest, to which no other file refers.
+	// Manifest is the name of the newest backup's manifest. No other file refers to that manifest,
+	// so only this field lets Verify notice its loss.
 	Manifest string `json:",omitempty"`
 	Draft    *draft `json:",omitempty"`
 
@@ -47,10 +50,12 @@ type targetState struct {
 	SafeAt time.Time        `json:",omitzero"` // all commits before this time can be restored
 	Gaps   []Gap            `json:",omitempty"`
 
+	// Damaged holds the names of the files that were found damaged, sorted.
 	Damaged   []string `json:",omitempty"`
 	LastDrill *Drill   `json:",omitempty"`
 	// NoRoom is set if LastDrill failed for lack of disk space, which is no fault of the backup.
-	NoRoom           bool          `json:",omitempty"`
+	NoRoom bool `json:",omitempty"`
+	// Drills is the number of drills so far. It is passed to the next drill as its round.
 	Drills           int           `json:",omitempty"`
 	Undrilled        bool          `json:",omitempty"` // no drill has finished since the last full backup
 	LastProven       time.Time     `json:",omitzero"`
@@ -58,13 +63,16 @@ type targetState struct {
 	LastVerification *Verification `json:",omitempty"`
 	// LogSince is the time before which retention has deleted the log, possibly under an earlier
 	// rule.
-	LogSince     time.Time `json:",omitzero"`
-	StoredBytes  int64     `json:",omitempty"`
-	VerifiedUpTo string    `json:",omitempty"`
+	LogSince time.Time `json:",omitzero"`
+	// StoredBytes is the total size of the task's files at the last verification.
+	StoredBytes int64 `json:",omitempty"`
+	// VerifiedUpTo is the cursor from which the next verification with a budget continues.
+	VerifiedUpTo string `json:",omitempty"`
 }
 
 // stateFile is the format of the file; Memory holds the encoded taskState. The file has a checksum
-// because a draft names files that are not read again before they are listed in a manifest.
+// because a resumed snapshot copies the list of files from its draft into the manifest without
+// reading those files again, so damage to the draft would go unnoticed.
 type stateFile struct {
 	Version int
 	CRC32   uint32

@@ -162,7 +162,8 @@ func (r *Runner) expectedFiles(d *destination) verify.Expect {
 	}
 	if s := d.shipper; s.isConnected() {
 		expect.Timeline, expect.ClusterIndex = s.timeline.Name(), s.clusterIndex
-		// otherwise retention may have deleted the last log file
+		// Expect the last log file only if it extends beyond the base backup. Otherwise retention
+		// may have deleted it.
 		if s.isRestorable() && s.position.Tx > d.base.end.Tx {
 			expect.Tx, s.verifiedTx = s.position.Tx, s.position.Tx
 		}
@@ -185,8 +186,9 @@ func (r *Runner) isNewestManifest(d *destination, manifest string) bool {
 	return d.state.Manifest == manifest
 }
 
-// recordProblem is like recordDamage, but for a file that may be missing. A missing file is not
-// recorded, because every listing shows that it is missing until it is put back.
+// recordProblem is like recordDamage, but for a file that may be missing. For a missing file it
+// only requests an audit. Such a file is not recorded as damaged, because every listing reveals its
+// absence, and the file is usable again once it is put back.
 func (r *Runner) recordProblem(d *destination, name string, damage archive.Damage) {
 	if damage != archive.Missing && name != "" {
 		r.recordDamage(d, name)
@@ -219,7 +221,8 @@ func (s *shipper) requestAudit(name string) {
 	s.auditRequested = true
 	if inFolder(name, s.timeline.Folder+"/cluster") && !slices.Contains(s.damagedClusterFiles, name) &&
 		len(s.damagedClusterFiles) < damagedMax {
-		// a snapshot contains all cluster data
+		// A new snapshot makes up for a damaged file of cluster data, because it contains all
+		// cluster data.
 		s.snapshotRequested, s.damagedClusterFiles = true, append(s.damagedClusterFiles, name)
 	}
 }
@@ -276,7 +279,7 @@ func (r *Runner) dueChecks(d *destination) (budgetBytes int64, drill bool) {
 	if state.LastFull == nil {
 		return 0, false
 	}
-	// Use the absolute difference, because the clock may have been ahead.
+	// Use the absolute difference: t is in the future if the clock was ahead when t was recorded.
 	isOlder := func(t time.Time, age time.Duration) bool { return now.Sub(t).Abs() >= age }
 	if v := state.LastVerification; v == nil || isOlder(v.Time, verifyEvery) {
 		// The budget is doubled, because new files are added in the meantime.

@@ -17,6 +17,7 @@ import (
 // loses access to the caller's memory. Until it returns, further calls fail immediately.
 type watchdogTarget struct {
 	objstore.Target
+	// abandoned is the number of abandoned calls that have not returned yet.
 	abandoned atomic.Int32
 }
 

@@ -21,6 +21,8 @@ const (
 
 const factoryNames = "Npgsql, MySqlConnector.MySqlConnectorFactory or Microsoft.Data.SqlClient"
 
+// hostKeys are the keys under which SQL connection strings name the server, normalized as by
+// Pair.Name.
 var hostKeys = []string{"host", "server", "datasource", "address", "addr", "networkaddress"}
 
 // Driver returns the name of the driver that c needs. The error is of kind fault.Invalid.

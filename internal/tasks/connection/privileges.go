@@ -37,8 +37,9 @@ func (c String) UsesNodeCertificate() bool {
 // Privileges returns the resources of the node that c uses: folders, files, sockets, programs,
 // secrets or its certificate. c must include its secrets.
 //
-// A Raven string without credentials needs no privilege, because a sink supplies its own
-// certificate. Without approval, such a string does not get the node's certificate.
+// A Raven string without credentials needs no privilege, because the sink of hub-and-sink
+// replication supplies its own certificate. Such a string gets the node's certificate only if an
+// operator has approved it.
 func (c String) Privileges() (list []Privilege) {
 	if c.UsesNodeCertificate() && c.Type != Raven {
 		list = append(list, Privilege{
@@ -59,6 +60,8 @@ func (c String) Privileges() (list []Privilege) {
 	return append(list, TargetPrivileges(c.Settings, objstore.Settings{})...)
 }
 
+// textPrivileges returns the privileges that text needs, which is a connection string in ADO.NET
+// syntax or a URL. A host that contains "/" or "@" names a Unix socket.
 func textPrivileges(property, text string) (list []Privilege) {
 	pairs, _ := Pairs(text) // drivers reject an unparsable string
 	if u, err := url.Parse(text); err == nil && isURL(text) {
@@ -86,7 +89,8 @@ func textPrivileges(property, text string) (list []Privilege) {
 func (c String) EqualIgnoringSecrets(other String) bool {
 	a, aSecrets := c.Split()
 	b, bSecrets := other.Split()
-	// These properties may be masked entirely, which would hide changes other than to a secret.
+	// Split may mask these two properties entirely, which would hide changes to more than a secret.
+	// Compare their masked text too.
 	for _, property := range []string{"ConnectionString", "RabbitMqConnectionSettings.ConnectionString"} {
 		if aSecrets[property] != bSecrets[property] {
 			return false

@@ -163,7 +163,7 @@ func mapSQL(text string, replace secretMapper) string {
 		return mapURL(property, text, replace)
 	}
 	pairs, err := Pairs(text)
-	// the secret part cannot be located, so mask everything
+	// Mask the whole text if the secret in it cannot be located.
 	if err != nil || isURL(text) || slices.ContainsFunc(pairs, mayEmbedSecret) {
 		return replace(property, text)
 	}

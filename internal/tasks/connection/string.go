@@ -40,7 +40,7 @@ type RavenSettings struct {
 	Database string
 	URLs     []string `json:"TopologyDiscoveryUrls"`
 	// APIKey, or else Certificate, authenticates the connection. If both are empty, the node's own
-	// certificate is used.
+	// certificate is used, provided that an operator has approved the connection string.
 	APIKey      string `json:"ApiKey,omitempty"`
 	Certificate string `json:",omitempty"` // PEM, with its private key
 	// Authority is a certificate authority in PEM. It is trusted in addition to the authorities of

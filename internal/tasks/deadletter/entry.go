@@ -15,7 +15,8 @@ import (
 // Collection holds the entries of all tasks.
 const Collection = docstore.FailedDeliveriesCollection
 
-// Entry describes one document that a task could not deliver.
+// Entry describes one document that a task could not deliver. It is a dead letter if Dead is set,
+// and otherwise waits for a retry.
 type Entry struct {
 	ID           string // document ID
 	ChangeVector string // change vector of the version that failed
@@ -53,7 +54,8 @@ func (e *Entry) Key() Key {
 	return Key{ID: e.ID, Script: e.Script}
 }
 
-// State is the state of an entry: waiting for a retry, or dead.
+// other data, in UTF-8, that a retry needs and cannot read from a document; ETL stores the
+// collection
 type State string
 
 // The states. AnyState matches both.
@@ -83,6 +85,7 @@ func scriptPrefix(task uint64, script string) string {
 	return taskPrefix(task) + hexHash(docstore.Folded(script))[:scriptHashBytes] + "-"
 }
 
+// scriptHashDigits is the number of hex digits of the hash of a script's name in an entry's ID.
 const scriptHashBytes = 16
 
 // storedID returns the ID of the document that holds an entry. It contains a hash of the failed

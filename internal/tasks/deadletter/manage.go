@@ -102,7 +102,8 @@ func (l List) scriptPrefixes(tx storage.Tx) ([]string, error) {
 				return nil, err
 			}
 			if id := string(docstore.Folded(d.ID)); len(id) > end && id[end] == '-' {
-				// "g" sorts after all hex hashes
+				// Skip the other entries of this script: their IDs continue with a hex hash, and
+				// "g" sorts after all of those.
 				prefixes, after, found = append(prefixes, id[:end+1]), max(id, id[:end+1]+"g"), true
 			}
 		}

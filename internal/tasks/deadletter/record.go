@@ -37,9 +37,10 @@ func (c *Record) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return nil
 }
 
-// preparePut returns the write for e. A repeated failure of the same version only updates its
-// entry, so that write is marked as automatic, and loses if a user has concurrently retried or
-// discarded the entry on another replica. The failure of a new version must not be lost that way.
+// preparePut returns the write for e. If the same version fails again, the write only updates its
+// entry, and is marked as automatic. An automatic write loses the conflict if a user has
+// concurrently retried or discarded the entry on another replica. The failure of a new version is
+// not marked, because it must not be lost that way.
 func (c *Record) preparePut(tx storage.Tx, store *bundle.Store, e *Entry) (docstore.Put, error) {
 	in, err := newPut(c.Task, e)
 	if err != nil {
@@ -85,7 +86,7 @@ func newPut(task uint64, e *Entry) (docstore.Put, error) {
 
 func putReplacingStray(tx *storage.WriteTx, store *bundle.Store, in docstore.Put) error {
 	_, err := store.Put(tx, in)
-	// a stray document with this ID must not block the task forever
+	// A document of another collection has this ID. Replace it, or it would block the task forever.
 	if _, mismatch := errors.AsType[*docstore.CollectionMismatchError](err); mismatch {
 		if _, _, err = store.Delete(tx, in.ID, docstore.Any()); err == nil {
 			_, err = store.Put(tx, in)

@@ -18,12 +18,13 @@ func collectionTaskPrefix(collection string, task uint64) string {
 	return collection + "/" + strconv.FormatUint(task, 10) + "/"
 }
 
-// Sweep removes the entries and other bookkeeping documents of the tasks for which isTaskDeleted
+// Sweep removes the entries and other bookkeeping documents of the tasks for which isDeleted
 // returns true, and returns the number of documents removed. It costs one lookup for each other
 // task that has such documents.
 //
-// An entry may arrive by replication before this node knows of its task. isTaskDeleted must therefore
-// return false for an ID greater than the last Raft log index that the node knows.
+// An entry may arrive by replication before this node knows of its task. A task's ID is the Raft
+// log index of its creation, so isDeleted must return false for an ID greater than the last index
+// that the node knows.
 func Sweep(ctx context.Context, db *database.DB, isDeleted func(task uint64) bool) (count int, err error) {
 	for _, collection := range taskCollections {
 		n, err := sweepCollection(ctx, db, collection, isDeleted)
@@ -46,7 +47,7 @@ func sweepCollection(ctx context.Context, db *database.DB, collection string, is
 		if after = id; err != nil || !strings.HasPrefix(id, prefix) {
 			continue // a user's own document
 		}
-		after = max(id, prefix+"g") // "g" sorts after all hex hashes
+		after = max(id, prefix+"g") // skip the task's other entries, whose IDs continue with a hex hash
 		if isDeleted(task) {
 			n, err := removeAll(ctx, db, collection, prefix)
 			if count += n; err != nil {

@@ -22,7 +22,8 @@ type Kind struct {
 	// OmitZero is set if top-level properties that are false, zero or empty are equivalent to
 	// missing ones.
 	OmitZero bool
-	// Defaults maps properties to other values that are equivalent to a missing property.
+	// Defaults maps top-level properties to their default values. A property with its default value
+	// is equivalent to a missing one.
 	Defaults map[string]string
 	// NamedByFile is set if a definition takes its name from the file name rather than from a
 	// property.
@@ -50,7 +51,7 @@ type Stored struct {
 
 // File is a definition in file form.
 type File struct {
-	Kind, Name string // derived from the other fields
+	Kind, Name string // the names of the definition's kind and of the definition; NewPlan ignores them
 	File       string // the file's path, such as etl/orders.json
 	Definition json.RawMessage
 }
@@ -74,7 +75,8 @@ func Export(kinds []*Kind) ([]File, error) {
 	return files, nil
 }
 
-// listSorted returns the definitions sorted by name, and the file path of each.
+// listSorted returns the definitions sorted by name, and the file path of each. If several names
+// map to the same file name, those that had to be altered get a hash as a suffix.
 func (k *Kind) listSorted() (list []Stored, paths []string, err error) {
 	if list, err = k.List(); err != nil {
 		return nil, nil, err

@@ -62,7 +62,7 @@ func NewPlan(kinds []*Kind, files []File, prune bool) (Plan, error) {
 		if err != nil {
 			return nil, err
 		}
-		// delete in reverse order: an index before its analyzer
+		// Delete in the reverse order of kinds, so that an index is deleted before its analyzer.
 		plan, deletes = append(plan, changes...), append(extra, deletes...)
 	}
 	for _, c := range deletes {

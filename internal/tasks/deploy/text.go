@@ -128,6 +128,9 @@ func (k *Kind) format(o Object, byLines bool) string {
 
 func marshal(v any) []byte { return appendValue(nil, v, "\n", false) }
 
+// appendValue appends v as indented JSON, with Name first and the other properties sorted.
+// lineBreak is a newline followed by the indentation of the line on which v begins. For byLines,
+// see Kind.format.
 func appendValue(dst []byte, v any, indent string, byLines bool) []byte {
 	inner := indent + "  "
 	switch v := v.(type) {

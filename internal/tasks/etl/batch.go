@@ -25,13 +25,15 @@ type batch struct {
 
 // item is a feed row, or a dead letter that is being retried, with the script's output for it.
 type item struct {
-	change  load.Change // has the ID and change vector even if there is nothing to send
-	etag    int64       // etag on this replica
-	bytes   int
+	change load.Change // has the ID and change vector even if there is nothing to send
+	etag   int64       // etag on this replica
+	bytes  int
+	// skip is set if the item has nothing to send.
 	skip    bool
 	partial bool // the change is to counters or time series only, not to the document
-	// retryFingerprint is the fingerprint of the retried dead letter. It is empty for a feed row,
-	// which stays open in the cursor until it is settled.
+	// retryFingerprint is the fingerprint of the dead letter that this item retries. It is empty
+	// for an item that comes from the feed. Only such an item is open in the cursor, until it is
+	// settled.
 	retryFingerprint string
 	retryKey         deadletter.Key // key of the retried dead letter
 	failure          *failure
@@ -40,8 +42,8 @@ type item struct {
 	hadDeadLetter bool // the document already had a dead letter
 }
 
-// omitsSeries reports whether the item's document has time series that are sent as separate
-// changes.
+// omitsSeries reports whether the item's document has time series that the item does not include in
+// full, because their entries are sent as separate changes.
 func (it *item) omitsSeries() bool {
 	return slices.ContainsFunc(it.change.Rows, func(row load.Row) bool {
 		return slices.ContainsFunc(row.Series, func(s load.Series) bool { return s.Missed != nil })
@@ -105,8 +107,8 @@ func openEtags(items []*item) []int64 {
 	return etags
 }
 
-// newBatch reserves memory for a batch and its rendered form, and returns the size limit for its
-// items.
+// newBatch reserves memory for a batch, and returns the size limit for its items. The limit is half
+// of the reservation; the other half is for the rendered form.
 func (s *session) newBatch() (b *batch, bytesMax int) {
 	limit := s.options.Settings.BatchBytesMax
 	reserved := s.options.Budget.Grant(2*min(batchBytesMin, limit), 2*limit)
@@ -116,7 +118,8 @@ func (s *session) newBatch() (b *batch, bytesMax int) {
 // trimReservation returns the memory that a filled batch has not used to the budget, and records
 // the transform time.
 func (s *session) trimReservation(b *batch, start time.Time) {
-	used := 2 * min(b.memoryBytes(), s.options.Settings.BatchBytesMax) // any excess is an attachment, which is streamed
+	// any excess is an attachment, which is streamed
+	used := 2 * min(b.memoryBytes(), s.options.Settings.BatchBytesMax)
 	s.options.Budget.Add(used - b.reservedBytes)
 	b.reservedBytes, b.stats.Transform = used, time.Since(start)
 }

@@ -21,7 +21,7 @@ func (r *Runner) Check(ctx context.Context, task Task) (reports []Report, err er
 		return nil, err
 	}
 	for _, p := range pipelines {
-		// all transforms have the same server, and a failed connection may be slow
+		// All transforms have the same server. If it is unreachable, do not wait for it again.
 		if len(reports) > 0 && !reports[0].Reachable {
 			reports = append(reports, Report{Transform: p.name, Report: reports[0].Report})
 			continue

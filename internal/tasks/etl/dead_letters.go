@@ -23,8 +23,9 @@ func (s *session) deadLetterKey(it *item) deadletter.Key {
 }
 
 // removeOutdatedDeadLetters removes the dead letters of documents that the feed has delivered
-// again. It runs before the load, because after the load the row may never be read again. That is
-// safe: the row is either sent or gets a new dead letter.
+// again. It runs before the load, because a destination may commit the position together with the
+// rows. After a crash just then, the row would never be read again, and the dead letter would
+// remain. Removing it early is safe: the row is either sent or gets a new dead letter.
 func (s *session) removeOutdatedDeadLetters(ctx context.Context, b *batch) error {
 	var keys []deadletter.Key
 	var toRetry deadletter.Selection
@@ -56,7 +57,8 @@ func (s *session) removeOutdatedDeadLetters(ctx context.Context, b *batch) error
 			err = s.writeToSource(ctx, &deadletter.Record{Task: s.task.Key, Remove: chunk})
 		}
 	}
-	// the failed change may be to a time series, and only a retry sends the whole series
+	// These dead letters cannot simply be removed. The change that failed may have been to a time
+	// series, which the new item does not include in full. A retry sends the whole series.
 	if err == nil && len(toRetry.IDs) > 0 {
 		_, err = s.deadLetters.Retry(ctx, toRetry, s.options.Now())
 	}

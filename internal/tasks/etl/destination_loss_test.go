@@ -35,10 +35,10 @@ func TestRun_ResendsBatchesThatTheDestinationLost(t *testing.T) {
 		n.start()
 		n.wantCounts(5, 0)
 		restoreSnapshot := n.store.Snapshot()
-		n.putMany(5, 1100, validFields) // enough for a bookmark
+		n.putMany(5, 1100, validFields) // enough changes for the follower to record a bookmark
 		n.put("orders/long", `"Long":true`)
 		n.wantCounts(1100, 1)
-		n.start() // a step without a load must not count as a loss
+		n.start() // the dead letter advanced the progress without a load, which must not look like a lost batch
 		n.wantCounts(1100, 1)
 		advanceClock(time.Minute)
 		restoreSnapshot()

@@ -11,7 +11,7 @@ import (
 )
 
 // guardedDestination wraps a destination so that it can neither block its caller forever nor crash
-// the process. Drivers are built on third-party libraries.
+// the process. Either could happen, because drivers are built on third-party libraries.
 type guardedDestination struct {
 	destination load.Destination
 	calls       sync.WaitGroup

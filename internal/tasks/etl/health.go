@@ -53,7 +53,8 @@ func (w *failureWindow) exceeds(share float64, minCount int) bool {
 // returns a *tooManyFailuresError if the task should pause.
 func (s *session) checkFailures(b *batch) error {
 	for ; b.windowedItems < len(b.items) && b.items[b.windowedItems].isSettled; b.windowedItems++ {
-		// a document that keeps failing counts once
+		// Count a document that keeps failing only once: skip retries, and failures of documents
+		// that already had a dead letter.
 		if it := &b.items[b.windowedItems]; it.retryFingerprint == "" && (it.failure == nil || !it.hadDeadLetter) {
 			if s.window.add(it.failure != nil); it.failure != nil && s.window.exceeds(s.options.Settings.FailedThreshold, windowSize) {
 				return s.failureRateError()

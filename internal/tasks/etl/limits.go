@@ -25,7 +25,8 @@ const (
 	// retryPollInterval is the time between checks of retries that are waiting for the feed.
 	retryPollInterval = time.Second
 	// rereadsMax limits how many times in a row a batch is read again without backoff because an
-	// attachment has changed. By then the batch is down to one document, whose content is missing.
+	// attachment changed while it was being sent. Each attempt halves the batch, so by the last one
+	// it has a single document, and the content is assumed to be missing rather than changing.
 	rereadsMax = 24
 	// batchesKept is the number of recent batches per transform that the owner reports.
 	batchesKept = 32

@@ -40,9 +40,9 @@ func (s *session) deliver(ctx context.Context, b *batch) error {
 }
 
 // send loads items, and turns the items that the destination refuses into dead letters. If the
-// destination does not identify them, send finds them by bisection. It also bisects after a second
-// refusal, because a destination that names one document at a time would otherwise receive the
-// whole batch again for each document. rendered may be nil.
+// destination does not identify the refused items, send finds them by bisection. It also bisects
+// after a second refusal, because a destination that names one document at a time would otherwise
+// receive the whole batch again for each document. rendered is the rendered form of items, or nil.
 func (s *session) send(ctx context.Context, b *batch, items []*item, rendered load.Rendered) error {
 	for refusals := 1; len(items) > 0; refusals++ {
 		err := s.load(ctx, items, rendered)

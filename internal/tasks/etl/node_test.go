@@ -43,7 +43,8 @@ type node struct {
 	def       etldef.Definition
 	ownership *fakeOwnership
 	stop      func() error // stops the current Run; nil if there is none
-	etag      uint64
+	// etag is incremented by status, so that the Runner does not use a cached definition.
+	etag uint64
 
 	mu     sync.Mutex // guards the fields below
 	term   uint64
@@ -82,6 +83,8 @@ func withNode(t *testing.T, s etl.Settings, test func(n *node)) {
 	})
 }
 
+// isLong reports whether a change has Long set. By default, the test's destination refuses such
+// changes.
 func isLong(c *load.Change) bool {
 	return len(c.Rows) > 0 && strings.Contains(string(c.Rows[0].Body.Root().Raw()), `"Long":true`)
 }
@@ -99,7 +102,8 @@ func (n *node) withLock(f func()) {
 }
 
 func (n *node) task() etl.Task {
-	// The API key makes the word "destination" a secret.
+	// The API key makes the word "destination" a secret, so that tests can see that errors are
+	// redacted.
 	conn := connection.String{Name: "dw", Type: connection.Raven, RavenSettings: connection.RavenSettings{APIKey: "destination"}}
 	return etl.Task{Key: taskKey, Definition: n.def, Connection: conn, Driver: n.store.Driver}
 }

@@ -71,7 +71,8 @@ type Task struct {
 	Node       connection.Node
 }
 
-// Ownership is this node's ownership of a task. *job.Task implements it.
+// Ownership is this node's ownership of a task. *job.Task implements it. The position is the
+// encoded Status.
 type Ownership interface {
 	Position() string
 	Advance(position string)
@@ -93,7 +94,8 @@ type pipeline struct {
 
 // sourceDB identifies the database that tasks read, as their destinations see it.
 type sourceDB struct {
-	scripts           *script.Engine
+	scripts *script.Engine
+	// The database's name, its ID in the cluster state, and the ID of this replica.
 	name, id, replica string
 }
 

@@ -45,7 +45,7 @@ type Mark struct {
 	// Epoch is a random ID. It is chosen at the first start and at each reset, and saved before the
 	// first load.
 	Epoch     string `json:",omitempty"`
-	Sequence  uint64 `json:",omitempty"` // increases with each step within an epoch
+	Sequence  uint64 `json:",omitempty"` // increases within an epoch each time that items are settled
 	Position  string `json:",omitempty"` // position in the change feed
 	Processed int64  `json:",omitempty"` // documents processed in this epoch
 }
@@ -67,9 +67,11 @@ func parseCheckpoint(text, epoch string) (c checkpoint) {
 	return c
 }
 
-// supersedes reports whether m, the mark of a checkpoint, is a better place to resume than the
-// saved mark. If both have the same Sequence, the saved position is better, because it was taken
-// later, unless it fills over half of positionBytesMax and so may have omitted versions.
+// supersedes reports whether m, the mark of the destination's checkpoint, is a better place to
+// resume than the mark saved in the cluster. The higher Sequence wins. With equal Sequences the
+// saved mark normally wins, because its position was taken later. The exception is a saved position
+// that fills over half of positionBytesMax: it may have been cut to fit, and so may have omitted
+// versions.
 func (m Mark) supersedes(saved Mark, positionBytesMax int) bool {
 	return m.Sequence > saved.Sequence || m.Sequence == saved.Sequence && m.Sequence > 0 && len(saved.Position) > positionBytesMax/2
 }
@@ -109,8 +111,9 @@ func (p Progress) HasPaused() bool {
 	return slices.ContainsFunc(p, func(s TransformProgress) bool { return s.Paused })
 }
 
-// Reset returns a copy of p in which the given transforms start a new epoch at from. It accepts the
-// same points, and returns the same errors, as feed.Start.
+// Reset returns a copy of p in which the given transforms start a new epoch. from is the point in
+// the feed at which they start, in any form that feed.Start accepts. The errors are those of
+// feed.Start.
 func (p Progress) Reset(db *database.DB, transforms []etldef.Transform, from string) (Progress, error) {
 	p = slices.Clone(p)
 	for _, t := range transforms {

@@ -18,8 +18,10 @@ import (
 type reader struct {
 	*session
 	retries
-	readUpTo int64         // all rows up to this etag are in batches, or need none
-	carry    *item         // starts the next batch, because the previous one already had its document
+	readUpTo int64 // all rows up to this etag are in batches, or need none
+	// an item that starts the next batch, because the previous batch already had a change of its
+	// document
+	carry    *item
 	lastDone chan struct{} // closed when the loader has finished all batches sent so far
 }
 
@@ -71,7 +73,8 @@ func (r *reader) nextBatch(ctx context.Context) (*batch, error) {
 	err := fill(ctx, b, bytesMax)
 	if toSend, _ := b.split(); err == nil && len(toSend) > 0 {
 		b.rendered, err = r.dest.render(ctx, newLoadBatch(toSend))
-		// the loader identifies the refused items
+		// If rendering refuses some items, leave the batch unrendered. The loader renders it again,
+		// and finds out which.
 		if _, refused := errors.AsType[*load.RefusedError](err); refused {
 			b.rendered, err = nil, nil
 		}

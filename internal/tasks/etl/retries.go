@@ -17,8 +17,8 @@ import (
 )
 
 // retries holds the dead letters that a user has asked to retry. A retry sends the current version
-// of its document, and only once the feed has passed that version. Otherwise the feed sends it,
-// which also removes the dead letter.
+// of its document, but only once the feed has passed that version. Until then the retry is
+// deferred: the feed is about to send that version, which also removes the dead letter.
 type retries struct {
 	due, deferred  []deadletter.Key
 	recheckAt      time.Time       // when deferred becomes due, by the monotonic clock
@@ -61,7 +61,7 @@ func (r *reader) awaitRetries(ctx context.Context) (due bool, err error) {
 		r.due, r.deferred = r.deferred, nil
 	}
 	if err != nil || len(r.due) == 0 || r.lastDone == nil {
-		return false, err // the first batch comes from the feed, to find out how far the feed has been read
+		return false, err // no retries before the first batch from the feed, which sets readUpTo
 	}
 	select {
 	case <-r.lastDone:
@@ -134,10 +134,11 @@ func (r *reader) addRetry(ctx context.Context, tx *storage.ReadTx, b *batch, key
 	case err != nil:
 		return err
 	case ok && (row.Etag > r.readUpTo || isOlderVersion(row.ChangeVector, letter.ChangeVector)):
-		// the feed or another replica will deliver it
+		// Defer the retry: the feed has yet to reach this version, or this replica has yet to
+		// receive the version that failed.
 		r.deferred, r.recheckAt = append(r.deferred, key), time.Now().Add(retryPollInterval)
 		return nil
-	case !ok: // its tombstone may have been purged
+	case !ok: // the document no longer exists; if the failed change was its deletion, send that again
 		row = feed.Row{Deleted: true}
 		row.ID, row.Collection, row.ChangeVector, row.LastModified = letter.ID, letter.Origin, letter.ChangeVector, letter.FailedAt
 	}

@@ -194,7 +194,8 @@ func TestRun_AdaptsBatchSize(t *testing.T) {
 		n.putMany(0, 1500, validFields)
 		n.injectFault(loadtest.Late, true)
 	}
-	wantBatchSizes(etl.Settings{}, putWithSlowLoads, 512, 512, 256, 128, 64) // the second batch was read while the first was loading
+	// the second batch was read while the first was loading
+	wantBatchSizes(etl.Settings{}, putWithSlowLoads, 512, 512, 256, 128, 64)
 	putLargeDocuments := func(n *node) {
 		n.putMany(0, 10, func(int) string { return `,"Text":"` + strings.Repeat("x", 100<<10) + `"` })
 	}
@@ -230,7 +231,7 @@ func TestRun_ResetOverridesDestinationCheckpoint(t *testing.T) {
 		n.putMany(0, 5, validFields)
 		n.start()
 		n.wantCounts(10, 0)
-		n.takeOver() // nothing was saved
+		n.takeOver() // the progress was not saved, so the new owner resumes from the destination's checkpoint
 		n.start()
 		n.wantCounts(10, 0)
 		n.reset("PLAIN", "")

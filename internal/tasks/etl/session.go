@@ -22,8 +22,9 @@ type session struct {
 	sequence        uint64 // see Mark.Sequence
 	confirmed       uint64 // see TransformProgress.Loaded
 	counter         deadletter.Counter
-	deadLettersLeft int // lower bound on the dead letters allowed before the limit
-	lastFailure     string
+	deadLettersLeft int // at least this many more dead letters fit below the limit; at 0 they are counted again
+	// lastFailure is the error of the last document that became a dead letter.
+	lastFailure string
 }
 
 // runSession runs one session. It returns nil only at the end of a scheduled run.
@@ -68,8 +69,10 @@ func (w *worker) retryAfterPause(ctx context.Context) error {
 	return nil
 }
 
-// recordMissedDeletes records in the progress that deletes may have been missed. Replicas record
-// that by bookmark, and the bookmark changes after a takeover or a change of collections.
+// recordMissedDeletes records in the progress that deletes may have been missed. The replica knows
+// this too, but it stores the fact under the transform's bookmark in the feed (see package feed).
+// That bookmark changes after a takeover or a change of collections, and the fact would then be
+// lost.
 func (w *worker) recordMissedDeletes() error {
 	retention, err := feed.ReadRetention(w.options.DB, feed.Task{Source: w.pipe.transformer.Source(), Position: w.transformProgress(w.pipe.name).Position})
 	if retention.MayMissDeletes {

@@ -25,7 +25,7 @@ const (
 
 // Status is the status of a transform, derived from the task's progress and this replica.
 type Status struct {
-	TransformProgress // here NextTry can also be the time of the next scheduled run
+	TransformProgress // unlike in the saved progress, NextTry can also be the time of the next scheduled run
 
 	State          State
 	Reason         string // why the transform is not running
@@ -110,8 +110,9 @@ func (r *Runner) addMetrics(t state.OngoingTask, source feed.Source, s *Status) 
 }
 
 // Aggregate returns the status of a task: the state of the transform that most needs attention,
-// with the metrics of all transforms. It takes the maximum of HeldTombstones, since the transforms
-// retain the same tombstones.
+// with the metrics of all transforms. A transform that has paused the task needs it most, followed
+// by the states Retrying, Running, Idle and Paused. Aggregate takes the maximum of HeldTombstones,
+// since the transforms retain the same tombstones.
 func Aggregate(transforms []Status) (sum Status) {
 	rank := func(s Status) int {
 		if s.State == Paused && s.Paused {

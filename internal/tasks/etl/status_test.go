@@ -28,7 +28,8 @@ func TestStatus_ReportsMissedDeletesUntilReset(t *testing.T) {
 		check(5, true)
 		n.start()
 		check(10, true)
-		// gives the replica a different bookmark, as a failover with counters does
+		// Changing the collections gives the transform a different bookmark, as a failover does for
+		// a task that reads counters. The warning must survive that.
 		n.def.Transforms[0].Collections = []string{"Orders", "Users"}
 		n.start()
 		check(10, true)

@@ -58,7 +58,7 @@ func (w *worker) run(ctx context.Context) error {
 			_ = retry.Sleep(ctx, w.recordFailure(errNoContent))
 		case errors.Is(err, load.ErrChanged):
 			w.rereads++
-			w.sizer.halve() // otherwise a constantly changing document would hold back the others
+			w.sizer.halve() // a smaller batch keeps a constantly changing document from holding back the others
 			_ = retry.Sleep(ctx, batchIntervalMin)
 		default:
 			_ = retry.Sleep(ctx, w.recordFailure(err))

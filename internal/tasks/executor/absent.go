@@ -16,7 +16,8 @@ type absentFields struct {
 	watch    *index.FieldWatch // nil until a field is checked
 	isEmpty  bool              // the collection has no documents
 	paths    []string          // fields that no document has, and that the chosen index lacks
-	present  []string          // fields that appeared while the query was waiting
+	// fields that appeared while the query was waiting, and must be indexed on the next attempt
+	present []string
 }
 
 // check determines which fields of need are absent. A field counts as present if its absence cannot
@@ -46,8 +47,9 @@ func (a *absentFields) check(ctx context.Context, set *index.Set, need index.Req
 }
 
 // stillAbsent reports whether no document in the index snapshot that was just opened has one of the
-// absent fields. It adds any field that has appeared to a.present. An index that is read as of a
-// past snapshot contains exactly the documents that check has searched.
+// absent fields. It adds any field that has appeared to a.present. For a query of a past snapshot
+// it always returns true, because the index then contains exactly the documents that check has
+// searched.
 func (a *absentFields) stillAbsent() bool {
 	before := len(a.present)
 	for _, path := range a.paths {

@@ -94,7 +94,9 @@ func TestQuery_ProvisionalIndexesExpire(t *testing.T) {
 		n.wantResultCount("from Shops group by city", 1)
 		wantIndexesAfter(time.Minute, "ByCountReducedByCity ByCountReducedBycity?")
 		wantIndexesAfter(30*time.Minute, "ByCountReducedByCity")
-		n.wantResultCount("from Shops group by city", 1) // used again, so that it is not rebuilt each time
+		// an index that is needed again after it expired is kept for longer, so that it is not
+		// rebuilt each time
+		n.wantResultCount("from Shops group by city", 1)
 		wantIndexesAfter(40*time.Minute, "ByCountReducedByCity ByCountReducedBycity?")
 	})
 }

@@ -147,7 +147,7 @@ type changeRun struct {
 	matches    idList
 	writeStart time.Time // when writing started
 
-	mu    sync.Mutex // guards total, and is held during calls of OnChanged
+	mu    sync.Mutex // guards changedCount, and is held during calls of OnChanged
 	total int64
 }
 

@@ -75,7 +75,8 @@ func TestChange_SharesMemoryLimit(t *testing.T) {
 	c, err := n.Delete(n.source(), executor.NewRequest("from Shops", nil))
 	n.must(err)
 	matchBytes := n.MatchBytes()
-	matchBytes.Add(executor.SharedMatchBytesMax - 20) // enough memory for only one or two shops
+	// leave 20 bytes, which is too little for the IDs of all three shops
+	matchBytes.Add(executor.SharedMatchBytesMax - 20)
 	_, err = c.Run(t.Context(), ignoreProgress)
 	if _, full := errors.AsType[*executor.SharedMemoryLimitError](err); !full {
 		t.Fatalf("Run() at the memory limit = %v, want a SharedMemoryLimitError", err)

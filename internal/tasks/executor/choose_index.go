@@ -50,7 +50,9 @@ func (q *Query) readIndex(ctx context.Context, snapshot *IndexSnapshot, past *st
 		if snapshot.err == nil {
 			snapshot.snapshot, snapshot.err = read(idx)
 		}
-		if snapshot.err == nil && !absent.stillAbsent() { // This happens at most once for each field.
+		// Retry with that field indexed. This happens at most once for each field, so it does not
+		// count as a try.
+		if snapshot.err == nil && !absent.stillAbsent() {
 			snapshot.snapshot.Close()
 			continue
 		}
@@ -80,7 +82,8 @@ func (q *Query) chooseIndex(ctx context.Context, absent *absentFields) (idx *ind
 			return nil, err
 		}
 	}
-	// Always wait for a temporary index: it replaces a scan, which would miss no write.
+	// Always wait for a temporary index. It stands in for a scan of the collection, and so must not
+	// miss any write.
 	if idx.Built() && !idx.IsTemporary() {
 		return idx, nil
 	}
@@ -88,11 +91,15 @@ func (q *Query) chooseIndex(ctx context.Context, absent *absentFields) (idx *ind
 	return idx, err
 }
 
-// findOrCreateIndex finds or creates an index for the fields of need that are not absent.
+// findOrCreateIndex finds or creates an index for the fields of need that are not absent. If the
+// query groups and has an absent field, or has only absent fields, it prefers a provisional index,
+// which is local and short-lived.
 func (q *Query) findOrCreateIndex(ctx context.Context, need index.Requirements, absent *absentFields) (*index.Index, error) {
 	set := q.Source.DB.Indexes()
 	anyAbsent, grouped := len(absent.paths) > 0, len(need.GroupBy) > 0
-	if grouped { // A group has its keys and sums even if no document has those fields.
+	// A grouping query needs all its fields: a group has its keys and sums even if no document has
+	// those fields.
+	if grouped {
 		absent.paths = nil
 	}
 	need = need.Without(absent.paths)

@@ -15,8 +15,8 @@ import (
 // value of an identity. All values are reserved before the write, with a single Raft command, and
 // are lost if the write fails.
 //
-// An existing document that was explicitly stored under such an ID is not overwritten. Do tries the
-// next value instead, up to identityAttemptsMax times.
+// If a document already has the generated ID, because a client stored it under that ID explicitly,
+// it is not overwritten. Do tries the next value instead, up to identityAttemptsMax times.
 func (e *Executor) Do(ctx context.Context, db *database.DB, cmd database.Command) error {
 	identityPuts := e.prepareIDs(nil, db, cmd)
 	for attempt := 1; ; attempt++ {

@@ -15,8 +15,9 @@ type IndexSnapshot struct {
 	snapshot *index.Snapshot
 	fresh    bool  // includes everything that was written before the request
 	err      error // the error, if the index could not be opened
-	// omitsFields is set if the index omits fields that none of its documents has. A newer snapshot
-	// may then not be a valid substitute.
+	// omitsFields is set if the index omits fields of the query because none of its documents has
+	// them. A newer snapshot of the index is then no substitute, since a later document may have
+	// those fields.
 	omitsFields bool
 	// emptyIndexName is set instead of snapshot if the collection had no documents. It is the index
 	// name that is reported to clients.
@@ -74,7 +75,9 @@ func (s *IndexSnapshot) view(
 		}
 		db.Index = &query.Index{
 			Name: s.snapshot.Name, Reader: s.snapshot.Reader, IndexedAt: s.snapshot.IndexedAt, Etag: s.snapshot.Etag,
-			Stale:  stale && !s.fresh, // A caller that waited asked only for the writes before its request.
+			// A caller that waited asked only for the writes before its request, so later writes do
+			// not make the result stale.
+			Stale:  stale && !s.fresh,
 			Fields: s.snapshot.Fields(), OnExtensions: s.snapshot.OnExtensions(), Temporary: s.snapshot.IsTemporary(),
 		}
 		if s.snapshot.IsMapReduce() {
@@ -94,7 +97,8 @@ type IndexSnapshotSet struct {
 }
 
 // Open opens the index that q needs, or returns nil if it needs none. The caller sets the result as
-// Source.Index, and must not run any of the queries until the last call of Open has returned.
+// Source.Index. It must not run any of the queries until the last call of Open has returned,
+// because a later call replaces the snapshot of the same index in earlier results.
 func (s *IndexSnapshotSet) Open(ctx context.Context, q *Query) *IndexSnapshot {
 	if !q.Plan.NeedsIndex() {
 		return nil

@@ -113,7 +113,8 @@ func TestIndexSnapshotSet_OpensEachIndexOnce(t *testing.T) {
 	if queries[1].Source.Index != nil {
 		t.Error("a query of a collection has an index")
 	}
-	for i, want := range []int64{4, 6, 1} { // the first query sees the index snapshot that the last one opened
+	// The first query finds 4, not 2: it sees the newer index snapshot that the last query opened.
+	for i, want := range []int64{4, 6, 1} {
 		n.must(queries[i].View(t.Context(), func(v executor.View) error {
 			result, err := v.Run()
 			if err == nil && result.Total != want {

@@ -17,9 +17,9 @@ type Database interface {
 	Do(ctx context.Context, cmd database.Command) error
 }
 
-// Apply deletes or refreshes the documents that are due on schedule at time now, and returns their
-// number. It processes at most itemsMax documents; 0 means no limit. It stops early if ctx is
-// canceled.
+// Apply deletes (for docstore.Expiration) or refreshes (for docstore.Refresh) the documents that
+// are due at time now, and returns their number. It processes at most itemsMax documents; 0 means
+// no limit. It stops early if ctx is canceled.
 func Apply(ctx context.Context, db Database, schedule docstore.Schedule, now time.Time, itemsMax int64) (int64, error) {
 	if err := backfillDates(ctx, db); err != nil {
 		return 0, err

@@ -29,7 +29,9 @@ func (noReplicas) Replicated() (int64, bool, <-chan struct{}) { return math.MaxI
 func (noReplicas) ReplicatedToAll() int64 { return math.MaxInt64 }
 
 // Await blocks until Read may have new rows or Position may have advanced. Writes to other
-// collections do not wake it. It returns ctx.Err(), a *database.ClosedError or a storage error.
+// collections do not wake it. If handled versions remain that no cut covers, it also returns once
+// after relayDelay, so that Position scans again when the replica has learned of relayed writes. It
+// returns ctx.Err(), a *database.ClosedError or a storage error.
 func (c *Cursor) Await(ctx context.Context) error {
 	written := c.db.NextWrite(c.source.watchedCollection())
 	if more, err := c.hasMore(); more || err != nil {

@@ -124,7 +124,9 @@ func trackedWriters(tx storage.Tx, store *bundle.Store) (vector, error) {
 }
 
 // isFinal reports whether a step remains handled no matter which replica takes over, so that a
-// bookmark may advance past it. closedEtag is this replica's etag in p.closedEtags.
+// bookmark may advance past it. That is not so for a pending step, nor for a handled version within
+// p.listedBound that no cut covers, which a new owner may retract. closedEtag is this replica's
+// etag in p.closedEtags.
 func (p *position) isFinal(s Source, step *step, vectorParser *parser, closedEtag int64) (bool, error) {
 	v, pending, err := p.isPending(s, step, vectorParser)
 	if err != nil || pending && step.etag > closedEtag {

@@ -34,8 +34,8 @@ func TestModel_MirrorEqualsDatabase(t *testing.T) {
 	}
 }
 
-// mirroredDoc is the consumer's copy of a document. Its keys are "body", counter names and the
-// timestamps of time series entries.
+// mirroredDoc is the consumer's copy of a document. Its keys are "body", counter names (which start
+// with "c"), and the timestamps of time series entries (prefixed with "s").
 type mirroredDoc map[string]string
 
 type copyModel struct {

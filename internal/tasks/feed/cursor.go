@@ -30,9 +30,10 @@ type Cursor struct {
 	lookahead lookahead
 	scanWG    sync.WaitGroup
 
-	mu          sync.Mutex // guards the fields below
-	readUpTo    int64      // rows up to this etag were yielded or skipped
-	readPos     int64      // etag after which Read continues; below readUpTo after Rewind
+	mu       sync.Mutex // guards the fields below
+	readUpTo int64      // rows up to this etag were yielded or skipped
+	readPos  int64      // etag after which Read continues; below readUpTo after Rewind
+	// rewinds counts the calls of Rewind, so that a running Read can detect one.
 	rewinds     int
 	caughtUp    bool
 	limiter     limiter
@@ -48,7 +49,7 @@ type Cursor struct {
 type trackedRow struct {
 	version
 	etag        int64
-	limit       changevector.Entry // upper bound for cuts while the row is open
+	limit       changevector.Entry // the highest entry that a cut may have while the row is open; see limiter
 	isStraggler bool               // limit is far behind earlier rows; see stragglerGap
 	state       rowState
 }
@@ -282,7 +283,8 @@ func (c *Cursor) closeRow(i int, state rowState) {
 		c.rows[i].state, c.needsScan, c.rescanned = state, true, false
 		c.closedCount, c.lastClosed = c.closedCount+1, max(c.lastClosed, c.rows[i].etag)
 		if c.rows[i].isExtension && state == rowDropped {
-			c.extensions.checkpoints = nil // the superseding write is in a later snapshot
+			// discard the checkpoints: the superseding write is in a later snapshot than theirs
+			c.extensions.checkpoints = nil
 		}
 	}
 }

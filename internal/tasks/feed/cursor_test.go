@@ -114,7 +114,8 @@ func TestStart_ResolvesStartingPoints(t *testing.T) {
 	}
 }
 
-// An old version is skipped only when the new one can no longer be lost with the owner.
+// Another replica may skip an old version only when the new one can no longer be lost with the
+// owner, or has been handled.
 func TestPosition_SafeIfOwnerIsLost(t *testing.T) {
 	g := newGroup(t, 2)
 	a, b := g.replicas[0], g.replicas[1]

@@ -110,9 +110,10 @@ func decodeExtension(store *bundle.Store, step *step, row *Row) (err error) {
 
 // extensionProgress is the state from which a cursor computes position.extensions.
 type extensionProgress struct {
-	handled      vector
-	checkpoints  []extensionCheckpoint // at most two: the oldest, so that one is promoted even under load, and the newest
-	yieldedBound vector                // upper bound of the extension rows that were yielded
+	handled vector
+	// at most two: the oldest, so that one is promoted even under load, and the newest
+	checkpoints  []extensionCheckpoint
+	yieldedBound vector // upper bound of the extension rows that were yielded
 }
 
 // extensionCheckpoint describes a snapshot whose rows have all been yielded.
@@ -178,8 +179,9 @@ func (p *position) takeOverExtensions(tx storage.Tx, store *bundle.Store, s Sour
 	if err != nil {
 		return err
 	}
-	// Extension rows that arrive before their document are skipped, so the document must be
-	// delivered as a row when it arrives.
+	// Lower the cuts and the listed versions too. Extension rows that arrive before their document
+	// are skipped, so a document that this replica lacks must be delivered as a row when it
+	// arrives.
 	for i := range p.cuts {
 		p.cuts[i].bound = withoutZeros(changevector.Intersect(p.cuts[i].bound, known))
 	}

@@ -94,8 +94,8 @@ func TestCursor_RedeliversCountersAfterOwnerChange(t *testing.T) {
 	c.openCursor(multiSource, position).wantTotals()
 	must(t, feed.FollowOnce(t.Context(), c.DB, feed.Task{Name: "t", Source: multiSource, Position: position}))
 
-	// B lacks the second increment, so its document is delivered with the older value. Any replica
-	// that has the increment must deliver it again.
+	// B lacks the second increment, so it delivers the document with the older value. Any replica
+	// that has the increment must then deliver it again.
 	b.put("Items", "x")
 	second := b.openCursor(multiSource, position)
 	second.wantTotals()

@@ -325,7 +325,9 @@ func (m *model) moveOwnership() {
 	}
 	m.cursor, m.openRows, m.unsaved = m.anyReplica().openCursor(m.source, m.saved), nil, nil
 	m.logf("%s owns, and starts after %d", m.cursor.r.tag, m.cursor.StartsAfter())
-	known := m.cursor.r.knownVector() // a real acknowledgement would have waited until the live replicas had the row
+	// Forget the confirmed versions that the new owner lacks. A real acknowledgment would have
+	// waited until the live replicas had them.
+	known := m.cursor.r.knownVector()
 	maps.DeleteFunc(m.confirmed, func(s docVersion, _ *feed.Cursor) bool { return !docstore.Contains(known, parseVector(s.vector)) })
 }
 

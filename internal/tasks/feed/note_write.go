@@ -3,9 +3,9 @@ package feed
 import "github.com/rookerydb/rookery/internal/storage"
 
 // NoteWrite makes AwaitReplication also wait for everything written to the database so far. It is
-// for consumers that store the outcome of a row in the database: if the removal of a retry entry
-// were not replicated, the next owner would deliver the row again. NoteWrite returns only storage
-// errors.
+// for consumers that store the outcome of a row in the database. For example, if the removal of a
+// dead letter that was retried were not replicated, the next owner would deliver its document
+// again. NoteWrite returns only storage errors.
 func (c *Cursor) NoteWrite() error {
 	return c.db.View(func(tx *storage.ReadTx) error {
 		last, err := c.db.Store().LastEtag(tx)

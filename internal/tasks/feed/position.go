@@ -17,9 +17,10 @@ import (
 // version is valid on its own, so omitting one can cause duplicates but never a gap.
 // docs/format/position.md describes the encoding.
 type position struct {
-	epoch       uint64     // random, chosen when the task starts or restarts; 0 if it has not started
-	since       time.Time  // versions last modified before this time are skipped; zero skips none
-	closedEtags vector     // per replica, the local etag up to which its rows are closed; meaningless on other replicas
+	epoch uint64    // random, chosen when the task starts or restarts; 0 if it has not started
+	since time.Time // versions last modified before this time are skipped; zero skips none
+	// per replica, the local etag up to which its rows are closed; meaningless on other replicas
+	closedEtags vector
 	cuts        []cut      // oldest first
 	listed      versionSet // handled versions that no cut covers
 	// listedBound is an upper bound of all handled versions that no cut covers, including any that
@@ -103,7 +104,9 @@ func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (bookmar
 	tag, id := store.LastWriter()
 	isAhead := func(v vector) bool { return v.Etag(tag, id) > last }
 	if isAhead(p.closedEtags) || isAhead(p.listedBound) || isAhead(p.extensions) || slices.ContainsFunc(p.cuts, func(c cut) bool { return isAhead(c.bound) }) {
-		*p = position{since: p.since} // older files were restored, so etags are being reused
+		// The position has etags of this replica that it has not reached: older files were
+		// restored, and etags are being reused. Start over.
+		*p = position{since: p.since}
 	}
 	if closedEtag = p.closedEtags.Etag(tag, id); mutation.Is(mutation.ForeignEtag) && len(p.closedEtags) > 0 {
 		closedEtag = min(last, p.closedEtags[0].Etag)

@@ -12,12 +12,13 @@ import (
 // progress is the state from which a cursor builds its next position.
 type progress struct {
 	cuts          []cut
-	inheritedCuts int              // number of leading cuts that came from the initial position
-	pendingCuts   []pendingCut     // at most two: the oldest, so that one is promoted even under load, and the newest
-	listed        []handledVersion // oldest first
-	unlisted      vector           // upper bound of the handled versions that did not fit into listed
-	known         vector           // the replica's known vector at the last scan
-	writers       vector           // writers seen up to the last scan; see trackedWriters
+	inheritedCuts int // number of leading cuts that came from the initial position
+	// at most two: the oldest, so that one is promoted even under load, and the newest
+	pendingCuts []pendingCut
+	listed      []handledVersion // oldest first
+	unlisted    vector           // upper bound of the handled versions that did not fit into listed
+	known       vector           // the replica's known vector at the last scan
+	writers     vector           // writers seen up to the last scan; see trackedWriters
 
 	needsScan bool          // rows were closed since the last scan
 	rescanned bool          // a scan for relayed writes was triggered since a row was last closed
@@ -205,8 +206,9 @@ func (p *progress) removeCut(i int) {
 	}
 }
 
-// prune removes from p.listed the versions that a cut or closedUpTo already covers, and the
-// versions that no cut has been able to cover for a long time.
+// prune removes from p.listed the versions that a cut or closedUpTo already covers. A version that
+// the replica's known vector still lacks after strayAfter is marked stray, and is removed after
+// another strayAfter.
 func (p *progress) prune(closedUpTo int64) {
 	now := time.Now()
 	kept := p.listed[:0]

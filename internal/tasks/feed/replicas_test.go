@@ -40,10 +40,11 @@ func (g *group) now() time.Time { return baseTime.Add(time.Duration(g.elapsed.Lo
 
 type replica struct {
 	*database.DB
-	g            *group
-	tag          string
-	disk         *memfs.FS
-	replicatedTo map[*replica]int64 // per replica, the snapshot etag up to which it has this replica's writes
+	g    *group
+	tag  string
+	disk *memfs.FS
+	// for each other replica, the local etag up to which it has this replica's writes
+	replicatedTo map[*replica]int64
 	changed      chan struct{}
 }
 

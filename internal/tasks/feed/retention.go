@@ -11,8 +11,8 @@ import (
 // Retention describes the tombstones that a Follower retains for a task on one replica.
 type Retention struct {
 	Tombstones int64
-	// MayMissDeletes reports that the task has exceeded the tombstone limit since its last restart,
-	// so tombstones that it needed may have been purged.
+	// MayMissDeletes reports that the task has exceeded the tombstone limit since it was last given
+	// a starting point (see Start), so tombstones that it needed may have been purged.
 	MayMissDeletes bool
 }
 
@@ -41,8 +41,8 @@ func ReadRetention(db *database.DB, task Task) (retention Retention, err error) 
 }
 
 // overdueKey derives from a task's bookmark key the key of a second bookmark, whose presence
-// records that the task has exceeded the tombstone limit. The tombstone count cannot serve that
-// purpose, because it drops once the tombstones are purged.
+// records that the task has been overdue: it needed more tombstones than the limit allows. The
+// tombstone count cannot serve that purpose, because it drops once the tombstones are purged.
 func overdueKey(key bundle.BookmarkKey) bundle.BookmarkKey {
 	sum := sha256.Sum256(append(key[:], "overdue"...))
 	return bundle.BookmarkKey(sum[:])

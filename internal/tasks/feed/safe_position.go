@@ -163,7 +163,8 @@ func (c *Cursor) scan() (ended bool, err error) {
 }
 
 // scanUnread adds the constraints from the rows after upTo to constraints. It returns false if it
-// stopped after scanRowsMax rows.
+// stopped after scanRowsMax rows. If this replica is the only writer, the change vectors follow the
+// local etags, so a limit of upTo suffices and no row is read.
 func (c *Cursor) scanUnread(tx storage.Tx, constraints *cutConstraints, upTo, last int64) (bool, error) {
 	ahead, store := &c.lookahead, c.db.Store()
 	if singleWriter, err := isSingleWriter(tx, store); err != nil || singleWriter && !c.source.Revisions {

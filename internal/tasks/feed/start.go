@@ -56,7 +56,8 @@ func (p *position) startAtEnd(tx storage.Tx, store *bundle.Store) error {
 	p.cuts = []cut{{bound: known, departures: true}}
 	tag, id := store.LastWriter()
 	for _, e := range known {
-		// use the etag up to which that replica has sent everything, which saves it a scan
+		// For another replica, use the etag up to which it has sent everything here. That saves it
+		// a scan if it takes over.
 		if e.Tag != tag || e.DatabaseID != id {
 			sent, err := store.ReplicaPosition(tx, e.DatabaseID)
 			if err != nil {

@@ -22,7 +22,8 @@ type taskTracker struct {
 	sinceBookmark int   // rows skipped since the last bookmark
 
 	consumer *database.Consumer // nil unless tombstones are retained for the task
-	overdue  bool
+	// overdue is set while the task has more retained tombstones than HeldTombstonesMax.
+	overdue bool
 }
 
 func (t *taskTracker) wantsTombstones() bool {
@@ -146,7 +147,7 @@ func (t *taskTracker) retainTombstones(ctx context.Context) error {
 	if overdue && !t.overdue {
 		t.options.Logger.Warn("task is too far behind to retain its tombstones and may miss deletes", "db", t.options.DB.Name(),
 			"task", t.task.Name, "tombstones", held)
-		if t.position.epoch != 0 { // otherwise the task has sent nothing, so it cannot miss a delete
+		if t.position.epoch != 0 { // epoch 0 means that the task has sent nothing yet, so it cannot miss a delete
 			if err := t.options.DB.Do(ctx, setBookmarks{overdueKey(t.key): 1}); err != nil {
 				return err
 			}

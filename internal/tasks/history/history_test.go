@@ -173,7 +173,8 @@ func TestRevertTo_MatchesModel(t *testing.T) {
 					Rest: []byte(text), Hash: sha256.Sum256([]byte(text)), Length: int64(len(text)),
 				}}})
 			},
-			// only create and delete counters, because other changes do not create a revision
+			// Only create and delete counters, because changing a counter's value does not create a
+			// revision.
 			"count": func(t *rapid.T) {
 				id, name := drawID(t), rapid.SampledFrom([]string{"likes", "views"}).Draw(t, "name")
 				s, ok := latest()[id]

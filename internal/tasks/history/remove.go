@@ -54,7 +54,8 @@ func Delete(ctx context.Context, db *database.DB, ids []string, filter docstore.
 	return removeAll(ctx, db, database.RemoveRevisions{IDs: ids, Filter: filter, Limit: removeBatchMax})
 }
 
-// removeAll repeats cmd until there is nothing left to remove.
+// removeAll repeats cmd until there is nothing left to remove, and returns the total number of
+// revisions removed.
 func removeAll(ctx context.Context, db *database.DB, cmd database.RemoveRevisions) (removed int64, err error) {
 	for {
 		if err := db.Do(ctx, &cmd); err != nil {

@@ -14,9 +14,9 @@ import (
 // RevertOptions selects the point in time and the collections to revert.
 type RevertOptions struct {
 	To time.Time
-	// Window is how far past To the scan continues: it stops at the first revision that is older
-	// than To minus Window. The margin is needed because revisions from other nodes are not stored
-	// in time order.
+	// Window is how far back before To the scan continues. The scan visits the most recently stored
+	// revisions first, and stops at the first one that is older than To minus Window. The margin is
+	// needed because revisions from other nodes are not stored in time order.
 	Window      time.Duration
 	Collections []string // case-insensitive; empty means all
 }

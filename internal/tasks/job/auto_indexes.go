@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// adoptionRetryDelay is the pause after a pass that proposed temporary indexes. The next pass
-// either retries, or finds the indexes that they supersede.
+// adoptionRetryDelay is the pause after a pass that proposed temporary indexes to the cluster. The
+// next pass proposes them again if they are still temporary. Otherwise it looks for obsolete
+// indexes, including any that the adopted indexes supersede.
 const adoptionRetryDelay = 5 * time.Second
 
 // autoIndexCleanup proposes the removal of auto-indexes that the database no longer needs. Each

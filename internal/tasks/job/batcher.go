@@ -13,9 +13,10 @@ import (
 // while one entry is in flight share the next one. It proposes from its own goroutine, which runs
 // while items are queued, so that a caller that gives up does not cancel the other items.
 type batcher[T any] struct {
-	cluster   Cluster
-	timeout   time.Duration
-	command   func([]T) state.Command // builds a command whose result has one outcome per item
+	cluster Cluster
+	timeout time.Duration
+	command func([]T) state.Command // builds a command whose result has one outcome per item
+	// confirmed is updated after each successful proposal.
 	confirmed *confirmation
 	wg        sync.WaitGroup
 
@@ -138,6 +139,8 @@ type confirmation struct {
 	at time.Time  // has a monotonic clock reading
 }
 
+// record notes that a proposal or barrier that began at start has succeeded, so this node has
+// applied every entry that was committed before start.
 func (c *confirmation) record(start time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

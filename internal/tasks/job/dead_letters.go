@@ -22,8 +22,8 @@ var deadLetterCleanup = Job{
 }
 
 // isTaskDeleted reports whether the subscription with the given ID, or the ongoing task with the
-// given Key, was deleted. Both are Raft indexes, so it can return false for a task whose creation
-// this node has not applied yet.
+// given Key, was deleted. Both identifiers are Raft indexes. An id above the applied index may
+// belong to a task whose creation this node has not applied yet, so it does not count as deleted.
 func (o Options) isTaskDeleted(id uint64) bool {
 	clusterState, _ := o.Cluster.Changed()
 	d, ok := clusterState.Database(o.DB.Name())

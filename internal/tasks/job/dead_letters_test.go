@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// The entries of a subscription that the node does not know yet are kept, because replication may
-// be ahead of the Raft log.
+// Subscription IDs are Raft indexes. The ID before the only subscription counts as deleted, so its
+// entries are removed. The ID after it may belong to a subscription that the node does not know
+// yet, because replication may be ahead of the Raft log, so its entries are kept.
 func TestDeadLetterCleanup_RemovesEntriesOfDeletedSubscriptions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster(t, state.SubscriptionsVersion, "A")

@@ -15,7 +15,8 @@ var expiration = Job{
 	FailureMessage:       "failed to delete expired documents",
 }
 
-// planSchedule returns the function that FromRecord uses to plan expiration or refresh.
+// planDueDocuments returns the function that FromRecord uses to plan a job that processes the
+// documents whose time has come. kind selects which time: @expires or @refresh.
 func planSchedule(schedule docstore.Schedule) func(Options, []byte) (Plan, error) {
 	return func(o Options, text []byte) (Plan, error) {
 		c, err := expiry.ParseConfiguration(schedule, text)

@@ -43,7 +43,8 @@ type fakeNode struct {
 	db      *databasetest.DB
 
 	localState *state.State
-	// partitioned: the node receives no updates; noLeader: it has noticed that it has no leader
+	// partitioned is set while the node receives no updates, and noLeader once it has noticed that
+	// it has no leader.
 	partitioned, noLeader bool
 	changed               chan struct{}
 	leaderChanged         chan struct{}

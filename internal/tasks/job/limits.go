@@ -11,9 +11,9 @@ const (
 	// saveGrace delays the automatic save of a subscription's progress, because an explicit Save
 	// usually follows.
 	saveGrace = 200 * time.Millisecond
-	// restartPauseMin is the first pause after a long pass has failed.
+	// restartPauseMin is the first pause after the pass of a LongPass plan has failed.
 	restartPauseMin = 250 * time.Millisecond
-	// RestartPauseMax is the longest pause before a long pass that has failed starts again.
+	// RestartPauseMax is the longest pause before the failed pass of a LongPass plan starts again.
 	RestartPauseMax = 30 * time.Second
 	// entryBytesMax is the size at which a Raft entry of claims or saves is full. Further items go
 	// into the next entry.

@@ -10,8 +10,9 @@ import (
 // canceled. Tasks do not watch the state themselves, because every subscription acknowledgement
 // changes it.
 //
-// A task may have seen an intermediate State that this goroutine skipped. Changes are therefore
-// detected by identity and by index, never by comparing contents.
+// A task may have seen an intermediate State that this goroutine skipped, so it may need waking
+// even if the contents are the same as before. Changes are therefore detected by pointer identity
+// and by Raft index, never by comparing contents.
 func (s *Set) notifyTasks(ctx context.Context) {
 	var previous *state.State
 	var leaderBefore <-chan struct{}

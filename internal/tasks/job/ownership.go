@@ -40,6 +40,7 @@ type ownershipView struct {
 	heldByLiveNode bool // another node holds the task and is able to release it
 	outdated       bool // the definition was changed or deleted, and the Set has not reconciled yet
 
+	// changed is closed when this view may be out of date.
 	changed <-chan struct{}
 }
 
@@ -91,7 +92,8 @@ func (t *Task) mayRun(v ownershipView) bool {
 	if v.mode == modeClaimed {
 		return v.shouldRun && v.hasLeader && v.task.Holder == v.self && v.task.Term == t.term
 	}
-	// otherwise the task was restarted
+	// Without a claim, the progress must belong to the current term, or to a term that this node
+	// holds. Any other term means that the task was restarted.
 	return v.shouldRun && (v.task.Term == t.progressTerm || v.task.Holder == v.self)
 }
 
@@ -167,7 +169,8 @@ func (t *Task) claim(ctx context.Context, previousTerm uint64) error {
 		return &FencedError{Task: t.name.Name}
 	}
 	t.mu.Lock()
-	if t.progressTerm == previousTerm { // no other node held the task in between, so the local progress is the newest
+	// no other node held the task in between, so the local progress is the newest
+	if t.progressTerm == previousTerm {
 		t.progressTerm = term
 	}
 	t.mu.Unlock()
@@ -197,8 +200,8 @@ func (t *Task) release(ctx context.Context, term uint64) error {
 	return nil
 }
 
-// adopt loads the saved progress if its term is new to this process. claimed is that term if this
-// process holds it, and 0 otherwise.
+// adopt replaces the in-memory progress with the saved progress, unless it already continues from
+// saved.Term. claimed is saved.Term if this process has claimed that term, and 0 otherwise.
 func (t *Task) adopt(saved state.Task, claimed uint64) {
 	progress, err := t.options.decode(saved)
 	t.mu.Lock()

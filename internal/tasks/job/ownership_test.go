@@ -327,7 +327,7 @@ func TestExpiration_RunsAsTaskOnOneNode(t *testing.T) {
 			node.db.MustPut("a", fmt.Sprintf(`{"@metadata":{"@expires":%q}}`, due.Format(time.RFC3339)))
 		}
 		cluster.sleep(16 * time.Second)
-		// there is no replication in this test
+		// There is no replication in this test, so A still has the document that B has deleted.
 		for tag, want := range map[string]job.Lag{"A": {Items: 1, Since: due}, "B": {}} {
 			s := cluster.nodes[tag].status()
 			if diff := cmp.Diff(&want, s.Lag); diff != "" || s.Progress.Processed != 1 {

@@ -30,7 +30,8 @@ func refreshTasks(d *state.Database) iter.Seq[Definition] {
 	if !slices.ContainsFunc(d.Subscriptions, func(s state.Subscription) bool { return s.Delayed }) {
 		return FromRecord("Refresh", planSchedule(docstore.Refresh))(d)
 	}
-	// This Config is not JSON, so it differs from every configuration in a record.
+	// This Config is not JSON, so it differs from every configuration in a record, and the Set
+	// restarts the task when it enters or leaves prompt mode.
 	return slices.Values([]Definition{{Config: []byte("on time"), Plan: planPromptRefresh}})
 }
 

@@ -54,7 +54,8 @@ func (r *runner) hasConfig(def definition) bool {
 
 // configure switches to a new configuration, and reports whether it started a goroutine. That
 // goroutine runs its first pass once the previous goroutine has exited and all channels in
-// predecessors are closed.
+// predecessors are closed. If the configuration is invalid, configure logs the error and keeps the
+// old one.
 func (r *runner) configure(def definition, predecessors []<-chan struct{}, wg *sync.WaitGroup) (started bool) {
 	plan, err := def.Plan(r.options)
 	if err != nil {

@@ -93,7 +93,7 @@ func (s *Set) Reconcile(d *state.Database) {
 			}
 		}
 	}
-	s.runners.Store(all) // before starting them, so that they miss no notification
+	s.runners.Store(all) // publish the runners before starting them, so that they miss no notification
 	s.stopping = slices.DeleteFunc(s.stopping, (*runner).isDone)
 	for _, r := range before.list {
 		if all.byName[r.name] == nil && !r.isDone() {

@@ -19,7 +19,7 @@ type TaskStatus struct {
 	State    TaskState
 	Progress Progress
 	Seekable bool // the task can restart from a position, not only from the beginning
-	Lag      *Lag // measured on this node's replica; nil if there is none
+	Lag      *Lag // measured on this node's replica by Set.WithLag; nil if it was not measured
 }
 
 // TaskState summarizes the status of a task.
@@ -140,8 +140,9 @@ func (s *Set) WithLag(t TaskStatus) TaskStatus {
 }
 
 // latestProgress returns the saved progress of a task, or this node's in-memory progress if that
-// may be newer. That is the case in modes that do not require saves, and on the holder of a
-// subscription or ongoing task, which delays saves that no caller waits for.
+// may be newer. It may be newer in two cases: in an ownership mode other than modeClaimed, where a
+// task runs without saving, and on the holder of a subscription or ongoing task, which delays the
+// saves that no caller waits for.
 func (s *Set) latestProgress(clusterState *state.State, saved state.Task) Progress {
 	if r := s.find(saved.TaskName); r != nil {
 		t := r.options.Task

@@ -28,6 +28,8 @@ type subscriptionFixture struct {
 	events []string
 }
 
+// startSubscriptions creates subscriptions with the given names and the query "q1", and starts
+// their passes on node A.
 func startSubscriptions(t *testing.T, names ...string) *subscriptionFixture {
 	t.Helper()
 	s := &subscriptionFixture{fakeCluster: newFakeCluster(t, state.SubscriptionsVersion, "A", "B"), tasks: map[string]*job.Task{}}
@@ -82,6 +84,7 @@ func (s *subscriptionFixture) reconcile() {
 	s.nodeA.Reconcile(d)
 }
 
+// wantEvents lets a minute pass, and checks the events recorded since the last call.
 func (s *subscriptionFixture) wantEvents(want ...string) {
 	s.t.Helper()
 	s.sleep(time.Minute)

@@ -98,7 +98,8 @@ type definition struct {
 	name state.TaskName
 }
 
-// replaces reports whether def replaces old, because it has the same name or is the renamed task.
+// replaces reports whether def is a new version of the task old: it has the same kind, and either
+// the same name or, if the task was renamed, the same Key.
 func (def definition) replaces(old definition) bool {
 	isRenamed := def.Key != 0 && def.Key == old.Key
 	return def.name.Kind == old.name.Kind && (isRenamed || strings.EqualFold(def.name.Name, old.name.Name))

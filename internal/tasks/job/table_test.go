@@ -78,7 +78,7 @@ func TestJobs_RunOnSchedule(t *testing.T) {
 		wantProcessed(map[string]int64{
 			"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 2, "TombstoneCleanup": 0, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0,
 		})
-		f.sleep(70 * time.Second) // one pass after the pass that first saw the tombstones
+		f.sleep(70 * time.Second) // tombstones are removed by the pass after the one that first sees them
 		wantProcessed(map[string]int64{
 			"TimeSeriesPolicies": 1, "Expiration": 3, "Refresh": 2, "TombstoneCleanup": 3, "ReceiptCleanup": 0, "DeadLetterCleanup": 0, "AutoIndexCleanup": 0,
 		})

@@ -21,6 +21,7 @@ type Task struct {
 	saves   *batcher[state.TaskSave]
 	dirty   chan struct{} // signals that the progress has changed; capacity 1
 
+	// confirmed is shared by all tasks of the Set. See Confirm.
 	confirmed *confirmation
 	etag      atomic.Uint64 // etag of the definition that the passes execute; 0 if it has none
 
@@ -31,7 +32,7 @@ type Task struct {
 
 	mu            sync.Mutex // guards the fields below
 	term          uint64     // the term that this process has claimed; 0 if none
-	progressTerm  uint64     // the term from whose saved state progress continues
+	progressTerm  uint64     // the term whose saved progress the progress field is based on
 	progress      Progress
 	sequence      uint64                   // incremented on each change of progress
 	savedSequence uint64                   // the latest sequence that the cluster has committed

@@ -22,8 +22,8 @@ const (
 	SFTP  Kind = "Sftp"
 )
 
-// Destination is one target of a definition. Exactly one of its settings is set. It prints as its
-// Location.
+// Destination is one target of a backup definition. Exactly one of its settings fields is set. It
+// prints as its Location.
 type Destination struct {
 	Local *LocalSettings `json:"LocalSettings,omitempty"`
 	S3    *S3Settings    `json:"S3Settings,omitempty"`
@@ -134,7 +134,7 @@ func ParseURL(text string) (Destination, error) {
 		}
 		return Destination{SFTP: &SFTPSettings{Host: u.Hostname(), Port: port, UserName: u.User.Username(), RemoteFolderName: folder}}, nil
 	}
-	// do not quote the text: it may contain credentials
+	// Do not include text in the error, because it may contain credentials.
 	return Destination{}, Invalidf("the backup location is not valid: %s, without credentials", forms)
 }
 

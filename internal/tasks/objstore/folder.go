@@ -127,6 +127,7 @@ func writeContent(ctx context.Context, file vfs.File, c Content) error {
 	return file.Sync()
 }
 
+// publish renames temp to name. It returns fs.ErrExist if name already exists.
 func (f *Folder) publish(temp, name string) error {
 	f.namesMu.Lock()
 	defer f.namesMu.Unlock()
@@ -218,7 +219,8 @@ func (f *Folder) remove(name string) error {
 	}
 	f.namesMu.Lock()
 	defer f.namesMu.Unlock()
-	// Remove fails unless the directory is empty
+	// Prune the parent directories. fs.Remove fails on a directory that is not empty, which ends
+	// the loop.
 	for dir := path.Dir(name); dir != "." && f.fs.Remove(f.root+dir) == nil; {
 		dir = path.Dir(dir)
 	}

@@ -38,7 +38,8 @@ func runWorkload(t *testing.T, disk vfs.FS) (int, error) {
 	return len(workloadNames) + 1, nil
 }
 
-// wantWorkload checks that all files are complete, and that all confirmed steps are durable.
+// wantWorkload checks that all files are complete, and that the steps of runWorkload that succeeded
+// are durable. confirmed is the number of those steps.
 func wantWorkload(t *testing.T, disk vfs.FS, confirmed int) {
 	t.Helper()
 	folder := objstore.NewFolder(disk, "/backups")

@@ -19,7 +19,7 @@ const (
 	concurrentParts = 4
 	attemptsDefault = 6
 
-	// depthMax limits the depth of a listing, in case folders link to each other.
+	// depthMax limits the depth of a listing, in case symbolic links form a cycle.
 	depthMax = 16
 	// copyBytes is the size of each write to a file in a local folder.
 	copyBytes = 128 << 10

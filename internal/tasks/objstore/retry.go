@@ -17,7 +17,7 @@ import (
 // seconds. Longer outages are left to the task, which reports them and tries again later.
 type Backoff struct {
 	Attempts   int           // total number of attempts
-	FirstDelay time.Duration // upper bound of the first delay; each later delay is twice as long
+	FirstDelay time.Duration // upper bound of the first delay; doubles with each attempt, up to 64 times its value
 }
 
 // Do calls fn until it succeeds, fails permanently, or ctx is done. After the last attempt it
@@ -112,7 +112,7 @@ func (t retrying) Get(ctx context.Context, name string, from, length int64) (io.
 	}
 	closeBody := func() error {
 		if body != nil {
-			_ = body.Close() // nothing was written
+			_ = body.Close() // closing a reader cannot lose data
 		}
 		body = nil
 		return nil

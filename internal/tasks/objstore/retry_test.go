@@ -42,7 +42,8 @@ func TestRetry_ResumesDownload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		memory, data := targettest.New(), targettest.Random(1, 1<<16)
 		memory.SetFile("a", data)
-		// more failures than attempts, but each one makes progress
+		// The download fails 12 times, which exceeds the 6 attempts, but it makes progress each
+		// time.
 		memory.SetFaults(func(c targettest.Call) targettest.Fault {
 			return map[bool]targettest.Fault{true: targettest.FailAfter}[c.Index < 12]
 		})

@@ -39,6 +39,8 @@ type Session struct {
 	lastRefusal time.Time // when a refusal last caused a renewal
 }
 
+// credentials is a Destination with its secret and its script's output filled in. serial increases
+// with each renewal. expires is zero if the expiration time is unknown.
 type credentials struct {
 	Destination
 	serial           int
@@ -144,7 +146,7 @@ func (c *credentials) addSecret(secrets redact.Source) error {
 		return Invalidf("%sSettings.SecretName: there are no secrets here. Give the credentials themselves", c.Kind())
 	}
 	value, err := secrets.Secret(name)
-	if err != nil { // not wrapped, so that it is not mistaken for a missing file
+	if err != nil { // do not wrap err, so that a missing secret is not mistaken for a missing file
 		return Invalidf("%sSettings.SecretName: %v", c.Kind(), err)
 	}
 	switch text := value.Reveal(); {

@@ -66,7 +66,7 @@ func TestSession_RenewsCredentials(t *testing.T) {
 		wantKeysUsed(2*time.Minute, nil, "2") // renewed halfway to their expiration
 		wantKeysUsed(0, targettest.ErrInjected, "2")
 		wantKeysUsed(0, refusal, "23")
-		wantKeysUsed(time.Second, refusal, "3") // not renewed for every refusal
+		wantKeysUsed(time.Second, refusal, "3") // no renewal, because the last one for a refusal was too recent
 		wantKeysUsed(time.Minute, refusal, "34")
 		source.down = true
 		wantKeysUsed(9*time.Minute, nil, "4") // the old credentials are still valid

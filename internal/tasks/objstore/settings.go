@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/redact"
 )
 
-// Settings holds the targets of a definition, with the property names that official clients use. It
-// holds secrets: show only the result of Redacted.
+// Settings holds the targets of a backup definition, with the property names that official clients
+// use. It contains secrets, so display only the result of Redacted.
 type Settings struct {
 	Local *LocalSettings `json:"LocalSettings"`
 	S3    *S3Settings    `json:"S3Settings"`
@@ -138,7 +138,8 @@ func (s Settings) Redacted() Settings {
 
 // WithSecretsOf returns s with each redacted secret replaced by the secret in old. It is for
 // settings that a client has read, changed and sent back. A secret is restored only for the same
-// server and account, so that a user who may edit a definition cannot send its password elsewhere.
+// server and account, so that permission to edit a definition is not enough to send its password to
+// another server.
 func (s Settings) WithSecretsOf(old Settings) (Settings, error) {
 	if s.S3 != nil && old.S3 != nil && s.S3.CustomServerURL != old.S3.CustomServerURL {
 		old.S3 = nil

@@ -83,7 +83,8 @@ func ReadAll(ctx context.Context, t Target, name string) ([]byte, error) {
 // and otherwise an *ExistsError or the read error.
 func CompareExisting(ctx context.Context, t Target, name string, c Content) error {
 	r, err := t.Get(ctx, name, 0, c.Size+1)
-	if _, missing := errors.AsType[*MissingError](err); missing { // return an error that is retried
+	// the file has disappeared again; a plain error makes Retry repeat the Put
+	if _, missing := errors.AsType[*MissingError](err); missing {
 		return fmt.Errorf("the upload of %q was disturbed: somebody else has deleted the file or its parts", name)
 	} else if err != nil {
 		return err

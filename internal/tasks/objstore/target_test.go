@@ -38,7 +38,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// wantError checks that err has type E, contains all parts, and does not contain the tests' secret.
+// wantError checks that err has type E, contains all parts, and does not contain "hunter2", which
+// the tests use for every secret.
 func wantError[E error](t *testing.T, err error, parts ...string) {
 	t.Helper()
 	if _, ok := errors.AsType[E](err); !ok || strings.Contains(err.Error(), "hunter2") {

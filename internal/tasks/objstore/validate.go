@@ -92,6 +92,8 @@ func isValidName(text, allowed string, minLen, maxLen int) bool {
 	return len(text) >= minLen && len(text) <= maxLen && strings.Trim(text, allowed) == ""
 }
 
+// problem describes the first invalid setting, or returns "" if all are valid. The text starts with
+// a property name, to which validate adds the name of the settings.
 func (s *S3Settings) problem() string {
 	switch {
 	case !isValidName(strings.ToLower(s.BucketName), lowerAndDigits+".-_", 3, 63):

@@ -15,8 +15,8 @@ type Entry struct {
 	IsDir bool
 }
 
-// Walk implements List for targets that have directories, but includes temporary files. readDir
-// receives "" or a name that ends in "/".
+// Walk lists the files under prefix for a target that has directories. Unlike Target.List, it
+// includes temporary files. readDir receives "" for the root, or a directory name that ends in "/".
 func Walk(ctx context.Context, prefix string, readDir func(dir string) ([]Entry, error)) iter.Seq2[Object, error] {
 	if err := CheckPrefix(prefix); err != nil {
 		return FailedListing(err)
@@ -37,7 +37,7 @@ func Walk(ctx context.Context, prefix string, readDir func(dir string) ([]Entry,
 			for _, e := range entries {
 				switch name := dir + e.Name; {
 				case !strings.HasPrefix(name, prefix), e.Name == "lost+found":
-					// a dedicated backup disk has this directory, and only root may read it
+					// A dedicated backup disk has a lost+found directory, which only root may read.
 				case e.IsDir && strings.Count(name, "/") < depthMax:
 					dirs = append(dirs, name+"/")
 				case !e.IsDir && !yield(Object{Name: name, Size: e.Size}, nil):

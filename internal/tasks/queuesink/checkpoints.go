@@ -87,7 +87,8 @@ func (s checkpointStore) putOffsets(tx *storage.WriteTx, store *bundle.Store, o 
 func putCheckpoint(tx *storage.WriteTx, store *bundle.Store, id string, data jsondoc.Doc) error {
 	put := docstore.Put{ID: id, Data: data, Separator: docstore.NoSeparator}
 	_, err := store.Put(tx, put)
-	// a stray document with this ID must not block the task forever
+	// Replace a document of another collection that has this ID, so that it cannot block the task
+	// forever.
 	if _, isMismatch := errors.AsType[*docstore.CollectionMismatchError](err); isMismatch {
 		if _, _, err = store.Delete(tx, id, docstore.Any()); err == nil {
 			_, err = store.Put(tx, put)

@@ -32,7 +32,8 @@ type commitCommand struct {
 
 	commitResult
 	rejectedAt int // index of the item whose write failed the command, or -1
-	etag       int64
+	// etag is the database's last etag after the command's writes.
+	etag int64
 
 	topics    map[string]*topicOffsets
 	planState patch.PlanState
@@ -68,8 +69,9 @@ func (c *commitCommand) Run(tx *storage.WriteTx, store *bundle.Store) (err error
 	return err
 }
 
-// storeItem stores an item, unless its offset, its ID or another retry shows that it was stored
-// before.
+// storeItem stores an item, unless it was stored before. A message from the broker is recognized by
+// its offset or its ID. A retried dead letter is skipped if its entry is gone or is no longer
+// marked for retry.
 func (c *commitCommand) storeItem(tx *storage.WriteTx, store *bundle.Store, it *item) error {
 	if it.retried != nil {
 		entry, exists, err := c.deadLetters.Get(tx, it.retried.Key())

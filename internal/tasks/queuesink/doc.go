@@ -8,8 +8,8 @@
 // docs/adr/0100-message-brokers.md.
 //
 // A broker may drop a message that it has delivered too often. A reader (reader.go) therefore keeps
-// its batch while writes fail, and pauses the task after deliveriesMax connections that ended too
-// early.
+// its batch while writes fail, and pauses the task after deliveriesMax consecutive connections have
+// ended before their messages were acknowledged.
 //
 // Run starts one goroutine per script, one for retries, and one that removes old message IDs
 // (expire.go). All of them exit before Run returns. The only lock is statusTracker.mu.

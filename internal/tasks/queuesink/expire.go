@@ -9,9 +9,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// expireReceipts deletes the receipts that are older than the deduplication window. It is suspended
-// while the broker is unreachable, because the broker may hold messages that were stored but not
-// acknowledged.
+// expireReceipts periodically deletes the receipts that are older than the deduplication window. It
+// skips a round if the sink is failing, or was failing in the previous round. An unreachable broker
+// may still hold messages that were stored but not acknowledged, and their receipts are needed when
+// it redelivers them.
 func (s *sink) expireReceipts(ctx context.Context, onProgress func(backlog int64)) error {
 	for after, wasFailing := int64(0), false; ; {
 		if err := retry.Sleep(ctx, expireInterval); err != nil {

@@ -36,10 +36,11 @@ type fixture struct {
 	options queuesink.Options
 	stop    func()
 
-	mu          sync.Mutex // guards the fields below
-	changed     chan struct{}
-	logID       string // consume.Position.Log of the topic; empty if the broker has no offsets
-	messages    []consume.Message
+	mu       sync.Mutex // guards the fields below
+	changed  chan struct{}
+	logID    string // consume.Position.Log of the topic; empty if the broker has no offsets
+	messages []consume.Message
+	// indexes in messages: the next one to deliver, and the first unacknowledged one
 	next, acked int
 	opens       int
 	delivered   int // messages that were delivered at least once
@@ -47,7 +48,9 @@ type fixture struct {
 	saved       string // the position at the last Save
 	brokerErr   error
 	connecting  bool
-	losesAcks   bool
+	// Acknowledge succeeds, but the broker does not record it
+	losesAcks bool
+	// the etag that the other replica has confirmed; negative if it is not live
 	replicated  int64
 	position    string
 	failure     error
@@ -232,7 +235,7 @@ func (f *fixture) Acknowledge(context.Context) (err error) {
 
 func (f *fixture) Close() {}
 
-// countingBroker is the fake broker as a consume.Redeliverer.
+// redeliveringBroker is the fake broker as a consume.Redeliverer.
 type countingBroker struct{ *fixture }
 
 func (b countingBroker) HadBacklog() (had bool) {

@@ -25,6 +25,8 @@ type program struct {
 	// setsMetadata is true if the script appears to assign to this['@metadata'][...], as RavenDB
 	// scripts do. That object must then exist.
 	setsMetadata bool
+	// readsMessage is true if the script's text suggests that it uses $message or its arguments.
+	// The arguments are built only for such scripts.
 	readsMessage bool
 }
 

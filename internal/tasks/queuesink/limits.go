@@ -62,8 +62,8 @@ const (
 	// peerWritesWaitMax limits how long a new pass waits for disconnected replicas. It adds to the
 	// duration of each failover.
 	peerWritesWaitMax = 2 * time.Second
-	// replicationWaitAllMax limits the wait for the remaining replicas once one has a batch. Any of
-	// them may become the next owner.
+	// replicationWaitAllMax limits the wait for the remaining replicas once one other replica has
+	// received a batch. The sink waits for them because any of them may become the next owner.
 	replicationWaitAllMax = 250 * time.Millisecond
 	// ackGracePeriod is how long a canceled pass keeps trying to acknowledge the messages that it
 	// has stored.

@@ -18,7 +18,8 @@ type reader struct {
 	recentFailed [failuresWindow]bool // ring buffer: whether each of the latest messages failed
 	count        int                  // total number of messages
 	failures     int                  // number of failures in recentFailed
-	stalledEtag  int64                // the last etag that some replica did not receive in time
+	// etag of the last wait for all replicas that timed out; that wait is skipped until all have it
+	stalledEtag int64
 }
 
 // read connects to the broker, and stores batches until an error occurs.
@@ -62,9 +63,9 @@ func (r *reader) open(ctx context.Context, consumer consume.Consumer) error {
 	return consumer.Open(ctx, stored)
 }
 
-// openLimited connects to a broker that counts deliveries. It does not connect while this node
-// could not store messages, and pauses the task before the broker would drop messages that it keeps
-// redelivering.
+// openWithDeliveryLimit connects to a broker that counts deliveries. It does not connect while this
+// node could not store messages, and pauses the task before the broker would drop messages that it
+// keeps redelivering.
 func (r *reader) openLimited(ctx context.Context, consumer consume.Redeliverer) error {
 	if err := r.DB.CanWrite(); err != nil {
 		return err

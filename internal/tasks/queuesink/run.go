@@ -57,8 +57,8 @@ type sink struct {
 	checkpoints checkpointStore
 	deadLetters deadletter.List
 	restart     Restart
-	// nothing has been stored since the restart, so its starting point also applies to topics
-	// without stored offsets
+	// isFresh is set if nothing had been stored since the last restart when Run began. The
+	// restart's starting point then also applies to topics without stored offsets.
 	isFresh         bool
 	status          *statusTracker
 	firstWriteAfter atomic.Pointer[int64] // the database's last etag before the first script write; nil until then

@@ -53,8 +53,9 @@ func RestartAt(start consume.Start, now time.Time) string {
 	return Status{Restart: Restart(string(start) + "@" + strconv.FormatInt(now.UnixNano(), 10))}.position()
 }
 
-// accepts reports whether offsets that were stored under the given Restart are still valid. A
-// restored task has no Restart, and accepts any offsets in its database.
+// accepts reports whether offsets that were stored under the given Restart are still valid. A task
+// that was never restarted or that was restored from a backup has no Restart, and accepts any
+// offsets in its database.
 func (r Restart) accepts(stored string) bool { return r == "" || string(r) == stored }
 
 func (r Restart) start() consume.Start {
@@ -95,7 +96,8 @@ func (s *statusTracker) recordCommit(c *commitCommand) {
 	})
 }
 
-// recordSuccess records that a script has received a response from its broker and stored it.
+// recordSuccess records that the named worker has made progress. It clears the worker's failure and
+// updates its backlog.
 func (s *statusTracker) recordSuccess(name string, backlog int64) {
 	s.update(func() {
 		delete(s.failures, name)

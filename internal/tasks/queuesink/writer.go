@@ -95,11 +95,12 @@ func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 	return n, nil
 }
 
-// isDuplicate reports whether a message with m's ID was already stored. receiptID is empty if m is
-// not subject to deduplication.
+// isDuplicate reports whether a message with m's ID was already stored, as shown by its receipt:
+// the document that records the ID. receiptID is empty if m is not subject to deduplication.
 //
 // A previous owner's receipt does not count if it was replicated here after this pass began to
-// write, because the writes that came with it may have lost a conflict with those of this pass.
+// write, because the writes that came with it may have lost a conflict with the writes of this
+// pass.
 func (s *sink) isDuplicate(tx storage.Tx, m *consume.Message) (receiptID string, seen bool, err error) {
 	if m.ID == "" || s.Definition.Window() == 0 {
 		return "", false, nil

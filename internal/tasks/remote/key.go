@@ -32,6 +32,8 @@ type apiKey struct {
 	proofKey []byte
 }
 
+// parseKey parses a key of the form rk1-<ID>-<seed>-<checksum>, whose parts are hexadecimal. The
+// checksum is the first four bytes of the SHA-256 hash of the text before it.
 func parseKey(text string) (k apiKey, ok bool) {
 	parts := strings.SplitN(strings.TrimSpace(text), "-", 4)
 	if len(parts) != 4 || parts[0] != "rk1" {

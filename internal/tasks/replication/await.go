@@ -7,10 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 )
 
-// Await blocks until n other replicas durably have all writes of one replica up to the position at.
-// A replica counts only if isEligible accepts its tag at that moment. The only error is the error
-// of ctx, or context.Canceled if the Set is closed; confirmed is then the number of replicas that
-// had confirmed.
+// Await blocks until n other replicas durably have the writes that the change vector entry at
+// covers: those of the replica that it names, up to its etag. A replica counts only if isEligible
+// accepts its tag at that moment. The only error is the error of ctx, or context.Canceled if the
+// Set is closed; confirmed is then the number of replicas that had confirmed.
 func (s *Set) Await(
 	ctx context.Context, at changevector.Entry, n int, isEligible func(tag string) bool,
 ) (confirmed int, err error) {
@@ -22,7 +22,8 @@ func (s *Set) Await(
 }
 
 // awaitConfirmation returns when done reports true. It calls done with s.mu held, at once and after
-// each confirmation. The wait is listed in s.waits, so that pacing does not prolong it.
+// each confirmation. The wait is listed in s.waits, so that a mentor stops pacing a catch-up if the
+// wait lasts too long (see isNeededForWrites).
 func (s *Set) awaitConfirmation(ctx context.Context, done func() bool) error {
 	since := s.opts.Now()
 	s.mu.Lock()

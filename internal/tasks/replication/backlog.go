@@ -72,8 +72,9 @@ func (b *backlog) lagAfter(etag int64, now time.Time) Lag {
 	return Lag{Items: newest.etag - etag, Bytes: max(0, newest.bytes-sentBytes), Duration: max(0, now.Sub(next.at))}
 }
 
-// lagAfterLocked returns the lag after an etag. The difference of etags counts the changes, unless
-// an epoch began in between; then documents and tombstones are counted instead.
+// lagAfterLocked returns the lag of a replica that has all changes up to etag. The difference of
+// etags counts the changes, unless an epoch began in between, which skips many etags; then
+// documents and tombstones are counted instead.
 func (s *Set) lagAfterLocked(etag int64) Lag {
 	lag := s.backlog.lagAfter(etag, s.opts.Now())
 	if lag.Items >= epochGapMin {

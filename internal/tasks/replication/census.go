@@ -162,8 +162,9 @@ func (r *receiver) receiveCensus(ctx context.Context, conn *sealedConn, settled 
 		if err := json.Unmarshal(text, &part); err != nil {
 			return fmt.Errorf("which documents there are: %w", err)
 		}
-		// The last part completes the census, so an interrupted probe is repeated in the next
-		// session.
+		// Probe the counters and time series (see probe.go) before applying the last part. That
+		// part completes the census, so if the probes are interrupted, the next session repeats
+		// them.
 		if part.Upto == "" && part.AnswersProbes {
 			if err := r.probeExtensions(ctx, conn, settled); err != nil {
 				return err
@@ -245,10 +246,10 @@ func (s *Set) isReceivingFrom(replica string) bool {
 	return s.sources[replica] > 0
 }
 
-// reachesMajority reports whether this replica and those connected to it are a majority of the
-// group. Of two equal halves, the one with the lowest replica ID wins. Only a majority may purge
-// tombstones that others lack: if both sides of a partition did, they could no longer work out what
-// was deleted.
+// reachesMajority reports whether this replica and the replicas connected to it are a majority of
+// the group. Of two equal halves, the one with the lowest replica ID wins. Only a majority may
+// purge tombstones that others lack: if both sides of a partition did, they could no longer work
+// out what was deleted.
 func (s *Set) reachesMajority() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

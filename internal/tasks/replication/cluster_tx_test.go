@@ -108,7 +108,9 @@ func TestSet_KnownTransactionDoesNotReviveDocument(t *testing.T) {
 	})
 }
 
-// The document was restored from a cluster whose log was longer than this one's.
+// The document was restored from a cluster whose log was longer than this one's, so it has a higher
+// Raft index than the new cluster-wide transaction. That transaction must still win over a
+// concurrent ordinary write.
 func TestSet_ClusterWideWriteWinsInARestoredDatabase(t *testing.T) {
 	withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
 		t := g.t

@@ -24,10 +24,11 @@ type destination struct {
 	// Rollbacks counts how often the destination has lost changes. Streams and Marks are reset each
 	// time.
 	Rollbacks int `json:",omitempty"`
-	Resent    int `json:",omitempty"` // the last rollback from which the destination has caught up
+	Resent    int `json:",omitempty"` // the value of Rollbacks when the destination last caught up after a rollback
 }
 
-// stream records the progress of a destination for one set of paths.
+// stream records the progress of a destination for one list of paths (see Paths). A new stream
+// begins when the allowed paths change; earlier streams show which changes need not be sent again.
 type stream struct {
 	Paths []string
 	Began time.Time

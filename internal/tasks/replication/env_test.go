@@ -62,7 +62,8 @@ func (env *testEnv) addGroup(n int, options ...func(*group)) *group {
 	return g
 }
 
-// externalTask is a task of one group that dials another group.
+// externalTask is a replication task of the group from, which dials the group to. clientSession
+// configures the side that dials, and serverSession the side that accepts.
 type externalTask struct {
 	from, to                     *group
 	clientSession, serverSession replication.Session

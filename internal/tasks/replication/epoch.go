@@ -39,7 +39,8 @@ type epochGuard struct {
 	etagAtOpen int64 // the last etag when the database was opened
 	isNew      bool
 
-	mu         sync.Mutex
+	mu sync.Mutex
+	// decide has run, or epochs are disabled
 	decided    bool
 	nextID     string       // the ID of the next epoch, if a hello has announced it
 	epochAfter int64        // the etag after which this process's latest epoch begins; 0 if it has started none
@@ -82,7 +83,8 @@ func newEpochGuard(s *Set) *epochGuard {
 	return g
 }
 
-// decide is the store's epoch policy.
+// decide is the store's epoch policy: it runs at the first write after the database was opened. It
+// returns the epoch to start, or false if the replica continues its last epoch.
 func (g *epochGuard) decide() (docstore.Epoch, bool) {
 	opts := &g.set.opts
 	peers := g.set.linkedReplicas()
@@ -206,7 +208,9 @@ func (g *epochGuard) verify(peer Member, response *openResponse, peerKnown chang
 	return bundle.Position{Own: min(from.Own, g.etagAtOpen), Relayed: min(from.Relayed, g.etagAtOpen)}, nil
 }
 
-// verifySource checks how far a peer that is about to send has received this replica's writes.
+// verifySource handles the OpenRequest of an incoming session, in which the peer reports the
+// highest etag that it has received from this replica. An etag beyond the files shows that they
+// were rolled back.
 func (g *epochGuard) verifySource(tag string, received int64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

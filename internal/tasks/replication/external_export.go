@@ -43,7 +43,7 @@ func (e *exporter) run(ctx context.Context) error {
 }
 
 // start determines where to resume: at the group's saved position for the destination, or at the
-// position that the remote replica reports, if that is further.
+// position that the remote replica reports, if that is further. It then prepares the reader.
 func (e *exporter) start() error {
 	db := e.set.opts.DB
 	at, earlierRanges := e.set.external.resume(e.peer, e.outFlow.Paths)
@@ -51,7 +51,8 @@ func (e *exporter) start() error {
 	if err != nil {
 		return err
 	}
-	// A position beyond the local last etag means that older files were restored here.
+	// Ignore an invalid first acknowledgement. A position beyond the local last etag means that
+	// older files were restored here.
 	if e.lastAck.Answered != 0 || e.lastAck.Stored < 0 || e.lastAck.Stored > last {
 		e.lastAck = externalAck{}
 	}

@@ -24,12 +24,13 @@ type importer struct {
 	*exchange
 	source string // key under which this replica stores its position in the sender's feed
 	ack    externalAck
-	// positions that no second replica has yet; at most two: the oldest, so that one completes even
-	// under load, and the newest
+	// unreplicated holds the stored positions that no second replica has yet. It keeps at most two:
+	// the newest, and the oldest, so that the safe position advances even while batches keep
+	// arriving.
 	unreplicated []pendingPosition
 
-	// isRestricted is set if this side limits the sender's paths. The sender's claims are then not
-	// trusted without proof.
+	// isRestricted is set if this side limits the paths in either direction. The other side is then
+	// not trusted with all documents, so its claims need proof; see missingContents.
 	isRestricted bool
 	transferred  map[blob.Hash]bool // contents that the sender has transferred in this session
 }
@@ -285,7 +286,8 @@ func (im *importer) fetchOne(ctx context.Context, uploads *database.Uploads, a b
 	return c, true, nil
 }
 
-// handleOffer determines which of the offered documents are stored here and on a second replica.
+// handleOffer determines which of the offered documents are stored both here and on a second
+// replica. replicated is the local etag up to which a second replica has this replica's writes.
 func (im *importer) handleOffer(body []byte, replicated int64) error {
 	var o offer
 	if json.Unmarshal(body, &o) != nil || len(o.IDs) != len(o.Vectors) || len(o.IDs) == 0 || len(o.IDs) > offerMax {

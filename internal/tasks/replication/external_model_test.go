@@ -31,7 +31,7 @@ func TestExchange_RandomHistories(t *testing.T) {
 type externalHistory struct {
 	*testEnv
 	rng *rand.Rand
-	log history // records the actions of all groups
+	log history // performs the actions within a group, and records the actions of all groups
 }
 
 func runExternalHistory(env *testEnv, seed uint64) {
@@ -143,6 +143,8 @@ func (h *externalHistory) step() {
 	}
 }
 
+// hasPurgedTombstones reports whether any step has purged tombstones. Such a step is logged as
+// "clean".
 func (h *externalHistory) hasPurgedTombstones() bool {
 	return strings.Contains(strings.Join(h.log.trace, "\n"), "clean")
 }

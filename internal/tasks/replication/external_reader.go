@@ -23,12 +23,15 @@ import (
 // replica. Once the destination has everything that this replica had at a checkpoint, it also has
 // the other feeds up to the recorded positions, and any replica can resume from its own position.
 type externalReader struct {
-	set                  *Set
-	flow                 Flow
-	delay                time.Duration
-	senderID, receiverID string      // holder IDs of the sending and the receiving group
+	set   *Set
+	flow  Flow
+	delay time.Duration
+	// the IDs by which a change lists the sending and the receiving group as holders, groups that
+	// have it
+	senderID, receiverID string
 	earlierRanges        []sentRange // what was sent under earlier path lists
-	at                   int64
+	// the etag up to which the feed has been read
+	at int64
 
 	resendUpTo   int64 // see exporter.beginResend
 	sendsOrigins bool  // the receiver can decode origins
@@ -39,7 +42,9 @@ type externalReader struct {
 	passedCheckpoints  []feedCheckpoint // checkpoints that the reader has passed
 	checkpointedAt     time.Time
 
-	offersUpTo, offeredUpTo int64   // see exporter.sendOffer
+	// Documents up to the etag offersUpTo are offered before they are sent (see
+	// exporter.sendOffer). Those up to offeredUpTo have been offered.
+	offersUpTo, offeredUpTo int64
 	present                 []int64 // ascending etags of offered documents that the receiver has
 
 	// The fields below describe the last batch.
@@ -104,7 +109,7 @@ func (r *externalReader) next() (b batch, err error) {
 // errDelayed at the first change that is too young to send.
 func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ended bool, err error) {
 	store, now := r.set.opts.DB.Store(), r.set.opts.Now()
-	var command struct { // start of the transaction that the current row may belong to
+	var command struct { // the state of the reader and the batch at the start of the current row's transaction
 		before       int64
 		items, bytes int
 		writtenAt    time.Time
@@ -209,7 +214,8 @@ func (r *externalReader) passCheckpoints(last int64) {
 }
 
 // positions returns the destination's position in the feed of each replica, given that it safely
-// has this replica's feed up to the etag safe.
+// has this replica's feed up to the etag safe, and that a second replica of this group has it up to
+// the etag replicated. It consumes the passed checkpoints that it uses.
 func (r *externalReader) positions(safe, replicated int64) map[string]int64 {
 	upto := map[string]int64{}
 	for len(r.passedCheckpoints) > 0 && r.passedCheckpoints[0].etag <= safe && r.passedCheckpoints[0].needsEtag <= replicated {

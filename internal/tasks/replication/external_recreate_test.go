@@ -15,7 +15,7 @@ func TestExchange_AcceptsRecreatedDocument(t *testing.T) {
 		t.Helper()
 		for _, replica := range g.replicas {
 			if text := replica.dump(t); !strings.Contains(text, want) || strings.Contains(text, " version ") || strings.Contains(text, " revision ") {
-				t.Errorf("node %s of group %d should have only %s, and has:\n%s", replica.tag, g.idBase, want, text)
+				t.Errorf("node %s of group %d: want %s without conflicts or revisions, got:\n%s", replica.tag, g.idBase, want, text)
 			}
 		}
 	}

@@ -142,6 +142,8 @@ func (e *externalState) needsEpoch(hasReplicas bool) bool {
 			return true
 		}
 	}
-	// A source detects the rollback of a single replica by its mark, which must not be reused.
+	// Without other replicas, only the external sources can detect that this replica was rolled
+	// back. They do so by its high-water mark, so the replica must not reuse the etags of its last
+	// epoch.
 	return !hasReplicas && (e.hasReceived || len(e.peers) > 0)
 }

@@ -218,7 +218,8 @@ func TestExchange_ResumesFromAnyNode(t *testing.T) {
 	})
 }
 
-// A replica of the destination is lost together with batches that only it has received.
+// The replica of the destination that received a batch is partitioned before it can replicate the
+// batch. The source does not send the batch to that replica again, but does send it to another one.
 func TestExchange_ResendsUnreplicatedBatches(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, x, y := env.t, env.addGroup(1), env.addGroup(3)
@@ -286,7 +287,9 @@ func TestExchange_RetainsTombstones(t *testing.T) {
 		hub.wantTombstones(0)
 		task.connect(0, 0)
 		settle()
-		hub.wantIDs() // the sink still has the documents, but knows that they came from the hub or were sent to it
+		// The sink has missed the deletes, but does not send the documents back: it knows that the
+		// hub has had them.
+		hub.wantIDs()
 		for _, replica := range hub.replicas {
 			if status := replica.set.Peers("hub")[0]; !status.MissedDeletes || status.Overdue {
 				t.Errorf("status on node %s = %+v, want MissedDeletes and not Overdue", replica.tag, status)
@@ -303,8 +306,8 @@ func TestExchange_RetainsTombstones(t *testing.T) {
 	})
 }
 
-// The other side has obtained a document in a way that does not record its source, such as from a
-// backup.
+// A peer sends back a document that this database has written, deleted and purged. The peer has
+// obtained it in a way that does not record its source, such as from a backup.
 func TestExchange_DoesNotResurrectOwnDeletedDocument(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, x := env.t, env.addGroup(1)

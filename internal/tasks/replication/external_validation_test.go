@@ -39,7 +39,8 @@ func dialMockPeer(t *testing.T, g *group, session replication.Session) *mockPeer
 	t.Helper()
 	clientEnd, serverEnd := net.Pipe()
 	set := g.replicas[0].set
-	go func() { _ = set.Exchange(t.Context(), serverEnd, session) }() // the mockPeer receives the error as a refusal
+	// the mockPeer receives the error as a refusal
+	go func() { _ = set.Exchange(t.Context(), serverEnd, session) }()
 	m := &mockPeer{t: t, conn: transport.Wrap(clientEnd, time.Minute)}
 	t.Cleanup(func() { _ = m.conn.Close() })
 	must(t, m.conn.Send(replication.HelloKind, []byte(mockHello)))
@@ -218,7 +219,8 @@ func FuzzHello(f *testing.F) {
 }
 
 // FuzzForeignBatch checks that any accepted batch leaves a consistent database, which can forward
-// it.
+// it. If place is not empty, the arguments place, key, from and data replace the fields 0, 1, 3 and
+// 4 of the row in the batch's only item.
 func FuzzForeignBatch(f *testing.F) {
 	at := time.Unix(1_700_000_000, 0)
 	source := databasetest.Open(f, at)

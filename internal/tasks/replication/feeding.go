@@ -35,7 +35,8 @@ func (s *session) feedStep(ctx context.Context) error {
 		err = s.sendBatch(&b)
 	}
 	if paced {
-		// Do not charge the pacer for new writes, which would also be sent to a regular member.
+		// Charge the pacer only for the backlog's share of the batch. The rest are new writes,
+		// which would also be sent to a regular member.
 		pacer.spend(s.set.opts.Now().Sub(start) * pacedItems / time.Duration(r.etagGrowth+pacedItems))
 	}
 	if !r.feeding {

@@ -20,6 +20,7 @@ var errForked = errors.New("this replica was rolled back, and is being repaired"
 
 // forkCommand repairs a replica that has reused etags.
 type forkCommand struct {
+	// the last write of the current epoch that stays valid
 	end   changevector.Entry
 	next  docstore.Epoch
 	peers []string
@@ -42,9 +43,10 @@ func (c *forkCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes returns 0 because the command carries no documents.
 func (c *forkCommand) SizeBytes() int { return 0 }
 
-// isOvertakenLocked reports whether a peer's vector implies the epoch that this process has
-// started. The peer then has lost epochs with higher etags, because the clock was set back after
-// them. It would treat the new writes as already known, and a census would delete them.
+// isOvertakenLocked reports whether a peer's vector covers the epoch that this process has started,
+// although the peer has no write of that epoch. This happens if the peer knows epochs with higher
+// etags, which this replica lost in a rollback before its clock was set back. The peer would treat
+// the new writes as already known, and a census would delete them.
 func (g *epochGuard) isOvertakenLocked(peerKnown changevector.Vector) bool {
 	last, err := readLastEtag(g.set.opts.DB)
 	if err != nil || g.epochAfter == 0 || last <= g.epochAfter {
@@ -91,7 +93,8 @@ func (g *epochGuard) runFork(ctx context.Context) error {
 		return errForked
 	}
 	planned.peers = g.set.linkedReplicas()
-	err := g.set.opts.DB.Do(context.WithoutCancel(ctx), planned) // not cancelable, because the outcome must be known
+	// not cancelable, because the outcome must be known
+	err := g.set.opts.DB.Do(context.WithoutCancel(ctx), planned)
 
 	g.mu.Lock()
 	defer g.mu.Unlock()

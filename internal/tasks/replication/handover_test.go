@@ -45,7 +45,7 @@ func (g *group) handOverAfterOutage(whileOffline func(c *testReplica)) (got stri
 	must(t, err)
 	for _, l := range c.set.States() {
 		if l.CaughtUpTo < stats.Documents.LastEtag {
-			t.Errorf("the handover to %s has not ended: %+v", l.Tag, l)
+			t.Errorf("the handover to %s is incomplete: %+v", l.Tag, l)
 		}
 	}
 	return got, purged

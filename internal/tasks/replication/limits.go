@@ -116,8 +116,8 @@ const (
 	externalIdleTimeout = 30 * time.Second
 	// refusalLinger is how long the connection stays open for the other side to read a refusal.
 	refusalLinger = 2 * time.Second
-	// aheadWaitMax is how long an external batch that contains a write of another local replica
-	// waits for that write to arrive directly.
+	// aheadWaitMax is how long an external batch that contains a write of another replica of this
+	// group waits for that write to arrive directly.
 	aheadWaitMax = 3 * relayDelay
 	// progressInterval is how often new progress is stored and shared with the other replicas.
 	// Without progress, a destination's record is refreshed every seenInterval.

@@ -335,8 +335,9 @@ func (s *session) idle(ctx context.Context) error {
 	return s.await(ctx, written)
 }
 
-// await waits for an acknowledgement, a write, or the time to relay changes or advance the
-// consumer.
+// await waits for an acknowledgement, a connection error, or new header information to send. If
+// written is not nil, it also returns when written is closed, and when it is time to relay changes
+// or advance the consumer.
 func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 	var due <-chan time.Time
 	wait, ok := s.reader.timeUntilRelay()

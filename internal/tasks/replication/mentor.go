@@ -27,7 +27,8 @@ type Mentoring struct {
 	IsNew      bool // no client reads the replica yet, so transactions may be split across batches
 }
 
-// takeoverDelay returns how long the node with the given tag leaves a vacant turn to others.
+// takeoverDelay returns how long the node with the given tag waits before it takes a vacant turn,
+// so that better suited nodes can take it first.
 func (m Mentoring) takeoverDelay(tag string) time.Duration {
 	switch {
 	case m.Mentor == tag || m.Mentor == "":

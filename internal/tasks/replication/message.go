@@ -56,7 +56,9 @@ type openResponse struct {
 	Partial bool `json:",omitempty"` // the receiver has more than Known covers, from an earlier mentor
 	Busy    bool `json:",omitempty"` // an earlier session of the source may still store a batch
 
-	readFrom bundle.Position // Position, unless that refers to writes which the source has lost
+	// where the source resumes reading: Position, unless that refers to writes which the source has
+	// lost
+	readFrom bundle.Position
 }
 
 // batchHeader precedes the items of a batch.

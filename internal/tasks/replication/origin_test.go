@@ -16,6 +16,8 @@ import (
 )
 
 const (
+	// staleBody is a document that is due for both expiration and refresh. freshBody is a user's
+	// later update of it, which is due for neither.
 	staleBody = `{"n":"stale","@metadata":{"@collection":"Docs","@expires":"2001-01-01","@refresh":"2001-01-01"}}`
 	freshBody = `{"n":"fresh","@metadata":{"@collection":"Docs"}}`
 )
@@ -25,6 +27,8 @@ func enableOrigins(s *docstore.Store) { s.SetOrigins(true) }
 // enableGroupOrigins is an option for testEnv.addGroup that makes the replicas store origins.
 func enableGroupOrigins(g *group) { g.configure = enableOrigins }
 
+// scheduleCommand returns a command that expires or refreshes up to two documents, at a time so
+// late that all are due.
 func scheduleCommand(schedule docstore.Schedule) database.Command {
 	return &database.ApplySchedule{Schedule: schedule, Now: time.Date(2060, 1, 1, 0, 0, 0, 0, time.UTC), Limit: 2}
 }
@@ -367,7 +371,7 @@ func TestSet_TransactionOverrulesExpiration(t *testing.T) {
 	})
 }
 
-// deleteOutput deletes a document as an index with the output collection Reports would.
+// deleteOutputCommand deletes a document as an index with the output collection Reports would.
 type deleteOutput struct{ id string }
 
 func (c deleteOutput) Run(tx *storage.WriteTx, store *bundle.Store) error {

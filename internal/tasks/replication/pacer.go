@@ -47,7 +47,8 @@ func (p *Pacer) reserve() (pause time.Duration, busy bool) {
 	now := p.now()
 	if since := now.Sub(p.sampledAt); since >= loadWindow {
 		count := p.requests()
-		// after a long gap between samples, this errs in favor of the clients
+		// After a long gap between samples, a few requests suffice to count as busy. That errs in
+		// favor of the clients.
 		p.busy = count-p.count >= busyRequests
 		p.sampledAt, p.count = now, count
 	}

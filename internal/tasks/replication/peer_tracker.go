@@ -147,7 +147,8 @@ func (t *peerTracker) measureLocked(tx *storage.ReadTx) (retainAfter map[string]
 		}
 	}
 	for _, l := range t.links {
-		// a destination that has never connected may have been seeded from a backup
+		// Retain all tombstones for a destination that has never connected: it may have been seeded
+		// from a backup, and then has documents that were deleted since.
 		if l.Sends && !l.IsHub && !hasPeer[l.Name] {
 			held, err := store.CountDeletionMarkers(tx, 0)
 			if err != nil {

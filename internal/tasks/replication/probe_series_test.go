@@ -30,7 +30,7 @@ func (r *testReplica) wantEntries(t *testing.T, name string, want int) {
 	}))
 }
 
-// rollBackAfter calls lostWritePredicate, makes all replicas purge their tombstones and deleted ranges, and
+// rollBackAfter calls lostWrites, makes all replicas purge their tombstones and deleted ranges, and
 // then rolls node C back to its files from before that call. It calls whilePartitioned before C
 // reconnects, and returns the content on which all replicas agree afterwards.
 func (g *group) rollBackAfter(lostWrites, whilePartitioned func()) string {
@@ -100,7 +100,8 @@ func TestCensus_DeletesTimeSeriesAgainAfterRollback(t *testing.T) {
 				}
 				g.rollBackAfter(func() { tt.lostWrites(t, a) }, func() {})
 
-				// An append sends the whole segment to the others.
+				// An append sends the whole segment to the other replicas, so it would spread any
+				// deleted entries that C still had.
 				c.put(t, sensorID, `{}`)
 				for _, name := range names {
 					c.appendEntries(t, sensorID, name, 20, 21)

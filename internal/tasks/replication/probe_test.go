@@ -67,8 +67,8 @@ func wantContent(t *testing.T, got string, present, absent []string) {
 }
 
 func TestCensus_RecreatedDocumentHasNoOldExtensions(t *testing.T) {
-	// On node A, the new change vector looks like a successor of the old one. On node B it does
-	// not.
+	// If node A recreates the document, the new change vector looks like a successor of the old
+	// one. If node B does, it does not.
 	for creator := range 2 {
 		t.Run(fmt.Sprint("replica ", creator), func(t *testing.T) {
 			withGroup(t, 3, func(g *group) {

@@ -110,7 +110,7 @@ func (s *Set) isNeededForWrites(tag string) bool {
 	return len(s.currentLinksLocked(q)) < q.Needed
 }
 
-// currentLinksLocked returns the links to the replicas of the quorum that receive new writes at
+// upToDateLinksLocked returns the links to the replicas of the quorum that receive new writes at
 // once, in the order of q.Tags.
 func (s *Set) currentLinksLocked(q *Quorum) (links []*link) {
 	for _, tag := range q.Tags {

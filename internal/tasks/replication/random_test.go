@@ -216,8 +216,8 @@ func runHistory(t *testing.T, seed uint64) {
 	})
 }
 
-// usesOrigins reports whether a seed simulates cluster version 6. The other seeds simulate earlier
-// versions.
+// usesOrigins reports whether the replicas store origins for a seed, as they do from cluster
+// version 6 on. The other seeds simulate earlier versions.
 func usesOrigins(seed uint64) bool { return seed%5 != 1 }
 
 func envUint(variable string, fallback uint64) uint64 {

@@ -21,9 +21,10 @@ import (
 type reader struct {
 	db  *database.DB
 	now func() time.Time
-	at  bundle.Position
+	// how far the feed has been read, for local writes (Own) and for relayed changes (Relayed)
+	at bundle.Position
 	// sent is the position at which the last batch ended. Skipping changes that the receiver
-	// already has advances at but not sent, because that alone does not justify a message.
+	// already has advances r.at but not r.sent, because that alone does not justify a message.
 	sent bundle.Position
 	// Changes of other replicas may be relayed up to the etag relayUpTo. nextRelayUpTo was the last
 	// etag at the time relayAdvancedAt, and becomes the limit relayDelay later.
@@ -186,9 +187,10 @@ func isClusterTxOnly(v changevector.Vector) bool {
 	return len(v) > 0 && !slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Tag != docstore.ClusterTxTag && e.Tag != docstore.OrderTag })
 }
 
-// isHiLo reports whether a change is a HiLo document. These are relayed without delay, so a
-// complete batch includes them even if they were rewritten after the session began. The receiver
-// relies on that when it issues ranges under its plain tag again.
+// isHiLo reports whether a change is a HiLo document. These are relayed without delay, so a batch
+// that is marked Complete includes them even if they were rewritten after the session began. The
+// receiver relies on that when, after catching up, it issues HiLo ranges under its ordinary node
+// tag again.
 func isHiLo(c *bundle.Change) bool {
 	return c.Kind == bundle.Documents && docstore.IsHiLo(c.DocumentID())
 }

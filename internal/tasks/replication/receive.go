@@ -120,7 +120,7 @@ func (r *receiver) accept(ctx context.Context, conn *sealedConn) error {
 		local, err := readVectors(tx, db.Store())
 		response.Position, response.Known, response.Settled, response.Census = at, local.known.String(), local.settled.String(), local.needsCensus(peerSettled)
 		// A known vector with only this replica's entries means that it restarted during its
-		// initial catch-up.
+		// initial catch-up, so it may have documents from an earlier mentor.
 		hasOnlyItself := len(local.known) > 0 && len(local.known.OfReplica(r.set.opts.Tag, db.ID())) == len(local.known)
 		response.Partial = r.isMentor && (hasOnlyItself || r.set.mentorTurn.isPartial())
 		return err

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// A snapshot counts as replicated at once if its last changes came from other replicas, and never
-// while its local writes have reached no other replica.
+// The last etag counts as replicated at once if the latest changes came from other replicas, and
+// never while a local write has reached no other replica.
 func TestSet_ReplicatedTracksWhichReplicasHaveLocalWrites(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t, a := g.t, g.replicas[0]

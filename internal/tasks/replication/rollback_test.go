@@ -144,7 +144,8 @@ func TestSet_ContinuesEpochAfterOrdinaryRestart(t *testing.T) {
 		for i := range 3 {
 			c.put(t, "docs/1", `{}`)
 			g.stop(c)
-			synctest.Wait()                         // a peer confirms nothing until it has closed the replica's previous session
+			// a peer confirms nothing until it has closed the replica's previous session
+			synctest.Wait()
 			a.put(t, fmt.Sprint("other/", i), `{}`) // this write is pending when the replica returns
 			g.start(c)
 			g.wantSame()
@@ -334,7 +335,8 @@ func deliverFromTwin(t *testing.T, source, peer *testReplica, write func(twin *t
 	must(t, db.Close())
 }
 
-// An order must survive unless the only disk that had it was rolled back.
+// Node C is repeatedly rolled back to older snapshots. An order (a document written by putOrder)
+// must survive unless the only disk that had it was rolled back.
 func TestSet_RandomRollbacks(t *testing.T) {
 	tiertest.Medium(t)
 	defaultRuns := uint64(100)
@@ -502,8 +504,9 @@ func TestExchange_ReturnsLostWritesOverASecondLink(t *testing.T) {
 	}
 }
 
-// The hub has lost the sink's writes too, and gets them back from another sink after the first one
-// has connected.
+// The hub and a sink are both rolled back, and lose the sink's writes. The hub gets them back from
+// a second sink only after the first sink has connected, and must then pass them on to the first
+// sink.
 func TestExchange_ReturnsLostWritesThatArriveLater(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, hub, sink, other := env.t, env.addGroup(1), env.addGroup(1), env.addGroup(1)
@@ -583,9 +586,9 @@ func TestExchange_DeliversWritesOfRolledBackSource(t *testing.T) {
 	})
 }
 
-// A replica issues HiLo ranges under its plain tag once a peer reports that it has sent all its
-// changes. Those changes must include a HiLo document that the peer received or merged only a
-// moment ago.
+// A replica issues HiLo ranges under its ordinary node tag again once a peer reports that it has
+// sent all its changes. Those changes must include a HiLo document that the peer received or merged
+// only a moment ago.
 func TestSet_RelaysHiLoDocumentsAtOnce(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t, a, c := g.t, g.replicas[0], g.replicas[2]

@@ -95,9 +95,10 @@ type Set struct {
 	peerTransactions map[string]changevector.Vector // by replica ID, the last batchHeader.Transactions received
 
 	confirmed chan struct{} // closed when another replica confirms more changes; nil if there are no waiters
-	backlog   backlog
-	throttle  throttle
-	waits     map[*time.Time]struct{} // start time of each write that is waiting for other replicas
+	// samples of this replica's write position, from which lag is computed
+	backlog  backlog
+	throttle throttle
+	waits    map[*time.Time]struct{} // start time of each write that is waiting for other replicas
 }
 
 // New returns a Set without members.

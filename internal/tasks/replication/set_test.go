@@ -42,8 +42,8 @@ func TestSet_ReplicasConverge(t *testing.T) {
 	})
 }
 
-// Both sides of a partition accept writes. Changes that cannot be sent directly are relayed by the
-// third replica.
+// Both sides of a partition accept writes. After it heals, all replicas have every document, and
+// the latest version wins the conflict.
 func TestSet_ConvergesAfterPartition(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t := g.t

@@ -173,8 +173,8 @@ func (s *Set) fetchStaged(ctx context.Context, req ContentRequest, h blob.Hash, 
 	return staged.uploads.Flush(ctx, []*bundle.Content{&staged.content})
 }
 
-// add registers c. It returns false if the content is already being staged, or if stagedMax
-// contents are.
+// add registers c. It returns false if the content is already being staged, or if the limit of
+// stagedMax contents is reached.
 func (st *staging) add(h blob.Hash, c *stagedContent) bool {
 	st.mu.Lock()
 	defer st.mu.Unlock()

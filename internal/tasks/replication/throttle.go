@@ -96,8 +96,8 @@ func (s *Set) tryAdmit(lastEtag int64, arrived time.Time) <-chan struct{} {
 }
 
 // majorityProgressLocked returns the etag that the majority has confirmed, and how many changes it
-// has received since the last admission. If too few links are active for a majority, the active
-// links stand in for it. ok is false if no link is active.
+// has received since the last admission. If too few links are active for a majority, it returns the
+// progress of the slowest active link. ok is false if no link is active.
 func (s *Set) majorityProgressLocked() (confirmed, received int64, ok bool) {
 	quorum := s.quorum.Load()
 	var etags, counts []int64

@@ -42,7 +42,7 @@ func (s *Set) appliedTransactions() string {
 }
 
 // learnTransactions records that a replica has sent its results of the transactions that vectorText
-// covers. It then adds to the known vector the transactions for which all replicas have done so.
+// covers. It then adds to the known vector the transactions whose results all replicas have sent.
 // known is this replica's current known vector.
 func (s *Set) learnTransactions(ctx context.Context, replica, vectorText string, known changevector.Vector) error {
 	sent, err := parseVector(vectorText)

@@ -102,7 +102,9 @@ func (c *conflict) loadVersions(tx storage.Tx, store *docstore.Store) error {
 		}
 		merged = changevector.Merge(merged, vector)
 		v.Data, v.Extensions = bytes.Clone(v.Data), docstore.Extensions{}
-		v.LastModified = docstore.RankTime(&v) // a new counter or a refresh does not make a body newer
+		// Use the time by which the version ranks, because a new counter or a refresh changes
+		// LastModified but does not make the body newer.
+		v.LastModified = docstore.RankTime(&v)
 		c.versions = append(c.versions, v)
 	}
 	c.vector = merged.String()
@@ -111,8 +113,8 @@ func (c *conflict) loadVersions(tx storage.Tx, store *docstore.Store) error {
 }
 
 // dropObsolete removes the versions whose body a user has replaced in another version. Replicas
-// merge most such versions on arrival, but keep an earlier resolution that outranks the user's
-// write.
+// merge most such versions on arrival, but keep a version that an earlier conflict resolution wrote
+// if it outranks the user's write.
 func (c *conflict) dropObsolete() {
 	for i := len(c.versions) - 1; i >= 0; i-- {
 		replaces := func(other docstore.Version) bool { return docstore.IsObsolete(&c.versions[i], &other) }

@@ -70,7 +70,8 @@ func TestPass_ComparesModificationTimesOfBodies(t *testing.T) {
 }
 
 // Each case gives a configuration, the version that conflicts with items ["a"] (empty for a
-// delete), and the expected outcome: the start of the items array, "deleted" or "in conflict".
+// delete), and the expected outcome: the items array without its closing bracket, "deleted" or "in
+// conflict". The suffix ", failed" means that Pass returns an error.
 func TestPass_ResolvesAccordingToConfiguration(t *testing.T) {
 	engine := script.New(script.Options{})
 	defer engine.Close()

@@ -28,7 +28,7 @@ func must(t rapid.TB, err error) {
 	}
 }
 
-// baseTime is a full hour, so that frames start at it.
+// baseTime is a full hour, so that frames (the intervals that a policy aggregates) start at it.
 var baseTime = time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
 
 // testDB is a test database with one document and a fake clock.
@@ -255,7 +255,8 @@ func TestApply_RollsUpManyFramesInBatches(t *testing.T) {
 	}
 }
 
-// Dead segments before the first expired entry are removed, even if they need several transactions.
+// Segments whose entries were all deleted, and which precede the first expired entry, are removed
+// even if that needs several transactions.
 func TestApply_RemovesManyDeadSegments(t *testing.T) {
 	db := openTestDB(t)
 	defer db.MustClose()

@@ -141,8 +141,8 @@ func (r *run) acceptLocked(w *Worker) {
 }
 
 // promoteStandbyLocked accepts the first standby worker if the subscription is free. Otherwise it
-// ends the current worker if that worker is being taken over and has no batch in flight, or is
-// exclusive and overdue.
+// ends the current worker in two cases: that worker is being taken over and has no batch in flight,
+// or it is exclusive and has missed its visibility timeout.
 func (r *run) promoteStandbyLocked() {
 	if len(r.standby) == 0 || r.err != nil {
 		return
@@ -156,7 +156,8 @@ func (r *run) promoteStandbyLocked() {
 	switch w := r.workers[0]; {
 	case r.isTakeOverPendingLocked() && (w.delivery == nil || w.delivery.sentAt.IsZero()):
 		w.endLocked(r.takenOverError(r.standby[0]))
-	case w.overdue && w.opts.Strategy != Concurrent: // otherwise a hung worker would keep its standby waiting forever
+	case w.overdue && w.opts.Strategy != Concurrent:
+		// otherwise a hung worker would keep its standby waiting forever
 		w.endLocked(&ClosedError{
 			Name: r.def.Name, Reason: "the worker missed the visibility timeout, and another one was waiting", CanReconnect: true,
 		})

@@ -55,7 +55,8 @@ func wantConnects(t *testing.T, want string, connects ...*pendingConnect) {
 }
 
 // Each case gives the strategy of a new worker, and the outcome when the connected worker has
-// OpenIfFree, WaitForFree, TakeOver and Concurrent, in that order.
+// OpenIfFree, WaitForFree, TakeOver and Concurrent, in that order. "accepted instead" means that
+// the new worker replaces the connected one.
 func TestConnect_AdmitsWorkersByStrategy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)

@@ -205,7 +205,8 @@ func (r *run) finishLocked(d *delivery) {
 }
 
 // nextBatchSize returns the size of a concurrent worker's next batch, given its current size and
-// the time that it took for docs documents.
+// the time that it took for docs documents. The batch should take pacedBatchDuration, and at most
+// half the visibility timeout if there is one. It grows at most fourfold each time.
 func nextBatchSize(size, docs int, elapsed, timeout time.Duration) int {
 	perDoc := max(elapsed/time.Duration(docs), time.Microsecond)
 	next := int(pacedBatchDuration / perDoc)

@@ -158,8 +158,8 @@ func (d *dispatcher) applyResults(ctx context.Context, settled []*delivery) erro
 	return nil
 }
 
-// flushEffects carries out the queue's effects. The writes come first, because the position may
-// pass a failed document only after it has been stored.
+// flushEffects carries out the queue's effects. The database writes come first, because the
+// position may pass a failed document only after its retry or dead letter has been stored.
 func (d *dispatcher) flushEffects(ctx context.Context) error {
 	pending := d.queue.takeEffects()
 	if err := d.writeRecords(ctx, pending.writes); err != nil {
@@ -242,7 +242,9 @@ func (d *dispatcher) wait(ctx context.Context, hasRequest bool) error {
 	if hasRequest {
 		listWritten = d.listWritten
 	}
-	if hasRequest && d.hasRecords { // the cursor may not report deletes
+	// Watch the source collection too: a delete makes a retry or dead letter obsolete, and the
+	// cursor may not report deletes.
+	if hasRequest && d.hasRecords {
 		sourceWritten = d.sourceWritten
 	}
 	watchCtx, stop := context.WithCancel(ctx)

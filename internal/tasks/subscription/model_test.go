@@ -31,10 +31,11 @@ type version struct {
 
 // queueModel simulates the database, the cursor, the dispatcher and the workers around a queue.
 type queueModel struct {
-	t          *testing.T
-	seed       uint64
-	rand       *rand.Rand
-	opts       queueOptions
+	t    *testing.T
+	seed uint64
+	rand *rand.Rand
+	opts queueOptions
+	// number of distinct ordering keys; 0 if documents have none
 	keys       int
 	now        time.Time
 	caseCounts map[string]int // how often each interesting case occurred, over all runs
@@ -77,7 +78,7 @@ func TestQueue_MatchesModel(t *testing.T) {
 		}
 		model.drain()
 	}
-	for _, caseName := range []string{"dead letter", "retry", "stored follower", "split", "paused", "far ahead", "stale"} {
+	for _, caseName := range []string{"dead letter", "retry", "stored while blocked", "split", "paused", "read-ahead full", "stale"} {
 		if caseCounts[caseName] == 0 && *modelSeed == 0 {
 			t.Errorf("case never occurred: %s", caseName)
 		}
@@ -140,7 +141,7 @@ func (m *queueModel) loadRetry(v *version) {
 	}
 }
 
-// requeue marks the dead letters for retry.
+// retryDeadLetters marks the dead letters for retry.
 func (m *queueModel) requeue() {
 	for _, v := range m.versions {
 		if record, ok := m.lookupRecord(v); ok && record.Dead {
@@ -198,7 +199,7 @@ func (m *queueModel) read(sel *selection, enough func() bool) {
 		}
 	}
 	m.countCase("paused", q.isPaused())
-	m.countCase("far ahead", q.isReadAheadFull())
+	m.countCase("read-ahead full", q.isReadAheadFull())
 }
 
 func (m *queueModel) take(sel *selection, e *entry) {
@@ -218,7 +219,8 @@ func (m *queueModel) countCase(caseName string, happened bool) {
 func shareGroup(a, b row) bool { return a.id == b.id || a.key != "" && a.key == b.key }
 
 func (m *queueModel) checkBatch(batch []*entry, size int) {
-	// stale entries in flight may have been retries
+	// Beyond the read-ahead limit, the queue may hold the entries of four batches of ten: retries
+	// in flight that have become stale no longer count as stored.
 	if len(batch) > size || m.q.count-len(m.q.stored) > m.opts.readAheadMax+4*10 {
 		m.failf("a limit is exceeded: %d documents in a batch of at most %d, and %d in the queue", len(batch), size, m.q.count)
 	}
@@ -282,7 +284,7 @@ func (m *queueModel) flush() {
 			m.failf("record %+v has the wrong Dead flag for a limit of %d retries", record, m.opts.retries)
 		}
 		m.countCase("dead letter", record.Dead)
-		m.countCase("stored follower", record.Tries == 0)
+		m.countCase("stored while blocked", record.Tries == 0)
 	}
 	for _, v := range m.versions {
 		record, ok := m.lookupRecord(v)

@@ -28,7 +28,7 @@ type queue struct {
 	queueOptions
 	effects
 
-	entries  []*entry // sorted by etag after compact
+	entries  []*entry // sorted by etag after compact, which also drops the removed ones
 	unsorted bool
 	docs     map[string]*orderGroup    // by folded ID
 	keys     map[string]*orderGroup    // by ordering key
@@ -36,8 +36,9 @@ type queue struct {
 	count    int                       // number of entries that are not removed
 	inFlight int                       // number of entries in flight
 
-	nextSeq       int   // sequence number for the next feed row that becomes an entry
-	oldestOpenSeq int   // sequence number of the oldest open entry as of the last compact, or nextSeq if there is none
+	nextSeq int // sequence number for the next feed row that becomes an entry
+	// sequence number of the oldest open entry as of the last compact, or nextSeq if there is none
+	oldestOpenSeq int
 	readTo        int64 // all feed rows up to this etag have been read
 	round         int64 // number of the current pass over the entries, so that marks on groups never need clearing
 }
@@ -62,7 +63,7 @@ type entry struct {
 	removed  bool
 
 	due    time.Time // earliest time of the next delivery
-	tries  int       // failures attributed to this entry
+	tries  int       // failed deliveries that count against this entry's retry limit
 	sends  int       // number of times it was sent to a worker
 	losses int       // number of those sends that were never acknowledged
 	// limit on the size of its batch while it is suspected of causing lost batches; 0 means none
@@ -133,9 +134,9 @@ func (q *queue) add(r row) *entry {
 // addUnmatched processes a feed row that will not be delivered. The row still supersedes an older
 // version of its document.
 //
-// After an open entry, each done row takes space in the position, which is better spent on rows
-// that workers have handled. The row is therefore dropped in that case, which only makes the next
-// owner read it again.
+// The position has to list each row that is done while an earlier entry is still open. That space
+// is limited, and better spent on rows that workers have handled. If an entry is open, the row is
+// therefore dropped rather than marked done, which only makes the next owner read it again.
 func (q *queue) addUnmatched(etag int64, id string) {
 	if q.supersedeDocument(id); q.oldestOpenSeq < q.nextSeq {
 		q.skip(etag)

@@ -15,8 +15,9 @@ import (
 )
 
 // retrySync is the dispatcher's state for keeping the queue in sync with the retries and dead
-// letters in the database. The dispatcher applies its own writes before it reads again, so any
-// difference comes from a user or a previous owner. Dead letters are not kept in memory.
+// letters in the database, which together are called records. The dispatcher applies its own writes
+// before it reads again, so any difference comes from a user or a previous owner. Dead letters are
+// not kept in memory.
 type retrySync struct {
 	list         deadletter.List
 	snapshotAt   time.Time // when the last snapshot was taken
@@ -229,6 +230,7 @@ func (d *dispatcher) clearIfDeleted(tx storage.Tx, id string) error {
 	return err
 }
 
+// isOlder reports whether the change vector a precedes b. It returns false if either is invalid.
 func isOlder(a, b string) bool {
 	vectorA, errA := changevector.Parse(a)
 	vectorB, errB := changevector.Parse(b)

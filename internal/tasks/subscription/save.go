@@ -75,9 +75,10 @@ func (s *saver) loop(ctx context.Context) error {
 	}
 }
 
-// save saves the position for acks. It first waits for replication, because only then does the
-// position have a change vector to display, and pass a failed document on other replicas too.
-// Replication has had the worker's processing time to catch up, so the wait is usually short.
+// save saves the position for acks. It first waits for replication, for two reasons: only then does
+// the position have a change vector to display, and only then may an owner on another replica skip
+// a failed document, whose retry record it needs. Replication has had the worker's processing time
+// to catch up, so the wait is usually short.
 func (s *saver) save(ctx context.Context, acks []ackedBatch) error {
 	if err := s.cursor.AwaitReplication(ctx); err != nil {
 		return err

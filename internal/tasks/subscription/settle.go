@@ -82,7 +82,8 @@ func (q *queue) acknowledge(batch []*entry, failed map[string]Failure, now time.
 
 // requeueSuspect requeues an entry of an unacknowledged batch. It is unknown which document caused
 // the failure, so the entries are sent in batches of half the size each time, until the culprit is
-// alone. The first loss does not trigger this bisection, because workers restart routinely.
+// alone. The first loss does not trigger this bisection, because workers restart routinely. Without
+// a retry limit, a disconnect never counts against an entry.
 func (q *queue) requeueSuspect(e *entry, batchSize int, r result, now time.Time) {
 	if r.outcome == lost && q.retries == 0 {
 		return

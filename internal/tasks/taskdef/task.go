@@ -76,8 +76,8 @@ func JSON(d *state.Database, t state.OngoingTask) json.RawMessage {
 	return state.MustMarshal(props)
 }
 
-// PastJSON returns an earlier definition of a task, without the properties that control whether and
-// where it runs.
+// PastJSON returns the JSON of an earlier definition of a task, without the properties that control
+// whether and where it runs.
 func PastJSON(p state.PastDefinition) json.RawMessage {
 	props := DecodeProperties(p.Definition)
 	if props.Set("Name", p.Name); p.ConnectionString != "" {

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// backupHeldMax is the default of Cleaner.BackupHeldMax. That many tombstones take about 200 MB.
+// backupHeldDefault is the default of Cleaner.BackupHeldMax. That many tombstones take about 200
+// MB.
 const backupHeldMax = 1_000_000
 
 // Cleaner purges tombstones on each call of Pass. It remembers the last etag from one pass to the

@@ -50,7 +50,9 @@ type Header struct {
 	DecisionID string `json:",omitempty"`
 	Decision   int64  `json:",omitempty"` // Raft index of the last cluster-wide transaction
 
-	Documents, Revisions, Versions int64 // totals of the whole database, even in an incremental backup
+	// Totals of the whole database, even in an incremental backup. Versions counts conflicting
+	// versions.
+	Documents, Revisions, Versions int64
 }
 
 // BackupOptions configures Backup.
@@ -75,10 +77,13 @@ func (*SnapshotLostError) Error() string {
 
 // backupState is the additional state of an exporter that writes a backup.
 type backupState struct {
+	// where the previous backup ended, and where this one ends
 	after, position Position
 	header          Header
-	wasHidden       map[string]bool
-	hidden          map[string]bool
+	// the IDs of after.Hidden, as a set
+	wasHidden map[string]bool
+	// the IDs for position.Hidden that have been found so far
+	hidden map[string]bool
 }
 
 // Backup writes one snapshot of a database, or the changes that lead from an earlier backup to that
@@ -177,7 +182,7 @@ func (e *exporter) checkSnapshot(tx *storage.ReadTx) error {
 		return nil
 	}
 	stats, err := e.db.Store().Stats(tx)
-	// removing a revision does not take an etag
+	// Compare the number of revisions too, because removing a revision does not take an etag.
 	if err == nil && (stats.LastEtag != e.lastEtag || stats.Revisions != e.backup.header.Revisions) {
 		return &SnapshotLostError{}
 	}

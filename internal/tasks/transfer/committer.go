@@ -115,8 +115,8 @@ func (c *committer) restoreGuards(ctx context.Context, entries []entry) error {
 	return values.RestoreGuards(ctx, imp.db.Name(), guards, imp.cluster.Propose)
 }
 
-// truncateAtProblemLimit truncates entries after the unreadable item that exceeds the problem
-// limit, since the import cannot get past it in any case.
+// truncateAtProblemLimit drops the entries after the invalid item that exceeds the problem limit,
+// since the import stops at that item.
 func (c *committer) truncateAtProblemLimit(entries []entry) []entry {
 	count := c.tally.problemCount
 	for i := range entries {

@@ -41,9 +41,10 @@ func (c *committer) dryRunWrite(entries []*entry) error {
 	})
 }
 
-// RetypedColumns reads a CSV file to its end, and returns the columns for which an import must be
-// given the Suggested type so that all rows get the same type. It does not read other formats.
-// Errors in the file are left for the import to report; the only error is ctx.Err().
+// RetypedColumns reads a CSV file to its end, and returns the columns whose type an import would
+// infer wrongly from the first rows. The import must be given the Suggested type of each, so that
+// all rows get the same type. RetypedColumns does not read other formats. Errors in the file are
+// left for the import to report; the only error is ctx.Err().
 func RetypedColumns(ctx context.Context, file io.Reader, o dump.ReadOptions) (columns []dump.Column, err error) {
 	r, err := dump.Open(file, o)
 	if err != nil {

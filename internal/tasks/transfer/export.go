@@ -121,7 +121,8 @@ type exporter struct {
 	cluster      Cluster
 	options      ExportOptions
 	filter       *dump.Filter
-	// filter without its restriction of kinds, for finding the owners of exported extensions
+	// ownerFilter is filter without its restriction of kinds. It selects the documents whose
+	// extensions are exported.
 	ownerFilter      *dump.Filter
 	transform        *transform
 	longRead         *database.LongRead

@@ -67,7 +67,7 @@ func (e *exporter) writeContents() error {
 		}
 		e.tally.counts[dump.Attachments].ReadCount++
 		content, err := e.longRead.OpenContent(a.Hash)
-		// the export has moved to a newer snapshot
+		// A content can be missing only if the export has moved to a newer snapshot.
 		if missing := (*blob.MissingError)(nil); errors.As(err, &missing) {
 			if e.backup != nil {
 				return cmp.Or(e.longRead.View(e.checkSnapshot), err)

@@ -54,8 +54,8 @@ type keyCandidate struct {
 
 var (
 	keyNamePattern = regexp.MustCompile(`^(?i:_?id|key|uuid|guid|sku|isbn|code)$`)
-	// This pattern applies only to the first column. In later columns, such names usually refer to
-	// other tables.
+	// firstColumnKeyPattern matches names such as "OrderId" and "order_no". It applies only to the
+	// first column, because in later columns such names usually refer to other tables.
 	firstColumnKeyPattern = regexp.MustCompile(`(?i:[ _-](id|key|code|no|number))$|[a-z](Id|ID|Key|Code|No|Number)$`)
 )
 

@@ -80,7 +80,7 @@ func TestImport_StoresForeignAttachments(t *testing.T) {
 		foreignHash, len(raw), raw, docWithAttachment(foreignHash, "HasAttachments"), docWithAttachment(foreignHash, "Revision"))
 	couchDump := `{"docs":[{"_id":"b","_attachments":{"x":{"data":"aGk="},"y":{"data":"aGk="},"z":{"data":""}}},{"_id":"_design/d"}]}`
 
-	// truncated in the second chunk
+	// The file is truncated in the second chunk of the attachment.
 	stopped, err := importForeign(t, db, ravenDump[:len(ravenDump)/3*2+2000], transfer.ImportOptions{})
 	mark, _ := dump.ParseMark(stopped.Mark)
 	if err == nil || mark.Items != 1 {
@@ -98,7 +98,8 @@ func TestImport_StoresForeignAttachments(t *testing.T) {
 	if _, err = importForeign(t, db, couchDump, transfer.ImportOptions{}); err != nil || lastEtag(t, db, "b") != before {
 		t.Errorf("a repeated import rewrote the document or failed: %v", err)
 	}
-	// first with different attachments, then the same ones in another collection
+	// Import the document with different attachments, and then with the same ones into another
+	// collection.
 	for _, collection := range []string{"", "Posts"} {
 		if _, err = importForeign(t, db, strings.Replace(couchDump, `"z"`, `"last"`, 1), transfer.ImportOptions{Collection: collection}); err != nil {
 			t.Fatal(err)
@@ -126,7 +127,8 @@ func TestDryRun_RefusesKeysThatDifferInCase(t *testing.T) {
 	}
 }
 
-// Setting the type explicitly would turn each null into a string.
+// A text column that starts with nulls is not reported, because setting its type explicitly would
+// turn each null into a string.
 func TestRetypedColumns_IgnoresTextColumnWithLeadingNulls(t *testing.T) {
 	file := "a,b\n" + strings.Repeat(strings.Repeat("x", 1<<20)+",null\n", 4) + "x,word\n"
 	if columns, err := transfer.RetypedColumns(t.Context(), strings.NewReader(file), dump.ReadOptions{}); err != nil || len(columns) > 0 {

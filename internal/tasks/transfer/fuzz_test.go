@@ -253,7 +253,9 @@ func FuzzImport(f *testing.F) {
 		wantAllAccountedFor(t, uninterrupted, file, o, &report)
 		r, openErr := dump.Open(bytes.NewReader(file), o.Read)
 		if openErr != nil {
-			return // the start of the file alone could be detected as another format
+			// Skip the resumed import: without a known format, the truncated file could be detected
+			// as another format.
+			return
 		}
 		o.Read.Format, o.ProblemsMax = r.Format(), 0
 		must(t, r.Close())
@@ -265,8 +267,9 @@ func FuzzImport(f *testing.F) {
 			t.Errorf("uninterrupted import returns %v, resumed import %v", err, resumedErr)
 		}
 		if uninterrupted.missedAttachment || resumed.missedAttachment {
-			// If a document occurs twice, a content can be deleted with its only owner, while a
-			// resumed import reads it again.
+			// Skip the comparison. If a document occurs twice, the uninterrupted import can delete
+			// a content together with its only owner, while the resumed import reads that content
+			// again.
 			return
 		}
 		if diff := cmp.Diff(uninterrupted.contents(), resumed.contents()); diff != "" {

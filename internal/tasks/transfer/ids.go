@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// The parts of a derived ID. Changing any of them would duplicate the rows of an import that is
+// The parts of a derived ID, which has the form <prefix><hash of file name and collection>-<row
+// number>-<hash of row>. Changing any of them would duplicate the rows of an import that is
 // repeated after an upgrade.
 const (
 	idAlphabet  = "0123456789abcdefghjkmnpqrstvwxyz" // Crockford's base 32, because IDs are case-insensitive
@@ -69,7 +70,8 @@ func (imp *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err e
 		return doc, nil
 	}
 	var otherCase bool
-	// a real import detects this in the database
+	// Only a dry run rejects keys that differ only in case here. A real import detects them in the
+	// database.
 	if e.isDuplicate, otherCase = imp.ids.isDuplicate(e.id); otherCase && item.ForeignID && opts.DryRun {
 		return nil, &docstore.InvalidIDError{
 			ID: e.id, Reason: "IDs are case-insensitive, and an earlier one in the file differs only in case; take the IDs from another field",

@@ -82,7 +82,8 @@ func importFile(
 	if err == nil {
 		err = imp.finishRecord(ctx)
 	}
-	// The marker is invalid, so do not return a StoppedError, which would advise resuming from it.
+	// The marker in o.Resume does not match this file. Do not return a StoppedError, which would
+	// advise resuming from it.
 	if _, wrongMark := errors.AsType[*dump.MarkError](err); wrongMark {
 		return Report{}, fmt.Errorf("%w; import the file without a marker", err)
 	}

@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// This file has the sources of backups.
+// This file has the sources of backups: the functions that write each kind of item.
 //
 // Some data is deleted without leaving a marker, such as a revision that its policy no longer
 // keeps. An incremental backup therefore does not record what was deleted, but what remains
@@ -104,7 +104,8 @@ func (e *exporter) mainVersion(tx storage.Tx, versions []docstore.Version) (d do
 		return d, false, err
 	}
 	for i := range versions {
-		// the list may be on a delete that replaced the local version
+		// Check every version: the attachment list may be on a delete that replaced the local
+		// version.
 		if list := versions[i].Extensions.Attachments; list != nil {
 			d.Extensions.Attachments = list
 		}
@@ -114,7 +115,7 @@ func (e *exporter) mainVersion(tx storage.Tx, versions []docstore.Version) (d do
 }
 
 // liveDocument returns a document as the backup contains it. If the document is deleted but still
-// has extensions, it is recorded as hidden.
+// has extensions, it is recorded as hidden (see Position.Hidden).
 func (e *exporter) liveDocument(tx storage.Tx, id string) (d docstore.Document, ok bool, err error) {
 	store := e.db.Store()
 	d, ok, err = store.Get(tx, id)

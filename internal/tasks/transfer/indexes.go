@@ -42,9 +42,9 @@ func (e *exporter) exportIndexes() error {
 }
 
 // prepareIndex prepares the import of an index definition. An index that cannot run here or is
-// locked is skipped: it can be created later, and must not block the import of documents. The check
-// is deferred until all earlier items have been applied, because the index may use an analyzer from
-// the database record.
+// locked is skipped: it can be created later, and must not block the import of documents. The
+// definition is compiled later, in putIndex, once all earlier items have been applied, because the
+// index may use an analyzer from the database record.
 func (imp *importer) prepareIndex(ctx context.Context, definition jsondoc.Doc, e *entry) error {
 	if imp.options.RemoveAnalyzers {
 		var err error

@@ -92,7 +92,8 @@ func (e *exporter) prescan(out output) error {
 	return err
 }
 
-// valueScanOutput writes nothing. It records which values the chosen columns have.
+// valueScanOutput writes nothing. It checks whether an import would misread any value of the chosen
+// columns, so that the CSV writer can prevent that.
 type valueScanOutput struct{ columns *dump.Columns }
 
 func (o valueScanOutput) add(_ dump.Kind, text []byte) error {

@@ -34,8 +34,8 @@ func encodeBackupTasks(d *state.Database) ([]byte, error) {
 	return state.Marshal(list)
 }
 
-// importSchedules creates the backup tasks in list. They are disabled, have no secrets even if the
-// file has some, and lack an operator's approval.
+// importBackupTasks creates the backup tasks in list. They are disabled, have no secrets even if
+// the file has some, and lack an operator's approval.
 func (imp *importer) importSchedules(ctx context.Context, list jsondoc.Value, note func(format string, args ...any)) error {
 	if list.Kind() != jsondoc.Array {
 		return &dump.ShapeError{Msg: state.RecordBackups + " of the database record are no array"}

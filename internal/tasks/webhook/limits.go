@@ -18,8 +18,8 @@ const (
 	// keyBytesMin is the minimum key size that Standard Webhooks allows.
 	keyBytesMin = 24
 
-	// serverErrorsMax is the number of responses with status 500 after which the documents of a
-	// request are suspected.
+	// serverErrorsMax is the number of responses with status 500 to one message after which its
+	// documents count as failed; see sender.blamesDocuments.
 	serverErrorsMax = 3
 	// recheckInterval is the pause after a local problem, such as a missing secret. It does not
 	// back off, because checking again does not burden the receiver.

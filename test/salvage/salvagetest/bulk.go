@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// BuildBulk creates a database in dir with a data file of at least the given size, filled with
-// orders of about 1 KB. It returns the number of documents.
+// BuildBulkDocuments creates a database in dir with a data file of at least the given size, filled
+// with orders of about 1 KB. It returns the number of documents.
 func BuildBulk(t testing.TB, fs vfs.FS, dir string, megabytes int) (documents int) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(1, 2))

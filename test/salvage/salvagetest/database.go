@@ -75,6 +75,7 @@ type Shape struct {
 	// Compress compresses all documents, with dictionaries once they have been trained.
 	Compress bool
 
+	// makes Build return with the environment still open, for BuildTorn
 	stayOpen bool
 }
 

@@ -2,7 +2,7 @@
 // output of salvage.
 //
 // Start at Build (database.go), or at BuildFixture (fixture.go) for documents with extensions.
-// CorruptPages (corrupt.go) destroys pages based on a seed, and Read (dump.go) reads a dump. Only
-// tests import this package. It depends on the document store and its trees, which package salvage
-// must not.
+// CorruptPages (corrupt.go) destroys pages based on a seed, and ReadDump (dump.go) reads a dump.
+// Only tests import this package. It depends on the document store and its trees, which package
+// salvage must not.
 package salvagetest

@@ -86,7 +86,9 @@ func (f Facts) addCurrent(t testing.TB, db *database.DB, id string) {
 	}))
 }
 
-// addVersions adds the facts for the versions of a document in conflict.
+// addVersions adds the facts for the versions of a document in conflict. It skips versions without
+// an ID. A caller can end the list with one, to have the facts added even if all versions are
+// deletions.
 func (f Facts) addVersions(versions []docstore.Version) {
 	if docstore.MainVersion(versions) < 0 && versions[len(versions)-1].ID != "" {
 		return // nothing remains of a document whose versions are all deletions
@@ -144,7 +146,8 @@ func entryKey(id, series string, e *timeseries.Entry) string {
 	return fmt.Sprintf("entry\x00%s\x00%s\x00%d\x00%s", id, series, e.At, e.Tag)
 }
 
-// locate records the pages that each current fact needs.
+// locate records the pages that each current fact needs. An empty attachment has no content row,
+// and needs only the pages of its document.
 func (f *Fixture) locate(t testing.TB) {
 	t.Helper()
 	pagesByKey := map[string][]page.No{}

@@ -147,8 +147,9 @@ func verifyAudit(ctx context.Context, source, clusterURL, node string) (report a
 	return report, err
 }
 
-// fetchAnchor returns the anchor that the cluster stores for a node, which is given by tag or ID.
-// It fails if several nodes have had the tag.
+// fetchAnchor returns the anchor that the cluster stores for a node: the hash of one of its audit
+// entries, which reveals tampering. The node is given by tag or ID. fetchAnchor fails if several
+// nodes have had the tag.
 func fetchAnchor(ctx context.Context, clusterURL, node string) (anchor audit.Anchor, err error) {
 	var resp struct {
 		Results []struct {

@@ -78,8 +78,9 @@ func certificatesURL(server string) string {
 	return strings.TrimRight(server, "/") + "/admin/certificates"
 }
 
-// newGrantCommand returns a command with the flags that set the name, clearance and database access
-// of a certificate.
+// newCertPermissionsCommand returns a command with the flags that set the name, clearance and
+// database access of a certificate. It calls run with the URL of the server's certificates route,
+// the command's second argument (a file or a thumbprint), and the values of the flags.
 func newGrantCommand(use, short string, run func(cmd *cobra.Command, address, argument string, c certificate) error) *cobra.Command {
 	var c certificate
 	cmd := &cobra.Command{

@@ -29,8 +29,11 @@ const (
 
 // eventsPage is a page of a node's event log.
 type eventsPage struct {
+	// Started is when the node started, so a change of it reveals a restart.
 	Started time.Time
-	Last    uint64
+	// Last is the event number after which the next request continues.
+	Last uint64
+	// Error explains why the node cannot write its events to disk. It is empty if it can.
 	Error   string
 	Results []eventlog.Event
 }
@@ -155,7 +158,8 @@ func (r *eventReader) fetchNew(ctx context.Context) (eventsPage, error) {
 		return page, err
 	}
 	// The node has restarted. After a crash it reuses the numbers of events that had not reached
-	// the disk, so fetch all events and drop the ones that were already printed.
+	// the disk, so the last number is no reliable position. Fetch all events instead, and drop
+	// those already printed: the ones up to that number that happened before the restart.
 	page, err = r.fetch(ctx, eventlog.EventsMax, "0")
 	page.Results = slices.DeleteFunc(page.Results, func(e eventlog.Event) bool { return e.Number <= r.lastPage.Last && e.At.Before(page.Started) })
 	return page, err

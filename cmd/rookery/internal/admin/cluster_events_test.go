@@ -16,7 +16,8 @@ import (
 )
 
 // A node crashes before its second event reaches the disk, and reuses that event's number after the
-// restart.
+// restart. The reader must print both events with that number, and must not print the first event
+// twice. It also replaces the control characters in the first event's text.
 func TestClusterEvents_FollowsAcrossCrash(t *testing.T) {
 	t.Parallel()
 	first := eventlog.Event{Number: 1, At: time.Unix(1, 0), Text: "first\x1b[2J\u009b"}

@@ -89,7 +89,8 @@ func showClusterStatus(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// nodeRecords returns a record for each node, for machine-readable output.
+// nodeRecords returns a record for each node, for machine-readable output. The leader has the role
+// "Member" there, and is marked by the field Leader.
 func (c *clusterReport) nodeRecords() (rows []any) {
 	type node struct {
 		Node, URL, Role   string

@@ -12,7 +12,8 @@ import (
 )
 
 // newExpirationCommand returns the command that configures expiration or refresh. The two
-// configurations differ only in their names.
+// configurations differ only in name, which is also part of the route, and in frequencyProperty,
+// the JSON property that holds the interval in seconds.
 func newExpirationCommand(name, short, frequencyProperty string) *cobra.Command {
 	var every cli.DurationFlag
 	var documentsMax uint32

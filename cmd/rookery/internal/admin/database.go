@@ -201,7 +201,8 @@ func storeEncryptionKey(cmd *cobra.Command, db cli.Remote, file string) error {
 	if file == "" {
 		return nil
 	}
-	// The server would also reject the key, but only after it has crossed the network.
+	// Do not send the key without TLS. The server would reject it too, but only after it has
+	// crossed the network in the clear.
 	if !strings.HasPrefix(db.BaseURL, "https:") && !cli.IsLoopbackURL(db.BaseURL) {
 		return errcode.SecretWithoutTLS.Errorf("%s has no TLS", db.Server().BaseURL)
 	}

@@ -47,7 +47,8 @@ func reloadDatabase(cmd *cobra.Command, db cli.Remote) error {
 	if err := db.Server().Get(ctx, "/cluster/topology", nil, &cluster); err != nil {
 		return err
 	}
-	// This channel is never read. It swallows interrupts, which would leave the database disabled.
+	// Ignore interrupts until the reload is over, because exiting now would leave the database
+	// disabled. The channel is never read.
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt)
 	defer signal.Stop(interrupts)

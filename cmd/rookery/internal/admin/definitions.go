@@ -45,7 +45,9 @@ Positions, secrets, preferred nodes and whether a task is paused are kept. New b
 // definitionPlan lists the differences between definition files and a database.
 type definitionPlan struct {
 	Changes []struct{ Kind, Name, File, Action, Note, Diff string }
-	Plan    string
+	// Plan identifies this list of changes. "definitions apply" sends it back with the request that
+	// applies them.
+	Plan string
 }
 
 func (p *definitionPlan) count(actions ...string) (n int) {

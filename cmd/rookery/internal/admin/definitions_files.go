@@ -66,7 +66,8 @@ func readDefinitionFiles(folder string) ([]definitionFile, error) {
 }
 
 // exportDefinitions writes the definitions of a database to a folder. A definition that already has
-// a file is written to that file, so that users can rename files.
+// a file is written to that file, so that users can rename files. A new definition gets the file
+// name that the server suggests, with a suffix such as "-2" if that name is taken.
 func exportDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 	folder := args[0]
 	var resp definitionList

@@ -75,8 +75,8 @@ func newHealthcheckCommand() *cobra.Command {
 }
 
 // configuredServer returns the URL of the server that the settings in the environment describe, and
-// a context that trusts the server's certificate authority. The health check of a container has no
-// other source for this information.
+// a context that trusts the server's certificate authority. It implements --local, which is meant
+// for the health check of a container: that check has only the environment to go by.
 func configuredServer(ctx context.Context) (context.Context, string, error) {
 	cfg, _, err := config.Parse(nil, os.Environ(), os.ReadFile)
 	if err != nil {
@@ -84,7 +84,7 @@ func configuredServer(ctx context.Context) (context.Context, string, error) {
 	}
 	endpoint := cfg.ServerURLs[0]
 	if addr, err := netip.ParseAddr(endpoint.Host); err == nil && addr.IsUnspecified() {
-		endpoint.Host = "127.0.0.1" // A wildcard address of either family accepts both IPv4 and IPv6.
+		endpoint.Host = "127.0.0.1" // A server that listens on 0.0.0.0 or [::] accepts IPv4 connections.
 	}
 	if endpoint.IsTLS() {
 		ctx, err = cli.Credentials{CAFile: filepath.Join(cfg.DataDir, security.DirName, security.AuthoritiesFile)}.Attach(ctx)

@@ -25,8 +25,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// These limits bound the size of a downloaded log and of one WebSocket message. A server retains
-// 4,096 log lines or requests.
+// These limits bound the size of a downloaded log and of one WebSocket message. They are generous,
+// since a server retains only 4,096 log lines or requests.
 const (
 	logArchiveBytesMax  = 256 << 20
 	feedMessageBytesMax = 64 << 20
@@ -206,6 +206,7 @@ func newRequestsCommand() *cobra.Command {
 
 // feedMessage is a WebSocket message of the server's live log or traffic watch.
 type feedMessage struct {
+	// Lost is the number of entries that the server dropped because the client read too slowly.
 	Lost     int64
 	Lines    []struct{ Text string }
 	Requests []json.RawMessage
@@ -239,7 +240,7 @@ func followFeed(cmd *cobra.Command, server cli.Remote, path string, params url.V
 			return nil
 		case err != nil:
 			return fmt.Errorf("the connection to the server ended: %w", err)
-		case json.Unmarshal(text, &msg) != nil: // The message is a heartbeat.
+		case json.Unmarshal(text, &msg) != nil: // A message that is not JSON is a heartbeat.
 			continue
 		}
 		if msg.Lost > 0 {

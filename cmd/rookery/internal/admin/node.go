@@ -20,7 +20,7 @@ import (
 // drainPollInterval is the interval at which "node drain" polls the progress of the drain.
 const drainPollInterval = 300 * time.Millisecond
 
-// newNodeGroupCommand returns the command group "node".
+// newNodeGroupCommand returns the command "node", which groups the subcommands for a single node.
 func newNodeGroupCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "node",

@@ -42,7 +42,8 @@ func newSecretCommand() *cobra.Command {
 		},
 	}
 	set.Flags().StringVar(&file, "file", "", "read the value from this `file`")
-	// The server would also reject the secret, but only after it has crossed the network.
+	// Do not send the secret without TLS. The server would reject it too, but only after it has
+	// crossed the network in the clear.
 	set.PreRunE = func(_ *cobra.Command, args []string) error {
 		if !strings.HasPrefix(strings.ToLower(args[0]), "https://") {
 			return errcode.SecretWithoutTLS.Errorf("%s has no TLS", args[0])

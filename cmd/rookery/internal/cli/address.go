@@ -17,13 +17,15 @@ const ExampleURL = "http://127.0.0.1:8080"
 type Address struct {
 	Server   string // such as http://127.0.0.1:8080
 	Database string
-	// Path is the path as the user wrote it, which may be the prefix under which a proxy serves the
-	// server. It is empty for URLs of the Studio and of database routes.
+	// Path is the path as the user wrote it, without the outer slashes. It may be the prefix under
+	// which a proxy serves the server. A path of one segment could also name a database, so it sets
+	// both Database and Path, and the caller decides (see ServesAPI). Path is empty for URLs of the
+	// Studio and of database routes.
 	Path string
 }
 
 // ParseAddress parses URL and URL/DATABASE. It also accepts the URLs of Studio views and of API
-// routes. The scheme applies if text has none.
+// routes. If text has no scheme, the argument scheme is used.
 func ParseAddress(text, scheme string) (Address, error) {
 	fullURL, hasScheme := text, strings.Contains(text, "://")
 	if !hasScheme {
@@ -43,7 +45,8 @@ func ParseAddress(text, scheme string) (Address, error) {
 	first, rest, _ := strings.Cut(path, "/")
 	switch {
 	case first == "studio" && (rest != "" || strings.Contains(text, "#") || strings.HasSuffix(u.Path, "/")):
-		// A bare URL/studio names a database called "studio".
+		// This is the URL of a Studio view. A bare URL/studio does not get here: it names a
+		// database called "studio".
 		if view, ok := strings.CutPrefix(u.EscapedFragment(), "/db/"); ok {
 			view, _, _ = strings.Cut(view, "?")
 			a.Database, _, _ = strings.Cut(view, "/")

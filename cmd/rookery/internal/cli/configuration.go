@@ -57,7 +57,9 @@ type Configuration struct {
 	// it.
 	Path    string
 	Default Object // the configuration in effect if the database has none
-	Change  func(cmd *cobra.Command, c Object) error
+	// Change applies the flags of cmd to the current configuration c. It is called only if the user
+	// gave a flag other than --output.
+	Change func(cmd *cobra.Command, c Object) error
 
 	// Read and Write load and store the configuration if Path is empty.
 	Read  func(cmd *cobra.Command, db Remote) (Object, error)

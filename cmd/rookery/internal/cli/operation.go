@@ -45,7 +45,8 @@ type OperationState struct {
 	Result   json.RawMessage
 }
 
-// OperationProgress holds the progress counters of all kinds of operations.
+// OperationProgress is the union of the progress counters of all kinds of operations. Each kind
+// sets only some of them; Counts picks the ones that are set.
 type OperationProgress struct{ Bytes, DoneBytes, TotalBytes, Processed, Total, GlobalProgress, GlobalTotal int64 }
 
 // Counts returns the completed and the total work, in bytes if the operation reports them.

@@ -122,7 +122,8 @@ func NoteIfEmpty[T any](cmd *cobra.Command, list []T, emptyNote string) []T {
 	return list
 }
 
-// ShowResponse prints the whole response in the formats json and ndjson, and rows in other formats.
+// ShowResponse prints response unchanged if the output format is json or ndjson. For the other
+// formats, it prints rows, which the caller has derived from response.
 func ShowResponse(cmd *cobra.Command, response json.RawMessage, rows []any) error {
 	format, err := OutputFormat(cmd.Flag("output").Value.String(), IsTerminal(cmd.OutOrStdout()))
 	switch {
@@ -172,7 +173,8 @@ func showRows(cmd *cobra.Command, rows []any, tableFormat string) error {
 }
 
 // ShowResults prints results unchanged in the formats json and ndjson. For other formats, it
-// decodes each result and prints what row returns for it.
+// decodes each result and prints what row returns for it. tableFormat is the format to use for a
+// table: "table", which truncates long values, or [FullTable].
 func ShowResults[T any](cmd *cobra.Command, results []json.RawMessage, row func(*T) any, tableFormat string) error {
 	terminal := IsTerminal(cmd.OutOrStdout())
 	format, err := OutputFormat(cmd.Flag("output").Value.String(), terminal)

@@ -29,7 +29,7 @@ func HasNoReader(f *os.File) (closed bool) {
 	if err != nil {
 		return false
 	}
-	_ = conn.Control(func(fd uintptr) { // The next write reports any error.
+	_ = conn.Control(func(fd uintptr) { // On an error, report false; the next write finds any problem.
 		polled := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLOUT}}
 		_, err := unix.Poll(polled, 0)
 		closed = err == nil && polled[0].Revents&(unix.POLLERR|unix.POLLHUP) != 0

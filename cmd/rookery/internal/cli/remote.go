@@ -99,7 +99,7 @@ func GetJSON(ctx context.Context, address string, result any) error {
 	return json.Unmarshal(text, result)
 }
 
-// Call sends a request and returns the body of a successful response.
+// Call sends a request to address, a complete URL, and returns the body of a successful response.
 func Call(ctx context.Context, method, address, body string) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader([]byte(body)))
 	if err != nil {

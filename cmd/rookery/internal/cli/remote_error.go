@@ -27,8 +27,8 @@ type RemoteError struct {
 
 func (e *RemoteError) Error() string { return e.Message }
 
-// Kind classifies a value that the server rejects as a usage error, like a value that the command
-// rejects itself.
+// Kind returns fault.Invalid if the server rejected a value or a query as malformed, so that the
+// program exits as for any other usage error. A failed import does not count as a usage error.
 func (e *RemoteError) Kind() fault.Kind {
 	if e.StatusCode == http.StatusBadRequest && e.Import == nil && (e.IsException("BadRequest") || e.IsException("InvalidQuery")) {
 		return fault.Invalid
@@ -36,8 +36,8 @@ func (e *RemoteError) Kind() fault.Kind {
 	return fault.Internal
 }
 
-// IsException reports whether the server named the given exception type, without its namespace and
-// the suffix "Exception".
+// IsException reports whether the error has the given exception type. The name is given without its
+// namespace and without the suffix "Exception", as in "DatabaseDisabled".
 func (e *RemoteError) IsException(exception string) bool {
 	return strings.HasSuffix(e.Type, "."+exception+"Exception")
 }

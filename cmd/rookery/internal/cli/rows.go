@@ -19,7 +19,8 @@ const IDColumn = "id()"
 // cellRunesMax is the maximum length of a table cell, in runes. Longer values are truncated.
 const cellRunesMax = 40
 
-// FullTable is the output format of a table whose values are not truncated.
+// FullTable is an internal output format: a table whose values are not truncated. Users cannot
+// select it with --output.
 const FullTable = "whole table"
 
 // Row is a parsed JSON object. Names lists its properties in the order in which the server wrote

@@ -5,6 +5,7 @@ import (
 	"time"
 )
 
+// The map goes from the input to the expected time in UTC, or to "" if the input must be rejected.
 func TestParseTime_AcceptsAbsoluteAndRelativeTimes(t *testing.T) {
 	now := time.Date(2030, 5, 1, 15, 0, 0, 0, time.FixedZone("", 2*3600))
 	for text, want := range map[string]string{

@@ -166,8 +166,8 @@ var addressFlags = []string{"url", "server", "host", "port", "database", "db"}
 
 // explainFlagError turns an error from flag parsing into a usage error with a hint.
 func explainFlagError(cmd *cobra.Command, err error) error {
-	// Report the unknown command instead: the flag may be valid for the command that the user
-	// meant.
+	// If a group is followed by an unknown word, report that word rather than the flag, which may
+	// be valid for the command that the user meant.
 	if words := cmd.Flags().Args(); IsGroup(cmd) && len(words) > 0 {
 		return rejectUnknownCommand(cmd, words)
 	}

@@ -59,11 +59,13 @@ func (c *completer) loadFrom(ctx context.Context, db cli.Remote) error {
 var (
 	lastWordPattern       = regexp.MustCompile(`[\w@.\[\]]*$`)
 	fromCollectionPattern = regexp.MustCompile(`(?i)\bfrom\s+(?:'([^']+)'|"([^"]+)"|([\w@]+))`)
-	fromIndexPattern      = regexp.MustCompile(`(?i)\bfrom\s+index\s+(?:'([^']+)'|"([^"]+)")()`)
-	afterFromPattern      = regexp.MustCompile(`(?i)\bfrom\s+['"]?$`)
-	aliasPattern          = regexp.MustCompile(`(?i)\bfrom\s+(?:index\s+)?(?:'[^']+'|"[^"]+"|[\w@]+)\s+(?:as\s+)?(\w+)`)
-	afterSchemaPattern    = regexp.MustCompile(`(?i)^\s*\.schema\s+$`)
-	// captures the partly typed name with its opening quote
+	// fromIndexPattern ends in an empty group so that it has three groups, like
+	// fromCollectionPattern. sourceFields concatenates them to get the name.
+	fromIndexPattern   = regexp.MustCompile(`(?i)\bfrom\s+index\s+(?:'([^']+)'|"([^"]+)")()`)
+	afterFromPattern   = regexp.MustCompile(`(?i)\bfrom\s+['"]?$`)
+	aliasPattern       = regexp.MustCompile(`(?i)\bfrom\s+(?:index\s+)?(?:'[^']+'|"[^"]+"|[\w@]+)\s+(?:as\s+)?(\w+)`)
+	afterSchemaPattern = regexp.MustCompile(`(?i)^\s*\.schema\s+$`)
+	// partialIndexNamePattern captures a partly typed index name, with its opening quote.
 	partialIndexNamePattern = regexp.MustCompile(`(?i)\bfrom\s+index\s+(['"][^'"]*)?$`)
 )
 

@@ -142,7 +142,7 @@ func export(cmd *cobra.Command, db cli.Remote, params url.Values, options []byte
 		return db.OperationError(ctx, id, err)
 	}
 	var state struct{ Result struct{ Notes []string } }
-	// The file is complete even if this request fails.
+	// Print the server's notes on the export. The file is complete even if they cannot be fetched.
 	if db.Get(ctx, "/operations/state", url.Values{"id": {id}}, &state) == nil {
 		for _, note := range state.Result.Notes {
 			fmt.Fprintln(cli.TerminalSafe(cmd.ErrOrStderr()), note)

@@ -35,7 +35,7 @@ func TestExport_SpreadsheetRoundTrips(t *testing.T) {
 	mustRun("", "export", url, "--only", "Cells", "--spreadsheet", "--decimal", ",", file)
 	mustRun("", "document", "delete", url, "cells/1")
 	if got := mustRun("", "import", url, file); !strings.Contains(got, `column "Formula": an apostrophe`) {
-		t.Errorf("the import does not mention the apostrophe: %s", got)
+		t.Errorf("import printed %s, want a note about the apostrophe that --spreadsheet put before the formula", got)
 	}
 	if got := mustRun("", "query", url, "from Cells", "-o", "ndjson"); !strings.Contains(got, fields) {
 		t.Errorf("query after the import printed %s, want it to contain %s", got, fields)

@@ -22,7 +22,7 @@ import (
 // importFlags are the flags of rookery import.
 type importFlags struct {
 	transferFlags
-	stringParams               map[string]*string   // values of importParameters, by parameter name
+	stringParams               map[string]*string   // values of the flags in importParameters, by parameter name
 	listParams                 map[string]*[]string // likewise, for repeatable flags
 	source, resume             string
 	errorsMax                  int
@@ -125,10 +125,11 @@ type importFile struct {
 	name string // "-" for standard input
 	// source is the name from which the server derives the IDs of rows that have none. It is empty
 	// with --new-ids.
-	source   string
+	source string
+	// resume is the marker from which a stopped import of this file continues, or "".
 	resume   string
-	size     int64 // 0 unless the file can be read twice
-	isStream bool  // a pipe, whose name does not identify its content
+	size     int64 // size in bytes of a regular file, which can be read twice; 0 for a stream
+	isStream bool  // standard input or a pipe, whose name does not identify its content
 
 	// retyped lists the CSV columns whose first rows suggest a different type than the whole file
 	// does.
@@ -164,8 +165,8 @@ func (f *importFlags) resolveFiles(names []string) ([]importFile, error) {
 		case file.isStream:
 			file.source = "stdin-" + strings.ToLower(rand.Text()[:10])
 		case slices.ContainsFunc(files[:i], func(other importFile) bool { return other.source == file.source }):
-			// Use the whole path, because 2024/sales.csv and 2025/sales.csv may have identical
-			// rows, which would get the same IDs.
+			// An earlier file has the same base name, so use the whole path. Otherwise identical
+			// rows in 2024/sales.csv and 2025/sales.csv would get the same IDs.
 			file.source = filepath.ToSlash(filepath.Clean(name))
 		}
 		files[i] = file

@@ -67,8 +67,8 @@ func (w *importWatcher) poll(ctx context.Context) (ended bool, err error) {
 }
 
 // cancelAndWait cancels an import whose request has failed, waits for it to end, and returns its
-// latest report. Call it after w.stop. If final is false, the server may have written more than the
-// report shows.
+// latest report. Call it after w.stop. If final is false, the end of the import was not observed,
+// and the server may have written more than the report shows.
 func (w *importWatcher) cancelAndWait(ctx context.Context) (lastReport *importReport, final bool) {
 	ctx, cancel := context.WithTimeout(ctx, importOutcomeTimeout)
 	defer cancel()

@@ -57,8 +57,8 @@ func (r *importRun) importAll(names []string) error {
 }
 
 // importOne imports a file. If the file can be read twice, a first pass determines the types of CSV
-// columns, unless --single-pass is set. The remaining files are only needed for the command that
-// resumes the import.
+// columns, unless --single-pass is set. The files in remaining are not imported here; they only
+// appear in the command that is printed for resuming a stopped import.
 func (r *importRun) importOne(ctx context.Context, file importFile, remaining []importFile) error {
 	params, o, err := r.flags.params(file)
 	if err != nil {
@@ -134,7 +134,8 @@ func (r *importRun) uploadAndReport(ctx context.Context, file importFile, remain
 		printImportReport(w, file, remoteErr.Import)
 		if remoteErr.StatusCode < http.StatusInternalServerError && remoteErr.Import.Mark == (dump.Mark{}).String() &&
 			remoteErr.Import.ProblemCount == 0 {
-			// Print no resume hint, because the same command would fail again.
+			// The server rejected the file as a whole, before its first item. Print no resume hint,
+			// because the same command would fail again.
 			fmt.Fprintf(w, "%s: nothing was written\n", file.name)
 		} else {
 			r.printResumeHint(w, file, remaining, remoteErr.Import, true)
@@ -252,8 +253,9 @@ func (r *importRun) send(ctx context.Context, file io.Reader, params url.Values)
 			_, err = io.Copy(part, file)
 		}
 		if err == nil {
-			// Do not complete the form after an interrupt, which also ends the program that feeds
-			// the pipe, possibly in the middle of a row.
+			// Do not complete the form after an interrupt. Ctrl-C also ends the program that writes
+			// to our standard input, possibly in the middle of a row, and the server must not take
+			// that for the end of the file.
 			err = ctx.Err()
 		}
 		if err == nil {

@@ -8,6 +8,9 @@ import (
 	"testing"
 )
 
+// Two files have the same base name, so the IDs of the second are derived from its whole path. The
+// resume command must pass that path as --source, which takes a single file, so each file gets its
+// own command.
 func TestImport_ResumeCommandKeepsEachSource(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		t.Skip("the command is quoted for another shell")

@@ -28,7 +28,8 @@ func TestSchema_ShowsFieldsAndQueriesShowHints(t *testing.T) {
 	check("", "", "--sample can be", "", "schema", db, "--sample=0")
 	check("Herons: 3 documents\n", "", "", ".schema Herons\n", "shell", db)
 	const hint = `hint: No document in Herons has the field "Weihgt". Did you mean "Weight"?`
-	// The default format uses a streaming query.
+	// The default format uses a streaming query, and a table an ordinary one. Both must show the
+	// hint.
 	check("Cedar", hint, "", "", "query", db, "from Herons order by Weihgt")
 	check("Cedar", hint, "", "", "query", db, "from Herons order by Weihgt", "-o", "table")
 	check("", `hint: The collection "Heron" has no documents. Did you mean "Herons"?`, "", "from Heron;\n", "shell", db)

@@ -55,8 +55,9 @@ type clusterDemo struct {
 	version string
 	out     io.Writer
 	logs    *logbuffer.Handler
-	links   transport.Switch
-	client  demoClient
+	// network connects the nodes, and can cut the links between them.
+	links  transport.Switch
+	client demoClient
 
 	mu    sync.Mutex // guards nodes, and the field running of each node
 	nodes []*demoNode

@@ -237,8 +237,9 @@ func (d *clusterDemo) resume(nodes ...*demoNode) error {
 	return err
 }
 
-// fillDisk makes all further space allocations of a node fail. It also uses up the preallocated
-// space of the client's database, which would otherwise take the client minutes.
+// fillDisk makes all further space allocations of a node fail. It also writes filler documents
+// until the preallocated space of the client's database is used up, halving the batch size after
+// each rejected batch. The client's own small writes would take minutes to reach that point.
 func (d *clusterDemo) fillDisk(ctx context.Context, node *demoNode) error {
 	if paused, diskStalled, _ := node.faults.active(); paused || diskStalled {
 		return fmt.Errorf("node %s takes no writes that could fill its disk: heal it first", node.tag)
@@ -258,7 +259,8 @@ func (d *clusterDemo) fillDisk(ctx context.Context, node *demoNode) error {
 }
 
 // changeFillerDocuments applies a command to the node's filler documents with numbers in [from,
-// to), in one batch.
+// to), in one batch. command holds the JSON properties of a batch command other than Id, without
+// braces.
 func changeFillerDocuments(ctx context.Context, node *demoNode, command string, from, to int) error {
 	var commands []string
 	for i := from; i < to; i++ {

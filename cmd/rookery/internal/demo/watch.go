@@ -29,8 +29,9 @@ const (
 	statusTimeout = time.Second
 )
 
-// createSessions creates a database with dynamic node distribution, and with an expiration task
-// that has documents to delete.
+// createSessions creates sessionsDatabase on nodes A and B. It turns on the automatic replacement
+// of lost replicas (dynamic node distribution), and gives the expiration task one document to
+// delete per second.
 func createSessions(ctx context.Context, base string) error {
 	puts := make([]string, sessionsDocuments)
 	for i := range puts {

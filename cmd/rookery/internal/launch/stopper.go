@@ -76,9 +76,10 @@ func (s *Stopper) Wait(n *Node) (reason string, err error) {
 	}
 }
 
-// watchStdin returns a channel that is closed when the word "shutdown" is read from r. Test drivers
-// send the word without a newline, so the input is checked after each read. The end of the input is
-// not a request to stop, because standard input is closed when a node runs in the background.
+// watchStdin returns a channel that is closed when the word "shutdown" is read from r. The test
+// drivers of the official clients send the word without a newline, so the input is checked after
+// each read. The end of the input is not a request to stop, because standard input is closed when a
+// node runs in the background.
 func watchStdin(r io.Reader) <-chan struct{} {
 	shutdown := make(chan struct{})
 	go func() {

@@ -52,8 +52,8 @@ Prints one line per environment and per problem. Exits with 1 if it finds a prob
 	})
 }
 
-// placeholderDatabaseID is passed where a database ID is required. A check writes nothing, so the
-// ID never appears in a change vector.
+// placeholderDatabaseID is passed where a database ID is required. Checking and compacting create
+// no new versions of documents, so the ID never appears in a change vector.
 const placeholderDatabaseID = "AAAAAAAAAAAAAAAAAAAAAA"
 
 // check verifies all environments at or below dir, including those of indexes.
@@ -200,7 +200,8 @@ func loadEncryption(fsys vfs.FS, dir string) (*storage.Encryption, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg.DataDir = path.Dir(path.Dir(dir)) // The data directory is the parent of the directory of all databases.
+	// A database is in DataDir/Databases/<name>, two levels below the data directory.
+	cfg.DataDir = path.Dir(path.Dir(dir))
 	db := keyring.Database{Name: path.Base(dir), Dir: dir}
 	keys := server.OpenKeyring(cfg, fsys, rand.Reader, time.Now)
 	defer keys.Close()
@@ -225,7 +226,8 @@ func findEnvironments(fsys vfs.FS, dir string) ([]string, error) {
 }
 
 // walkEnvironments returns the directories at or below dir that hold an environment. It does not
-// descend into them, so it finds the indexes of a database only if dir is below the database.
+// return environments that are nested in another one, so the indexes of a database are omitted
+// unless dir itself is inside the database's directory.
 func walkEnvironments(fsys vfs.FS, dir string) ([]string, error) {
 	names, err := fsys.List(dir)
 	if err != nil {

@@ -80,6 +80,9 @@ func replaceEntry(t *testing.T, dir, treeName, key string, value []byte) {
 	}))
 }
 
+// Each call of wantProblem damages one entry in a copy of the data directory. Its arguments are the
+// environment's path within that directory, the tree, key and value for replaceEntry, and text that
+// the output of check must contain.
 func TestCheck_FindsDamageDespiteValidChecksums(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts servers on the real disk")

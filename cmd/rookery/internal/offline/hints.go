@@ -62,7 +62,7 @@ func isInUse(err error) bool {
 // withoutInUseErrors returns the errors joined in err, without the errors that report files in use.
 // It returns nil if err is not a joined error.
 func withoutInUseErrors(err error) error {
-	// Do not search the chain: only the outermost list has one error per environment.
+	// Unwrap only one level, where the joined list has one error per environment.
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		return errors.Join(slices.DeleteFunc(slices.Clone(joined.Unwrap()), isInUse)...)
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// newInspectIOCommand returns "inspect io", which draws a timeline from an export of I/O events.
+// newInspectIOCommand returns "inspect io", which draws a timeline from a recording of I/O events.
 func newInspectIOCommand() *cobra.Command {
 	var timeline iometrics.Timeline
 	cmd := &cobra.Command{
@@ -53,7 +53,8 @@ func inspectIO(cmd *cobra.Command, source string, timeline iometrics.Timeline) e
 	return timeline.Draw(cmd.OutOrStdout(), export)
 }
 
-// openExport opens an export of I/O events from a file, from standard input, or from a server.
+// openIORecording opens a recording of I/O events from a file, from standard input, or from a
+// server.
 func openExport(ctx context.Context, source string, stdin io.Reader) (io.ReadCloser, error) {
 	if source == "-" {
 		return io.NopCloser(stdin), nil

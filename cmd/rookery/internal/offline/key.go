@@ -163,7 +163,7 @@ type keyringCommandSpec struct {
 	// flags maps the command's own flags to whether they take a value. All other flags are
 	// settings.
 	flags    map[string]bool
-	argCount int // the required number of arguments
+	argCount int // the required number of positional arguments
 	run      func(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation) error
 }
 
@@ -251,8 +251,8 @@ func printKey(out io.Writer, key *[cli.KeyBytes]byte) error {
 	return err
 }
 
-// readKey reads a key from r, which must contain nothing else. The source names r in error
-// messages.
+// readKey reads a key from r, which must contain nothing else. The argument source describes r in
+// error messages, such as "standard input".
 func readKey(r io.Reader, key *[cli.KeyBytes]byte, source string) error {
 	text, err := io.ReadAll(io.LimitReader(r, keyTextBytesMax))
 	defer clear(text)

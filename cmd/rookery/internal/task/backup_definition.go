@@ -110,7 +110,9 @@ func (f *scheduleFlags) runSchedule(cmd *cobra.Command, db cli.Remote, args []st
 	}
 	outcome := "created"
 	if existing := status.find(args[0]); existing != nil {
-		if !f.replace { // Require --replace, because options that are omitted, such as the key, would be lost.
+		// Require --replace, because replacing drops every option that is not given again, such as
+		// the key.
+		if !f.replace {
 			return scheduleExistsError(existing.Name)
 		}
 		body["TaskId"], outcome = existing.TaskID, "replaced"

@@ -231,7 +231,8 @@ func (f *connectionFlags) buildKafka(_ *cobra.Command, _ cli.Remote, servers str
 	}
 	pairs, err := f.optionPairs()
 	for _, p := range pairs {
-		// These are two names for the same option.
+		// sasl.mechanisms is an alias of sasl.mechanism. Use one name, so that it overrides the
+		// default above.
 		options[strings.Replace(p[0], "sasl.mechanisms", "sasl.mechanism", 1)] = p[1]
 	}
 	kafka := &connection.KafkaSettings{BootstrapServers: servers, ConnectionOptions: options}

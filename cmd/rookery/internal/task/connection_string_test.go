@@ -7,6 +7,10 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 )
 
+// The arguments of wantOutput are the standard input, text that the output must contain, the
+// subcommand and its arguments. A subcommand of two words, such as "task list", names another
+// command group than "connection-string". Every password contains "hunter", which must never be
+// printed.
 func TestConnectionString_PutsAndTests(t *testing.T) {
 	t.Parallel()
 	address := clitest.StartSample(t)
@@ -38,7 +42,8 @@ func TestConnectionString_PutsAndTests(t *testing.T) {
 	wantOutput("", "give one of", "put", "x")
 
 	wantOutput("", "saved", "put", "self", "--rookery", address)
-	wantOutput("", "Rookery", "test", "self") // A connection to the server itself does not need Outgoing.AllowLoopback.
+	// A connection to the server itself does not need Outgoing.AllowLoopback.
+	wantOutput("", "Rookery", "test", "self")
 	wantOutput(`{"Name":"copy","EtlType":"Raven","ConnectionStringName":"self","Disabled":true,"Transforms":[{"Name":"t","ApplyToAllDocuments":true}]}`,
 		"copy", "etl put", "copy", "--file", "-")
 	wantOutput("", "/databases/shop,copy", "list", "-o", "csv")

@@ -33,7 +33,8 @@ type deadLetterKind struct {
 }
 
 // deadLetterCommands returns the commands "dead-letters", "retry" and "discard" for one kind of
-// task. The fields of Columns are the columns of the table.
+// task. Columns is a struct type into which each dead letter is decoded; its fields become the
+// columns of the table.
 func deadLetterCommands[Columns any](kind deadLetterKind) []*cobra.Command {
 	return []*cobra.Command{
 		newDeadLetterListCommand[Columns](kind),

@@ -17,7 +17,8 @@ import (
 
 const etlFlagsHelp = "\nThe definition is that of the task with this name, if there is one, or the JSON in --file. The other flags change it."
 
-// etlFlags holds the flags with which put, test and check take the definition of a task.
+// etlFlags holds the flags that define an ETL task for the commands "etl put", "etl test" and "etl
+// check".
 type etlFlags struct {
 	file, to, transform, script, schedule string
 	collections, tables                   []string

@@ -42,6 +42,8 @@ type etlDryRunStep struct {
 	Rows                 [][]json.RawMessage
 }
 
+// newETLTestCommand returns "etl test". It accepts up to 102 arguments: the URL, the name of the
+// task, and 100 document IDs.
 func newETLTestCommand() *cobra.Command {
 	var flags etlFlags
 	var files []string

@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// queueSinkFlags holds the flags with which put and test take the definition of a sink.
+// queueSinkFlags holds the flags that define a queue sink for the commands "queue-sink put" and
+// "queue-sink test".
 type queueSinkFlags struct {
 	file, from, scriptName, script string
 	queues                         []string

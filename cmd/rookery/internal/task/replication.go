@@ -159,7 +159,8 @@ func newReplicationDeleteCommand() *cobra.Command {
 				return err
 			}
 			suffix := ""
-			// The server refuses to delete a connection string that another task uses.
+			// Also delete the connection string that was created with the task, which has the
+			// task's name. If another task uses it, the server refuses, and it stays.
 			if t.ConnectionString == t.Name && deletePeerConnection(cmd, db, t.Name) == nil {
 				suffix = ", with its connection string"
 			}

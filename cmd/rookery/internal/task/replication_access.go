@@ -152,8 +152,8 @@ func (f *grantFlags) issueCertificate(cmd *cobra.Command, db cli.Remote, hub, mo
 	return err
 }
 
-// sinkMode returns the replication mode for the sink: the one direction that has paths, or hubMode
-// if both or neither have.
+// sinkMode returns the replication mode for the sink. If paths were given for only one direction,
+// the mode is that direction. Otherwise it is hubMode.
 func (f *grantFlags) sinkMode(hubMode string) string {
 	switch {
 	case len(f.HubToSink) > 0 && len(f.SinkToHub) == 0:
@@ -164,8 +164,8 @@ func (f *grantFlags) sinkMode(hubMode string) string {
 	return hubMode
 }
 
-// advertisedURLs returns the URLs that the nodes of a database advertise. The URL that this command
-// uses may be reachable only from this machine.
+// advertisedURLs returns the URLs that the nodes of a database advertise. The sink needs these,
+// because the URL that this command was given may be reachable only from this machine.
 func advertisedURLs(cmd *cobra.Command, db cli.Remote) (urls []string, err error) {
 	server := cli.Remote{BaseURL: strings.TrimSuffix(db.BaseURL, "/databases/"+url.PathEscape(db.Name))}
 	var group struct {

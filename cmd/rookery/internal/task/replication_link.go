@@ -79,7 +79,8 @@ func (f *linkFlags) parsePeer(cmd *cobra.Command, addresses []string) (peer peer
 }
 
 func (f *linkFlags) readCredentials(peer *peerConnection) error {
-	// The user passed the key itself, which the error of os.ReadFile would print.
+	// Reject a value that is the key itself rather than a file name, because the error of
+	// os.ReadFile would print it.
 	if strings.HasPrefix(f.keyFile, "rk1-") {
 		return cli.Usagef("--to-key-file takes the name of a file, not the key: other users can read the arguments of a process")
 	}

@@ -15,8 +15,8 @@ import (
 
 const sinkBundleFormat = "rookery sink 1"
 
-// sinkBundle is the file that carries everything that a sink needs from the hub's cluster to the
-// sink's cluster.
+// sinkBundle is the content of the file that "replication hub grant" writes and "replication sink
+// add" reads. It holds everything that a sink needs to connect to the hub.
 type sinkBundle struct {
 	Format                              string
 	URLs                                []string `json:"Urls"`

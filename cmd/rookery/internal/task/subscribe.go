@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	// removeTimeout bounds the deletion of a temporary subscription.
+	// deleteTimeout bounds the deletion of a temporary subscription.
 	removeTimeout = 10 * time.Second
 	// outputCheckInterval is the interval at which an idle command checks whether the reader of its
 	// output has exited.
@@ -109,7 +109,8 @@ func (s *subscriber) run(ctx context.Context, db cli.Remote) error {
 	return cli.ExplainConnectionError(address, err)
 }
 
-// watchOutput calls stop when out is a pipe whose reader has exited, as head does.
+// watchOutput calls stop when out is a pipe whose reader has exited, as in "rookery subscribe ... |
+// head".
 func watchOutput(ctx context.Context, out io.Writer, stop func()) {
 	file, ok := out.(*os.File)
 	for ok && ctx.Err() == nil {

@@ -14,9 +14,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// subscriptionFlags lists the flags of "subscription create" and "subscription update". The type of
-// the field zero determines the type of the flag. Flags that begin with "webhook" set properties of
-// the webhook.
+// subscriptionFlags lists the flags of "subscription create" and "subscription update". Each entry
+// has the name of the flag, the JSON property that it sets, a zero value whose type determines the
+// type of the flag, and the help text. Flags that begin with "webhook" set properties of the
+// webhook.
 var subscriptionFlags = []struct {
 	name, property string
 	zero           any

@@ -46,6 +46,8 @@ type fullDiskWriter struct{}
 
 func (fullDiskWriter) Write([]byte) (int, error) { return 0, errDiskFull }
 
+// The name of the subscription has characters that must be escaped in a URL, and a right-to-left
+// override (U+202E) that must not reach the terminal.
 func TestSubscription_CommandsManageLifecycleAndDeadLetters(t *testing.T) {
 	t.Parallel()
 	address, wantMatch := clitest.StartSample(t), program.Matcher(t)

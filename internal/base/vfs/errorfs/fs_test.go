@@ -29,7 +29,8 @@ func runAllOps(disk vfs.FS) []error {
 	f, err := disk.Open("d/f", vfs.Write|vfs.Create)
 	add(err)
 	if err != nil {
-		f, _ = disk.Open("d/f", vfs.Write|vfs.Create) // the rule fails only once
+		// The rule fails only one operation, so this second attempt succeeds.
+		f, _ = disk.Open("d/f", vfs.Write|vfs.Create)
 	}
 	_, err = f.WriteAt([]byte("bytes"), 0)
 	add(err)

@@ -30,7 +30,8 @@ func (c *content) resize(size int64) {
 		return
 	}
 	if c.shared || int(size) > cap(c.bytes) {
-		// fresh memory from the system is already zero, and costs nothing until it is written
+		// Allocate with make instead of appending zeros: fresh memory from the system is already
+		// zero, and costs nothing until it is written.
 		grown := make([]byte, size, grownCap(cap(c.bytes), int(size)))
 		copy(grown, c.bytes)
 		c.bytes, c.shared = grown, false

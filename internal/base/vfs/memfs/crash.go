@@ -71,8 +71,9 @@ func (c crash) image(readable, crashable bool) *disk {
 	return result
 }
 
-// imageDir copies dir and everything below it. It visits entries in name order, so that node IDs
-// are deterministic.
+// imageDir copies dir and everything below it into result. entries is the result of
+// survivingEntries; a directory that is missing from it has its durable entries. imageDir visits
+// entries in name order, so that node IDs are deterministic.
 func (c crash) imageDir(result *disk, dir *node, entries map[*node]map[string]*node) *node {
 	image := newDirectory(result.nextID())
 	result.nodes[image.id] = image
@@ -139,7 +140,9 @@ func (c crash) survivingEntries() map[*node]map[string]*node {
 	return result
 }
 
-// survives reports whether the change to dir with index i, among n pending changes, may survive.
+// survives reports whether the change to dir with index i, among the n pending changes of all
+// directories, may survive. In the random modes, each directory draws a cutoff between 0 and n, and
+// loses its changes from that index on.
 func (c crash) survives(dir *node, i, n int) bool {
 	switch c.mode {
 	case SyncedOnly:

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 )
 
-const seedCount = 64 // enough to see every outcome of a fair choice
+const seedCount = 64 // number of seeds that outcomes tries; enough to see every outcome of a fair choice
 
 // failer is *testing.T or *rapid.T.
 type failer interface {
@@ -96,7 +96,9 @@ func wantOutcomes(t failer, disk *memfs.FS, mode memfs.CrashMode, want ...string
 
 func fill(b byte, n int) []byte { return bytes.Repeat([]byte{b}, n) }
 
-// newSyncedDisk returns a disk with one durable file "f", which consists of size bytes 'o'.
+// newSyncedDisk returns a disk with one durable file "f", which consists of size bytes 'o'. Unless
+// size is 0, this takes operations 0 to 3, so DieAtOp(4) cuts the power at the caller's first
+// operation.
 func newSyncedDisk(t failer, size int, opts ...memfs.Option) *memfs.FS {
 	disk := memfs.New(opts...)
 	f := create(t, disk, "f")
@@ -123,7 +125,7 @@ func TestAfterCrash_UnsyncedBlocksSurviveIndependently(t *testing.T) {
 	wantOutcomes(t, disk, memfs.SyncedOnly, old)
 	wantOutcomes(t, disk, memfs.AllWritten, both)
 	wantOutcomes(t, disk, memfs.RandomSubset, old, both,
-		// the later write survives without the earlier one
+		// Either write can survive without the other.
 		"f: 4096×\"a\" 4096×\"o\"\n", "f: 4096×\"o\" 4096×\"b\"\n")
 }
 
@@ -281,7 +283,7 @@ func TestAfterCrash_EachSectorHasAPastState(t *testing.T) {
 			must(t, err)
 			return data
 		}
-		past := [][]byte{readFile()} // since the last sync
+		past := [][]byte{readFile()} // the contents that the file has had since its last sync, oldest first
 		for i := range rapid.IntRange(0, 8).Draw(t, "ops") {
 			off := int64(rapid.IntRange(0, sizeMax-1).Draw(t, "off"))
 			switch rapid.SampledFrom([]string{"write", "write", "write", "truncate", "allocate", "sync"}).Draw(t, "op") {

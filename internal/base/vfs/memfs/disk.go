@@ -18,8 +18,10 @@ type disk struct {
 	used    int64       // total size of all files
 	pending []dirChange // directory changes that are not durable yet, oldest first
 
-	readable  bool // the current contents of files are maintained
-	crashable bool // the durable state is maintained
+	readable bool // whether node.current is maintained; false for a disk that only replays a recording
+	// whether the durable state is maintained; false with WithoutCrashes, and for the live disk of
+	// an FS with Record
+	crashable bool
 }
 
 // A dirChange is one change to directory entries: it removes oldName from the directory from, and
@@ -140,7 +142,8 @@ func (d *disk) applyDirChange(change dirChange) {
 	}
 }
 
-// apply applies the change to the entry maps that names returns for the directories.
+// apply applies the change to the entry maps that entriesOf returns for the directories. This lets
+// the caller choose between the current and the durable entries.
 func (c dirChange) apply(names func(dir *node) map[string]*node) {
 	if c.from != nil {
 		delete(names(c.from), c.oldName)

@@ -69,7 +69,8 @@ func (h *file) fittingPrefix(p []byte, off int64) ([]byte, error) {
 }
 
 // retainsData reports whether the bytes of a write are needed after the write returns, in which
-// case they must be copied.
+// case they must be copied. They are needed if the write is recorded, if the power is cut during
+// it, or if it stays pending until the next sync (see node.addPending).
 func (h *file) retainsData(through bool) bool {
 	if h.fs.recording || h.fs.opCount == h.fs.dieAt {
 		return true

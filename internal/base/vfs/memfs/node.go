@@ -13,7 +13,7 @@ type node struct {
 
 	size    int64          // current length of a file
 	current content        // current bytes; empty unless the disk is readable
-	synced  content        // durable bytes, not counting the elements of writes
+	synced  content        // durable bytes, without the changes in the writes field
 	writes  []pendingWrite // changes that are not in synced, oldest first
 	handles int            // number of open handles; a removed node is freed at zero
 	locked  bool

@@ -41,7 +41,7 @@ func (f *FS) crashAtLocked(at int, mode CrashMode, seed uint64, opts []Option) *
 
 func (r *recording) rewind() {
 	r.replayed = 0
-	// nothing is pending at the start, so this is a plain copy with the same IDs
+	// r.start has no unsynced changes, so its crash image is a plain copy with the same node IDs.
 	r.disk = crash{disk: r.start}.image(false, true)
 }
 

@@ -34,9 +34,9 @@ func (c crash) plan(n *node, writes []pendingWrite) crashPlan {
 	return p
 }
 
-// drawLength chooses how many of the writes have taken effect on the file's length. A write-through
-// write makes all earlier shrinks durable, because its own length is durable and changes of length
-// are journaled in order.
+// drawLengthPrefix chooses the prefix of writes whose effect on the file's length survives, and
+// returns the number of writes in it. A write-through write makes all earlier shrinks durable,
+// because its own length is durable and changes of length are journaled in order.
 func (p *crashPlan) drawLength(writes []pendingWrite) int {
 	countMin, afterLastShrink := 0, 0
 	for i, w := range writes {
@@ -71,8 +71,9 @@ func firstShrink(writes []pendingWrite, from int) int {
 	return len(writes)
 }
 
-// sizeAfter returns the length of the file after the first upTo writes. The result covers at least
-// the write-through writes since the last shrink.
+// sizeAfter returns the length, after the first upTo writes, of a file whose synced length is size.
+// The result is raised to cover the write-through writes since the last shrink, because they are
+// durable. Writes from index writesEnd on are ignored.
 func sizeAfter(size int64, writes []pendingWrite, upTo, writesEnd int) int64 {
 	var durableEnd int64
 	for i, w := range writes[:writesEnd] {

@@ -80,6 +80,8 @@ func (f *file) WriteAt(p []byte, off int64) (int, error) {
 	return f.File.WriteAt(p, off)
 }
 
+// Allocate is timed like a write of length bytes, but the allowance for its size is capped at that
+// for 1 GiB.
 func (f *file) Allocate(off, length int64) error {
 	defer f.fs.end(f.fs.begin(int(min(length, 1<<30))))
 	return f.File.Allocate(off, length)

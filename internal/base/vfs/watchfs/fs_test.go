@@ -35,7 +35,7 @@ func TestFS_DetectsStallsOfCommitOperations(t *testing.T) {
 				t.Fatal(err)
 			}
 			if <-time.After(time.Second); disk.Stalled() || disk.StalledWithin(time.Second) || disk.StalledWithin(2*time.Second) != want {
-				t.Errorf("%s: wrong stall state one second after it ended", name)
+				t.Errorf("%s: one second after it ended, Stalled or StalledWithin is wrong; want only StalledWithin(2s) to be true, and only after a stall", name)
 			}
 		})
 	}

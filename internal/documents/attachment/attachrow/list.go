@@ -59,6 +59,8 @@ func ParseList(list []byte) ([]Attachment, bool) {
 	return out, true
 }
 
+// parseEntry parses one element of an attachment list. A list holds no etags or change vectors, so
+// those fields of a are zero.
 func parseEntry(item jsondoc.Value) (a Attachment, ok bool) {
 	if item.Kind() != jsondoc.Object {
 		return a, false

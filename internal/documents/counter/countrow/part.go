@@ -42,7 +42,9 @@ func (ps Parts) Total() (total int64, exact bool) { return ps.totalWithDelta(0) 
 
 // totalWithDelta is like Total, but adds delta.
 func (ps Parts) totalWithDelta(delta int64) (total int64, exact bool) {
-	high, low := delta>>32, delta&math.MaxUint32 // sum the two halves separately, so that the sums cannot overflow
+	// Sum the high and the low 32 bits of the values separately, so that no intermediate sum can
+	// overflow.
+	high, low := delta>>32, delta&math.MaxUint32
 	add := func(n, sign int64) {
 		high += sign * (n >> 32)
 		low += sign * (n & math.MaxUint32)
@@ -78,8 +80,9 @@ func (ps Parts) find(replicaID string) (i int, ok bool) {
 	return slices.BinarySearchFunc(ps, replicaID, func(p Part, id string) int { return strings.Compare(p.Copy, id) })
 }
 
-// Fits reports whether a replica can add delta without overflow. If the total is already out of
-// range, a delta toward the range is allowed.
+// Fits reports whether a replica can add delta without overflowing either the Sum of its own part
+// or the counter's total. If the total is already out of range, which a merge can cause, a delta
+// toward the range is allowed.
 func (ps Parts) Fits(replicaID string, delta int64) bool {
 	if i, ok := ps.find(replicaID); ok && ps[i].isLive() {
 		if sum := ps[i].Sum + delta; (sum > ps[i].Sum) != (delta > 0) && delta != 0 {
@@ -127,8 +130,9 @@ func (ps Parts) Merge(other Parts) Parts {
 	return merged
 }
 
-// mergePart combines the newer sum with the later delete. It ignores a delete from before the first
-// addition in that sum.
+// mergePart merges two versions of one replica's part: it combines the newer sum with the later
+// delete. It ignores a delete from before the first addition in that sum, because the sum does not
+// contain the additions that such a delete removed.
 func mergePart(a, b Part) Part {
 	newer, removed := a, a
 	if b.Last > a.Last && !mutation.Is(mutation.LoseMerged) {

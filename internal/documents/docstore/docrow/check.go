@@ -92,7 +92,8 @@ func IDProblem(id string) string {
 }
 
 // KeyProblem validates the start of the key of an extension row, which must be a lowercase document
-// ID followed by a zero byte. It returns a description of the problem, or "".
+// ID followed by a zero byte. The lowercase form may be 50% longer than IDBytesMax. It returns a
+// description of the problem, or "".
 func KeyProblem(key []byte) string {
 	id, _, terminated := bytes.Cut(key, []byte{0})
 	if !terminated || len(id) == 0 || len(id) > 3*IDBytesMax/2 || !utf8.Valid(id) || IDProblem(string(id)) != "" ||

@@ -29,8 +29,8 @@ const (
 const (
 	// HasSchedule is set on a document whose metadata schedules an action, such as its expiration.
 	HasSchedule Flags = 1 << 31
-	// FirstRevision is set on the revision of a document's initial version: the document did not exist
-	// before it.
+	// FirstRevision is set on the revision of a document's initial version: the document did not
+	// exist before it.
 	FirstRevision Flags = 1 << 30
 	// Forced is set on a revision that was requested explicitly, not created by a policy.
 	Forced Flags = 1 << 29
@@ -40,8 +40,9 @@ const (
 	// again, or a document or tombstone that resulted from merging two versions.
 	Late Flags = 1 << 28
 
-	// BeginsCommand is set on the first row with a flags field that a command writes, if the database has
-	// other replicas. They must apply all writes of the command atomically.
+	// BeginsCommand is set on the first row with a flags field that a command writes, if the
+	// database has other replicas. It shows those replicas where a command starts, because they
+	// must apply all its writes atomically.
 	BeginsCommand Flags = 1 << 27
 
 	// HasOrigin is set on a document, tombstone or conflicting version whose flags field ends with

@@ -10,7 +10,8 @@ package docrow
 //	    3      …  change vector as text
 //	    4      8  time of the write, in 100 ns since 1970, signed
 //	    5     4…  flags; then, for each of HasAttachments, HasCounters and HasTimeSeries that
-//	              is set, the length of its list as a varint, and the list
+//	              is set, the length of its list as a varint, and the list; then, if
+//	              HasOrigin is set, an Origin
 //	    6  2…769  lowercase collection name, then a zero byte
 //	    7  1…512  collection name as first written
 //	    8      …  documents only: the body, encoded by jsondoc and possibly compressed
@@ -19,10 +20,10 @@ package docrow
 // Revision rows have the same fields as document rows. Their first field ends in a zero byte,
 // because the etag follows it in the primary key.
 //
-// In the row of a removed revision, that zero byte is followed by 16 bytes of the SHA-256 hash of
-// the revision's change vector. The body of such a row holds that vector, a zero byte, an 8-byte
-// time and a second change vector. Older revisions of versions that the second vector contains are
-// removed too.
+// In the row that records a removed revision, that zero byte is followed by 16 bytes of the SHA-256
+// hash of the revision's change vector. The body of such a row holds that vector, a zero byte, an
+// 8-byte time and a second change vector. Revisions from before that time are removed too, if the
+// second vector contains their version.
 //
 // See also docs/format/document.md.
 const (

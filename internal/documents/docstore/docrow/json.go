@@ -42,8 +42,9 @@ func (d Document) AppendMetadataOnlyWith(dst, extra []byte) []byte {
 	return append(dst, '}')
 }
 
-// AppendMetadataWithCollection is like AppendMetadataOnly, but gives a document without a collection the
-// collection @empty. It is for scripts, queries and indexes, which compare collection names.
+// AppendMetadataWithCollection is like AppendMetadataOnly, but gives a document without a
+// collection the collection @empty. It is for scripts, queries and indexes, which compare
+// collection names.
 func (d Document) AppendMetadataWithCollection(dst []byte) []byte {
 	var collection []byte
 	if clientMeta, _ := d.Data.Root().Field(MetadataName); d.Collection == EmptyCollection {
@@ -80,8 +81,9 @@ func (d Document) appendMetadata(dst []byte, clientMeta jsondoc.Value, extra []b
 	return append(dst, '}')
 }
 
-// JSONParts returns the output of AppendJSONWith in three parts. before and after point into the
-// document, and between is appended to buf.
+// JSONParts returns the output of AppendJSONWith in three parts, so that the caller need not copy
+// the body. before and after point into the document. between holds the metadata, and is appended
+// to buf.
 func (d Document) JSONParts(buf, extra []byte) (before, between, after []byte) {
 	text := d.Data.Text()
 	meta, ok := d.Data.Root().Field(MetadataName)

@@ -16,7 +16,8 @@ type Origin struct {
 	Tentative bool
 }
 
-// An encoded origin consists of an options byte, Ticks (8 bytes) and the text of Vector.
+// An encoded origin consists of an options byte (originTentative or 0), Ticks (8 bytes) and the
+// text of Vector.
 const (
 	originTentative = 1
 	offOriginTicks  = 1
@@ -54,7 +55,8 @@ func DecodeOrigin(src []byte) (Origin, bool) {
 
 func isOrigin(src []byte) bool { return len(src) > offOriginVector && src[0] <= originTentative }
 
-// WithOrigin adds o to a field that AppendFlags has just written to an empty buffer.
+// WithOrigin appends o to a flags field and sets the field's HasOrigin flag in place. field must be
+// exactly the output of AppendFlags, with nothing before it. A zero o changes nothing.
 func WithOrigin(field []byte, o Origin) []byte {
 	if o.IsZero() {
 		return field

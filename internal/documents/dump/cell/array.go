@@ -17,7 +17,8 @@ type arrayParser struct {
 	found    Kinds
 }
 
-// classifyArray returns the kinds of an array's elements, or Word if the cell is not an array.
+// classifyArray returns the kinds of an array's elements, plus MultiElement if it has a comma. It
+// returns Word if the cell is not an array.
 func classifyArray(cell []byte) Kinds {
 	a := arrayParser{rest: cell}
 	if !a.parseList(1) || len(a.rest) > 0 {
@@ -48,8 +49,8 @@ func AppendArray(dst, cell []byte, elements Kinds) (_ []byte, ok bool) {
 	return a.out, true
 }
 
-// accept consumes the next byte if it is c, and then writes the byte written if the parser
-// converts. It reports whether it consumed c.
+// accept consumes the next byte if it is c, and reports whether it did. If the parser converts, and
+// does not only classify, accept appends replacement to the output in place of c.
 func (a *arrayParser) accept(c, written byte) bool {
 	if len(a.rest) == 0 || a.rest[0] != c {
 		return false

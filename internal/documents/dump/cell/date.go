@@ -165,6 +165,9 @@ func (s *dateScanner) scanDateWithYearLast(d *date) {
 	d.year = s.scanNumber(4, 4)
 }
 
+// scanTime parses the time of day and the zone. A date of kind ISODate keeps that kind only if the
+// time is strict ISO 8601 too: it follows a T, has seconds, and any zone follows directly and is
+// not just hours. Otherwise the kind becomes PostgresTime or SQLTime.
 func (s *dateScanner) scanTime(d *date) {
 	s.accept(",")
 	iso := s.expect(" T") == 'T'

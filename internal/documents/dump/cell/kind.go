@@ -9,7 +9,9 @@ import (
 // Kinds is a set of cell kinds. A kind describes what a cell's text looks like.
 type Kinds uint64
 
-// The kinds. A cell has one of them, and may additionally have MultiElement or Quoted.
+// The kinds, most of them with examples of their cells. A cell has one kind, and may additionally
+// have Quoted. Only a PostgreSQL array may have several: one for each kind of its elements, and
+// MultiElement.
 const (
 	Word   Kinds = 1 << iota // none of the others
 	Quoted                   // set by callers: the cell has quotes that it does not need
@@ -21,8 +23,8 @@ const (
 
 	Integer       // -12
 	Fraction      // 3.25, 1e-07: the point is the decimal separator
-	PointOrGroup  // 1.234
-	CommaOrGroup  // 1,234
+	PointOrGroup  // 1.234: the point may separate decimals or thousands
+	CommaOrGroup  // 1,234: the comma may separate decimals or thousands
 	CommaFraction // 3,25 and 1.234,5: the comma is the decimal separator
 	PointGroups   // 1.234.567
 	CommaGroups   // 1,234.5 and 1,234,567
@@ -213,7 +215,7 @@ func Formula(cell []byte) (text []byte, ok bool) {
 		return text, true
 	}
 	if 2*bytes.Count(text, []byte(`""`)) != quotes {
-		return cell, false // ="a"&"b"
+		return cell, false // an expression such as ="a"&"b", not one constant
 	}
 	return bytes.ReplaceAll(text, []byte(`""`), []byte(`"`)), true
 }

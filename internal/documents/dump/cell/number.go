@@ -17,7 +17,8 @@ var groupSeparators = [][]byte{[]byte(" "), []byte("'"), []byte("\u00a0"), []byt
 
 // AppendNumber converts a formatted number to a JSON number and appends it. The cell uses the given
 // decimal separator, and may group its digits in threes. ok is false if the cell is not such a
-// number. A leading zero marks a text, such as a postal code.
+// number. That includes digits with a leading zero, which are taken for a code, such as a postal
+// code.
 func AppendNumber(dst, cell []byte, decimal byte) (number []byte, ok bool) {
 	before := len(dst)
 	fail := func() ([]byte, bool) { return dst[:before], false }
@@ -81,6 +82,8 @@ func classifyJSONNumber(cell []byte) Kinds {
 	return kind
 }
 
+// classifyDigits is like classifyJSONNumber, but checks only the syntax, and not whether the number
+// is finite.
 func classifyDigits(cell []byte) Kinds {
 	const digitsMax = 15 // all integers of this length are exact in a float64
 	digits := cell
@@ -119,7 +122,9 @@ func classifyDigits(cell []byte) Kinds {
 		return 0
 	}
 	if rest = rest[1:]; len(rest) > 0 && (rest[0] == '+' || rest[0] == '-') {
-		kind, rest = Fraction, rest[1:] // programs write the exponent's sign, but codes have none
+		// Programs write an exponent with its sign, and codes such as 1E5 have none. So this is a
+		// number.
+		kind, rest = Fraction, rest[1:]
 	}
 	if len(rest) == 0 || countDigits(rest) < len(rest) {
 		return 0

@@ -54,8 +54,9 @@ type Converter struct {
 
 const metadataName = "@metadata"
 
-// Convert converts an object. name is the key under which the enclosing object of the file holds v,
-// or empty. Convert returns an error of kind fault.Invalid, a *FileError, or a *jsondoc.SyntaxError
+// Convert converts the object v. If the file's list of documents is an object, name is v's key in
+// that object, and becomes the ID unless the dialect or Keys supply another. Otherwise name is
+// empty. Convert returns an error of kind fault.Invalid, a *FileError, or a *jsondoc.SyntaxError
 // for a result that is too large.
 func (c *Converter) Convert(v jsondoc.Value, name string) (d Document, err error) {
 	const reusedBufferBytesMax = 4 << 20 // larger buffers are released

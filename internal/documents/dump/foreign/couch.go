@@ -32,6 +32,8 @@ func Couch(c *Converter, v jsondoc.Value, d *Document) error {
 
 var deletedDocuments = Finding{What: "deleted documents skipped"}
 
+// isCouchRow reports whether v is a row of _all_docs, including a row that reports an error, or a
+// row of _changes.
 func isCouchRow(v jsondoc.Value) bool {
 	_, hasKey := v.Field("key")
 	_, hasValue := v.Field("value")

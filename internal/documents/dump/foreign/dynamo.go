@@ -29,8 +29,9 @@ func Dynamo(c *Converter, v jsondoc.Value, d *Document) error {
 	return nil
 }
 
-// setDynamoID derives the ID only from attributes whose names are unambiguous. The file does not
-// declare the table's key, and with only half of a key, items would overwrite each other.
+// setDynamoID derives the ID from the attributes PK and SK, or pk and sk, if the item has both. It
+// does not guess from other names: the file does not declare the table's key, and with only half of
+// a key, items would overwrite each other.
 func (c *Converter) setDynamoID(item jsondoc.Value, d *Document) {
 	for _, names := range [][2]string{{"PK", "SK"}, {"pk", "sk"}} {
 		if partition, sort := keyAttribute(item, names[0]), keyAttribute(item, names[1]); partition != "" && sort != "" {
@@ -83,6 +84,8 @@ func attributeType(v jsondoc.Value) string {
 	return name.Str()
 }
 
+// appendAttribute appends an attribute value as plain JSON. The type tags with two letters (SS, NS
+// and BS) are sets, which become arrays.
 func (c *Converter) appendAttribute(v jsondoc.Value) error {
 	kind := attributeType(v)
 	if kind == "" {

@@ -64,6 +64,8 @@ func (c *Converter) appendExtended(v jsondoc.Value) error {
 	return c.appendEach(v, (*Converter).appendExtended)
 }
 
+// mayBeExtended reports whether v may contain a type wrapper or a DBRef. It is a quick test of the
+// text, and may be true for a value that has neither.
 func mayBeExtended(v jsondoc.Value) bool {
 	return v.Len() > 0 && bytes.Contains(v.Raw(), []byte(`{"$`))
 }
@@ -112,7 +114,8 @@ func HasExtendedJSON(v jsondoc.Value) bool {
 	if !mayBeExtended(v) {
 		return false
 	}
-	if name, ok := typeWrapperName(v); ok && name != "$regex" && name != "$code" { // these two are common in other data
+	// these two are common in other data
+	if name, ok := typeWrapperName(v); ok && name != "$regex" && name != "$code" {
 		return true
 	}
 	for inner := range v.Items() {

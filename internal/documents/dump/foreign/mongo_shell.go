@@ -12,6 +12,8 @@ var shellValue = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`"(?:[^"\\]|\\.)*"|[+-]?(?:NaN|Infinity)\b|\b(ObjectId|ISODate|NumberLong|NumberInt|NumberDecimal|UUID)\(\s*"?([^"()\\\s]*)"?\s*\)`)
 })
 
+// shellWrappers maps the shell's functions to the type wrappers of Extended JSON. The empty name is
+// for NaN and Infinity, which are not function calls.
 var shellWrappers = map[string]string{
 	"": "$numberDouble", "ObjectId": "$oid", "ISODate": "$date", "NumberLong": "$numberLong", "NumberInt": "$numberInt",
 	"NumberDecimal": "$numberDecimal", "UUID": "$uuid",

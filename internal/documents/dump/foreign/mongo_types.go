@@ -112,6 +112,9 @@ func (c *Converter) appendTime(at time.Time) bool {
 	return true
 }
 
+// appendBinary appends a BSON binary value, given as Base64 data and a hexadecimal subtype, and
+// reports whether both are valid. Subtype 4 is a UUID, and becomes its usual text. All other values
+// remain Base64.
 func (c *Converter) appendBinary(data, subtype string) bool {
 	kind, err := strconv.ParseUint(subtype, 16, 8)
 	if err != nil {

@@ -8,6 +8,9 @@ import (
 // appendNumber appends a decimal number with all of its digits, in JSON syntax: no plus sign, no
 // leading zeros, and digits on both sides of the point. For any other text it appends nothing and
 // returns false.
+//
+// It logs numbers that a float64 may not preserve: those with more than 17 digits, which no printed
+// float64 has, and integers with more than 15.
 func (c *Converter) appendNumber(text string) bool {
 	sign, rest := cutSign(text)
 	integer, rest := cutDigits(rest)

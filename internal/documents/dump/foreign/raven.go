@@ -57,9 +57,9 @@ func RavenTombstone(c *Converter, v jsondoc.Value, d *Document) error {
 	return nil
 }
 
-// RavenCounters sums the per-node values of each counter in a group. For each counter, @vals has a
-// value and an etag per node, or a string if the counter was deleted. @names has the names in their
-// original casing.
+// RavenCounters sums the per-node values of each counter in a group. For each counter, @vals has an
+// array with a value and an etag for each node, or a string if the counter was deleted. @names has
+// the names in their original casing. A group without any live, readable counter yields no item.
 func RavenCounters(c *Converter, v jsondoc.Value, d *Document) error {
 	if hasKind(v, "Counters", jsondoc.Object) {
 		return Plain(c, v, d)
@@ -96,6 +96,8 @@ func RavenCounters(c *Converter, v jsondoc.Value, d *Document) error {
 	return nil
 }
 
+// sumCounterParts sums the values in an array of alternating values and etags. It returns false if
+// the array is malformed or the sum overflows.
 func sumCounterParts(parts jsondoc.Value) (int64, bool) {
 	if parts.Kind() != jsondoc.Array || parts.Len()%2 != 0 {
 		return 0, false

@@ -21,7 +21,8 @@ type Shape struct {
 }
 
 // DetectShape inspects the first document of a file that is not being converted. It returns false
-// if nothing is suspicious.
+// if nothing is suspicious. Lists of objects are suspicious if they make up at least half of the
+// document's text, or if the document looks like the envelope of an API response.
 func DetectShape(v jsondoc.Value) (Shape, bool) {
 	if verb, _ := BulkAction(v); verb != "" {
 		return Shape{
@@ -75,6 +76,8 @@ func findLists(v jsondoc.Value, path string, depth int, visit func(path string, 
 	}
 }
 
+// isList reports whether v looks like a list of documents: a non-empty array of objects, or an
+// object whose values are at least two objects, the first two of which share a field name.
 func isList(v jsondoc.Value) bool {
 	if v.Len() == 0 || v.Kind() == jsondoc.Object && v.Len() == 1 {
 		return false

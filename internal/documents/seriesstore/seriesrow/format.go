@@ -35,11 +35,12 @@ const (
 	DeletedKind = 21
 
 	FieldSeriesKey = 0
-	FieldKey       = 1 // fields 1 to 4 of a segment row
+	FieldKey       = 1 // this and the next three are the fields of a segment row
 	FieldEtag      = 2
 	FieldVector    = 3
 	FieldData      = 4
 
+	// These are the fields of a deleted range's row, after FieldSeriesKey.
 	FieldDeletedEtag   = 1
 	FieldDeletedVector = 2
 	FieldFrom          = 3

@@ -56,7 +56,8 @@ type Item struct {
 
 // MapContext gives a map access to data other than its item, from the same snapshot. Reads are
 // tracked, including reads of missing data, so that the item is mapped again when that data
-// changes. Errors are not specific to the item, and a map must return them unchanged.
+// changes. Unless a method says otherwise, errors are not specific to the item, and a map must
+// return them unchanged.
 type MapContext interface {
 	// Load returns a document if it exists and is in the collection. An empty collection matches
 	// any.

@@ -30,6 +30,8 @@ func (af *analyzedField) analyze(a *text.Analyzer, f *entry.Field) {
 	}
 }
 
+// add appends the terms of one value. A number is indexed twice: as a number, and as the words of
+// its text. A position byte of 1 means position 0 of a new value.
 func (af *analyzedField) add(a *text.Analyzer, v jsondoc.Value) {
 	var buf [128]byte
 	switch v.Kind() {
@@ -49,6 +51,7 @@ func (af *analyzedField) add(a *text.Analyzer, v jsondoc.Value) {
 	}
 }
 
+// addText appends the words of s as one value, or markEmpty if s has no words.
 func (af *analyzedField) addText(a *text.Analyzer, s []byte) {
 	lastPosition, firstBit := 0, uint64(1)
 	for t := range a.Terms(s) {
@@ -69,7 +72,7 @@ type termPosition struct {
 }
 
 // appendPositions appends, in document order, the occurrences in data of the terms for which
-// dataPageIndex returns a non-negative index.
+// indexOf returns a non-negative index.
 func appendPositions(dst []termPosition, data *fieldData, indexOf func(term []byte) int) ([]termPosition, error) {
 	pos := termPosition{}
 	encoded := data.positions

@@ -63,7 +63,8 @@ func appendBlock(dst, old []byte, changes []postingChange) []byte {
 	return append(dst, old...)
 }
 
-// isBitmapBlock reports whether a stored block is a bitmap or a full block, rather than a list.
+// isBitmapBlock reports whether a stored block is a bitmap or a full block, rather than a list. The
+// length alone decides: a full block has one byte, and a list has an even length below bitmapBytes.
 func isBitmapBlock(block []byte) bool { return len(block) == bitmapBytes || len(block) == 1 }
 
 func appendBitmapBlock(dst, old []byte, changes []postingChange) []byte {

@@ -33,6 +33,8 @@ func (r *termRange) narrow(q Query) bool {
 	return !r.isUnbounded()
 }
 
+// mergeBounds copies from other each bound that r lacks. It ignores other if one range is of
+// numbers and the other of strings.
 func (r *termRange) mergeBounds(other *termRange) {
 	if !r.isUnbounded() && !other.isUnbounded() && r.isNumeric() != other.isNumeric() {
 		return
@@ -45,8 +47,9 @@ func (r *termRange) mergeBounds(other *termRange) {
 	}
 }
 
-// keyRange returns the keys between which the terms of one kind in the range are stored. It
-// includes all long terms that share their key prefix with a bound.
+// keyRange returns the keys [from, to) between which the terms of the range that start with mark
+// are stored. A long term is truncated in its key, so the result includes all long terms that share
+// their key prefix with a bound, even if they are outside the range.
 func (r *termRange) keyRange(mark byte) (from, to []byte) {
 	from, to = fieldKey(r.field.number, []byte{mark}), fieldKey(r.field.number, []byte{mark + 1})
 	if r.low != nil {

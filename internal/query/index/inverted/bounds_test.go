@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// The order is the same if the query has a range on the sort field, although the scan then starts
-// in the middle.
+// A query with a range on the sort field returns the model's order, although the ordered scan then
+// starts in the middle of the field's terms.
 func TestSearch_OrderByRangeField(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		idx, m := newIndex(t), model{}
@@ -51,8 +51,9 @@ func TestSearch_OrderByRangeField(t *testing.T) {
 	})
 }
 
-// The first page costs no more than counting the matches, in either direction and wherever the
-// range is.
+// The first page costs little more than finding the matches, in either direction and wherever the
+// range is. The budget covers the 1,000 matching terms plus 300, so a scan that starts at the first
+// term of the field would exceed it.
 func TestSearch_OrderedScanStartsAtRange(t *testing.T) {
 	const rows = 4000
 	idx := newIndex(t)

@@ -30,8 +30,8 @@ func (s *searcher) newTermMatcher(q Query) (matcher termMatcher, f *Field, err e
 	return nil, nil, err
 }
 
-// evalAnd evaluates a conjunction. It starts with the cheapest operands and stops evaluating once
-// no rows remain.
+// evalAnd evaluates a conjunction. It starts with the cheapest operands, uses each later operand to
+// filter the rows found so far, and stops evaluating once no rows remain.
 func (s *searcher) evalAnd(terms []Query) (rowSet, error) {
 	var rows rowSet
 	started := false

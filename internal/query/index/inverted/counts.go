@@ -8,6 +8,8 @@ import (
 // Scoring needs two kinds of counts per row: the length of a field in words, and the frequency of a
 // term if it is greater than one. Counts are stored in separate blocks of 512 rows, so that an
 // update writes little. A block is a sorted list with three bytes for each row that has a count.
+// They form a little-endian integer, with the row's offset in the block in the low 9 bits and the
+// count in the upper 15.
 const (
 	countBlockBits = 9
 	countBytes     = 3

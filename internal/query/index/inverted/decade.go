@@ -9,8 +9,10 @@ import (
 )
 
 // decade is a range [from, to) of absolute values that have the same number of digits before the
-// decimal point. Within a decade, numbers sort the same by text as by value. The exception is a
-// decade that is written in scientific notation, whose texts sort differently.
+// decimal point. The index stores numbers by value, but a scan in text order needs them by text, in
+// which 10 precedes 9. Within a decade the two orders agree, so the scan can merge one run per
+// decade. The exception is a decade that is written in scientific notation, whose texts must be
+// buffered and sorted.
 type decade struct {
 	from, to   float64
 	digits     int

@@ -16,10 +16,12 @@ type dictionary struct {
 }
 
 type dictionaryEntry struct {
-	head, tail  uint64 // first and last 8 bytes; they cover most terms, which avoids reading the arena
-	term        span
-	hash        uint32
-	changeCount uint32 // number of changes to the term; writeValues reuses it as a write position
+	head, tail uint64 // first and last 8 bytes; they cover most terms, which avoids reading the arena
+	term       span
+	hash       uint32
+	// number of changes to the term; writeValues reuses it as an index into
+	// flushState.groupedChanges
+	changeCount uint32
 }
 
 // termSeed is random because users control the terms: with a known hash, an attacker could make

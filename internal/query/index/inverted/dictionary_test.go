@@ -19,8 +19,9 @@ func newTermArena(terms []string) (arena []byte, spans []span) {
 	return arena, spans
 }
 
-// The terms differ in a single byte at any position, including between the first and the last
-// eight, or only in length.
+// The dictionary numbers terms as a map would. The generated terms are nearly identical: they
+// differ in one or two bytes at any position, including the middle that head and tail do not cover,
+// or only in length.
 func TestDictionary_MatchesMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		terms := rapid.SliceOfN(rapid.StringMatching(`\x00{0,10}[\x00ab]{1,2}\x00{0,10}`), 0, 300).Draw(t, "terms")

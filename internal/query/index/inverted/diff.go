@@ -7,8 +7,9 @@ import (
 
 // fieldChanges holds the posting changes of one field in a batch.
 type fieldChanges struct {
-	terms                dictionary
-	termChanges          []termChange
+	terms       dictionary
+	termChanges []termChange
+	// changes to the field's meta terms: markPresent, markMultiValued and, below, markBoosted
 	present, multiValued []postingChange
 	boosted              []postingChange
 
@@ -64,6 +65,8 @@ func (f *flushState) diffRows() {
 	}
 }
 
+// diffDocument records the changes between the old and the new rows of a document, which it pairs
+// by position. It marks the records that are identical in f.unchanged.
 func (f *flushState) diffDocument(doc *replacement) {
 	rows := f.rowNumbers[doc.firstRecord : doc.firstRecord+doc.recordCount]
 	if (len(doc.old) > 1 || len(rows) > 1) && len(doc.old) != len(rows) {
@@ -202,6 +205,8 @@ func (f *flushState) removeTerms(row uint32, data *fieldData) {
 	f.recordTerms(removePosting(row), data, uint32(off))
 }
 
+// recordTerms applies change, which adds or removes a row, to each term of data and to the field's
+// meta terms. off is the offset of the terms in the arena.
 func (f *flushState) recordTerms(change postingChange, data *fieldData, off uint32) {
 	changed := &f.changed[data.field]
 	count := 0

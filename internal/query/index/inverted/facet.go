@@ -42,7 +42,7 @@ func (a *Aggregate) add(x float64) {
 
 // Buckets returns one bucket for each distinct value of field among the matching rows, sorted by
 // text. If any rows have no value, a bucket for them comes first. A row with several values is in
-// several buckets. Each bucket has aggregates for the fields named in sums.
+// several buckets. Each bucket has one Aggregate for each name in aggregateFields.
 func (r *Result) Buckets(field string, sums ...string) ([]Bucket, error) {
 	f, err := r.search.field(field)
 	if err != nil {
@@ -126,7 +126,7 @@ func (s *searcher) countByTerms(f *Field, rows rowSet) ([]Bucket, error) {
 // facetCollector assigns rows to buckets by reading the record of each row.
 type facetCollector struct {
 	*searcher
-	aggregated []*Field // nil for a field that no row has
+	aggregated []*Field // the fields to aggregate; an element is nil if no row has that field
 	buckets    map[string]*Bucket
 	null       *Bucket
 	rowBuckets []*Bucket // buffer for the buckets of the current row

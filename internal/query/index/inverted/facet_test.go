@@ -129,8 +129,8 @@ func TestBuckets_MatchFullScan(t *testing.T) {
 	})
 }
 
-// hasHugeValues reports whether a sum includes numbers so large that they absorb the others in any
-// order of addition.
+// hasHugeValues reports whether a sum includes numbers so large that they absorb the smaller ones.
+// The model's naive sum cannot be compared with the compensated one then.
 func hasHugeValues(buckets []inverted.Bucket) bool {
 	return slices.ContainsFunc(buckets, func(b inverted.Bucket) bool {
 		return slices.ContainsFunc(b.Aggregates, func(s inverted.Aggregate) bool { return math.Max(-s.Min, s.Max) > 1e15 })

@@ -48,8 +48,9 @@ func (f *Field) isCompatible(v *entry.Field) bool {
 
 func (f *Field) isFullText() bool { return f.Options.Indexing == entry.Search }
 
-// prepare derives the analyzer and the case sensitivity from the options. An error means that the
-// options are invalid.
+// prepare derives the analyzer and the case sensitivity from the options. A full-text field is
+// case-sensitive if its analyzer keeps the case of a sample word. An error means that the options
+// are invalid.
 func (f *Field) prepare() error {
 	f.exact = f.Options.Indexing == entry.Exact
 	if !f.isFullText() {
@@ -78,7 +79,8 @@ func (f *Field) appendQueryTerm(dst []byte, v jsondoc.Value) []byte {
 	return appendTerm(dst, v, f.exact)
 }
 
-// appendField appends the encoding of f in the fields tree.
+// appendField appends the encoding of f in the fields tree. The booleans that make up the flags are
+// listed in the order of the option constants.
 func appendField(dst []byte, f *Field) []byte {
 	var flags byte
 	for i, isSet := range []bool{f.Options.Stored, f.Options.Positions, f.Options.Suggestions, f.Options.Spatial != nil, f.Arrays} {
@@ -108,6 +110,7 @@ func appendSpatial(dst []byte, o *entry.Spatial) []byte {
 	return dst
 }
 
+// spatialBytes is the size of the stored spatial options: flags, level and four float64 bounds.
 const spatialBytes = 2 + 4*8
 
 func decodeSpatial(src []byte) *entry.Spatial {

@@ -29,7 +29,8 @@ type flushState struct {
 	free       []uint32      // reusable numbers of rows deleted earlier; the first freeUsed are taken
 	freeUsed   int
 	nextRow    uint32 // the lowest row number that was never used
-	changed    []fieldChanges
+	// posting changes, indexed by field number
+	changed []fieldChanges
 
 	scratch, value, key []byte
 	changes             []postingChange
@@ -93,7 +94,8 @@ func (f *flushState) saveFields() {
 	w.savedFields, w.changedFields = len(w.byNumber), nil
 }
 
-// sortDocuments sorts the documents by ID. Of several Puts for one document, it keeps the last.
+// sortDocuments sorts the documents by ID. Of several Puts for one document, it keeps the last,
+// whose ID has the highest offset in the arena.
 func (f *flushState) sortDocuments() {
 	w := f.w
 	f.docs = f.docs[:0]

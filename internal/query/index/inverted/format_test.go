@@ -149,7 +149,8 @@ func TestBlock_FullBlockTakesOneByte(t *testing.T) {
 	}
 }
 
-// The index has more rows than fit in one block, and some of them are then deleted.
+// Totals and hits are right when a term's rows span more than one block, also after some of the
+// rows are deleted.
 func TestSearch_CountsRowsAcrossBlocks(t *testing.T) {
 	idx := newIndex(t)
 	defer idx.close(t)

@@ -169,7 +169,8 @@ func (s *searcher) searchProximity(f *Field, q *Proximity) (rowSet, error) {
 // withinDistance reports whether all of the words occur in one value with at most distance other
 // words between the first and the last.
 func withinDistance(positions []termPosition, words, distance int) bool {
-	freq, distinct := make([]int, words), 0 // frequency of each word in the window from start to p
+	// how often each word occurs in positions[start:i+1], and how many of the words occur there
+	freq, distinct := make([]int, words), 0
 	start := 0
 	for i, p := range positions {
 		if positions[start].value != p.value {

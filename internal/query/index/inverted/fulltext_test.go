@@ -84,6 +84,8 @@ func (r modelRow) matchesText(q inverted.Query) bool {
 	panic("BUG: unexpected query type")
 }
 
+// analyzedLines returns the words of each value that the row has in field. These tests call one
+// value a line.
 func (r modelRow) analyzedLines(field string) (all [][]text.Term) {
 	for _, v := range r.values(field) {
 		s, ok := comparableText(v, true)
@@ -103,6 +105,7 @@ func (r modelRow) analyzedLines(field string) (all [][]text.Term) {
 	return all
 }
 
+// hasWord reports whether line contains a search word, which may have wildcards or be a phrase.
 func hasWord(line []text.Term, w text.Word) bool {
 	target := string(w.Terms[0].Text)
 	for _, term := range line {

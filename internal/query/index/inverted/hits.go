@@ -16,7 +16,8 @@ func (r *Result) Hits() iter.Seq2[Hit, error] { return r.HitsFrom(0) }
 // documents are not yielded either, and count as duplicates. Skipping is cheap if each document has
 // one row.
 //
-// Records are looked up in batches, but never ahead of Request.ExpectedHits.
+// Records are looked up in batches. From the last hit that Request.ExpectedHits announces, they are
+// looked up one at a time, so that none is read in vain.
 func (r *Result) HitsFrom(start int) iter.Seq2[Hit, error] {
 	return func(yield func(Hit, error) bool) {
 		batch := hitBatchPool.Get().(*hitBatch)
@@ -37,7 +38,8 @@ func (r *Result) HitsFrom(start int) iter.Seq2[Hit, error] {
 			}
 			pending := pendingHit{row: row, position: position, hasSiblings: hasSiblings, score: 1}
 			if r.scores != nil && position >= start {
-				// the score is cached only while this is the last ranked row
+				// Take the score now rather than in flush: the scorer caches it only until the next
+				// row is ranked.
 				pending.score, pending.err = r.scores.rowScore(row)
 			}
 			batch.rows = append(batch.rows, pending)
@@ -103,6 +105,8 @@ func (b *hitBatch) flush(yield func(Hit, error) bool) bool {
 	return true
 }
 
+// record returns the record of row, which is entry i of the batch lookup. If that lookup returned
+// nothing, a single lookup repeats it and reports the error.
 func (b *hitBatch) record(i int, row uint32) (record, error) {
 	if stored := b.records.Values[i]; stored != nil {
 		return decodeRecord(stored)

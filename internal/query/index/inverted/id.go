@@ -66,8 +66,8 @@ func (s *searcher) idsMatching(q *Match) (rowSet, error) {
 	})
 }
 
-// collectIDs scans the document IDs starting at from, and returns the rows of the IDs that match
-// accepts. It stops when match reports that no more matches can follow.
+// collectIDs scans the document IDs starting at from, calls match for each, and returns the rows of
+// the IDs that match. It stops when match reports that no more matches can follow.
 func (s *searcher) collectIDs(from []byte, match func(id []byte) (match, more bool)) (rowSet, error) {
 	builder := newRowSetBuilder(s.rowLimit)
 	var rows []uint32

@@ -95,8 +95,9 @@ func (idx *testIndex) put(t rapid.TB, id string, rows ...jsondoc.Doc) {
 // rowsMax is the maximum number of rows per document that tests put as extension items.
 const rowsMax = 3
 
-// toEntries converts rows to index entries, with a boost on every second row. A nil row gives an
-// empty entry.
+// toEntries converts rows to index entries. To exercise boosts, every second row has a boost of 2,
+// and all fields have a boost of len(rows)-1, which takes effect from three rows on. A nil row
+// gives an empty entry.
 func toEntries(rows []jsondoc.Doc) []entry.Entry {
 	entries := make([]entry.Entry, len(rows))
 	for i, row := range rows {

@@ -1,6 +1,7 @@
 package inverted
 
-// intersect returns the rows of the documents that have a matching row for each query in terms.
+// intersect returns the rows of the documents that have a matching row for each of the operands.
+// Unlike in And, the operands may be matched by different rows of the document.
 func (s *searcher) intersect(terms []Query) (rows rowSet, err error) {
 	if len(terms) == 0 {
 		return s.evalQuery(All{})

@@ -40,9 +40,10 @@ func (s *searcher) collectPostings(builder *rowSetBuilder, key []byte) error {
 	return s.spend(lookupCost)
 }
 
-// collectKeyRange adds the rows of all keys in [from, to) to builder. It reads a leaf at a time,
-// because a range often covers half of the index. Keys hold only a prefix of a long term, so match
-// decides whether such a term is included.
+// collectKeyRange adds the rows of all keys in [from, to) to builder, skipping the blocks that hold
+// counts. It reads a leaf at a time, because a range often covers half of the index. Keys hold only
+// a prefix of a long term, so collectKeyRange loads the whole term, and match decides whether it is
+// included.
 func (s *searcher) collectKeyRange(builder *rowSetBuilder, f *Field, from, to []byte, match func(term []byte) bool) error {
 	cursor := s.terms.Cursor()
 	var leaf [256]btree.Pair
@@ -76,7 +77,7 @@ func (s *searcher) collectKeyRange(builder *rowSetBuilder, f *Field, from, to []
 }
 
 // collectNumbers adds the rows that have a number whose text is accepted by match. It starts at the
-// text from, and ends each sorted run when match reports that no more matches can follow.
+// text given by from, and ends each sorted run when match reports that no more matches can follow.
 func (s *searcher) collectNumbers(builder *rowSetBuilder, f *Field, from []byte, match func(text []byte) (match, more bool)) error {
 	runs, err := s.numberRuns(f, from, false)
 	for _, r := range runs {

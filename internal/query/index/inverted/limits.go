@@ -2,7 +2,7 @@ package inverted
 
 const (
 	// IDBytesMax limits the length of an ID. A document ID has at most 512 bytes, lowercasing can
-	// add half as many again, and the ID of an extension item has a suffix.
+	// make it 50% longer, and the ID of an extension item has a suffix.
 	IDBytesMax = 512*3/2 + 64
 	// FieldsMax limits the number of fields in an index, including dynamic ones. Field numbers have
 	// two bytes.

@@ -71,7 +71,9 @@ func (p *pattern) matches(term []byte) bool {
 	return ok && p.matchText(s)
 }
 
-// collect adds the rows that have a matching text to builder.
+// collect adds the rows that have a matching text to builder: first the strings, then the numbers.
+// With a prefix, it scans only the keys that start with the prefix's term, less the term's two-byte
+// terminator.
 func (p *pattern) collect(s *searcher, builder *rowSetBuilder) error {
 	from, to := fieldKey(p.field.number, []byte{markText}), fieldKey(p.field.number, []byte{markText + 1})
 	if p.prefix != nil {

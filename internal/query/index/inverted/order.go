@@ -69,7 +69,10 @@ func (s *searcher) sortRows(rows rowSet, o ordering) iter.Seq2[uint32, error] {
 	return s.sortByHeap(rows, o)
 }
 
-// appendKey appends the row's sort key, whose bytewise order is the order o.
+// appendKey appends the row's sort key, whose bytewise order is the order o. The key is the
+// concatenation of one part per Order, with all bits inverted for a descending one. If an Order
+// sets Nulls, its part is preceded by a byte that is never inverted: 0 for the rows that come
+// first, and 1 for the others.
 func (s *searcher) appendKey(dst []byte, row uint32, o ordering) ([]byte, error) {
 	var r record
 	err := s.spend(1)
@@ -105,14 +108,15 @@ func (o ordering) needsRecord() bool {
 	return slices.ContainsFunc(o, func(o orderKey) bool { return o.field != nil || o.By == ByID })
 }
 
-// The first byte of a sort key. Rows without a value sort first; rows without a location are
-// infinitely far away.
+// The first byte of a sort key on a field's value. Rows without a value sort first. The key of a
+// distance has no such byte: rows without a location are infinitely far away.
 const (
 	keyMissing = 0
 	keyPresent = 1
 )
 
-// appendKey appends the row's ascending sort key for this one Order. r is the row's record.
+// appendKey appends the row's ascending sort key for this one Order. r is the row's record. If the
+// field has several values, the first one that has a key in this order is used.
 func (o *orderKey) appendKey(dst []byte, row uint32, r *record) ([]byte, error) {
 	switch {
 	case o.By == ByID:
@@ -198,7 +202,8 @@ func (o *orderKey) appendTermKey(dst, term []byte) (_ []byte, ok bool, err error
 }
 
 // appendAlphaNumeric appends a key for text in which runs of digits sort as integers. A run is
-// encoded as '0', the number of its digits without leading zeros, and those digits.
+// encoded as '0', the number of its digits without leading zeros, and those digits. Zero bytes are
+// escaped and the key is terminated as for any string; see package sortkey.
 func appendAlphaNumeric(dst, text []byte) []byte {
 	for len(text) > 0 {
 		if text[0]-'0' > 9 {

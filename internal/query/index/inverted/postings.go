@@ -38,7 +38,10 @@ func (f *flushState) writeTerms() {
 func (f *flushState) writeValues(prefix []byte, c *fieldChanges, withCounts bool) {
 	f.sortedTerms = c.terms.sortedNumbers(f.sortedTerms, f.w.arena)
 	next := uint32(0)
-	for _, n := range f.sortedTerms { // a counting sort groups the changes by term
+	// A counting sort groups the changes by term. This loop turns each changeCount into the start
+	// of the term's range in groupedChanges, and the next loop advances it to the end of that
+	// range.
+	for _, n := range f.sortedTerms {
 		term := &c.terms.terms[n]
 		term.changeCount, next = next, next+term.changeCount
 	}
@@ -131,7 +134,8 @@ func (f *flushState) writeCounts(prefix []byte, changes []countEntry) {
 	}
 }
 
-// writeLengths updates the row lengths and the length statistics of a full-text field.
+// writeLengths updates the row lengths and the length statistics of a full-text field. A row whose
+// text changed has two entries in c.lengths; the removal (length 0) sorts before the new length.
 func (f *flushState) writeLengths(number uint16, c *fieldChanges) {
 	if len(c.lengths) == 0 || f.err != nil {
 		return

@@ -107,7 +107,8 @@ const (
 )
 
 // Spatial matches the rows with a shape in Field that has the given relation to the query shape.
-// The query shape is WKT or, if that is empty, the circle of Radius around a point.
+// The query shape is given by the WKT field or, if that is empty, is the circle of Radius around
+// Latitude and Longitude.
 type Spatial struct {
 	Field               string
 	Relation            Relation

@@ -26,7 +26,8 @@ type fieldData struct {
 	raw       []byte      // the complete encoding of the field
 }
 
-// Flags of a record, and of a field. A field's flags are packed with its number.
+// Flags of a field in a record, which are packed with the field's number. flagBoost is also the
+// only flag of the record itself.
 const (
 	flagBoost     = 1
 	flagStored    = 2

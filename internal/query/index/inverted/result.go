@@ -14,7 +14,7 @@ type Result struct {
 	Total int
 
 	search       *searcher
-	matches      rowSet // see matchSet
+	matches      rowSet // the matching rows; not built yet while termKey is set, so read it through matchSet
 	termKey      []byte // on the single-term fast path, until matches is built: the term's key prefix
 	expectedHits int
 	scores       *scorer   // nil if all rows have the same score

@@ -37,7 +37,7 @@ type scorer struct {
 // clauseScorer scores one word of a search, or one clause that is not a full-text search.
 type clauseScorer struct {
 	rows     windowedSet
-	current  window // the subset of rows in the scorer's current window
+	current  window // the clause's rows that are in the scorer's current window
 	weight   float64
 	freqs    *countReader // term frequencies
 	norms    *fieldNorms  // length normalization; if nil, each row scores exactly weight
@@ -201,7 +201,8 @@ func (s *scorer) addWords(f *Field, query string, within rowSet, factor float64)
 	return nil
 }
 
-// addClause adds a clause and computes the upper bound of its score.
+// addClause adds a clause and computes the upper bound of its score. Boosts are read only when a
+// row is scored, so with any boost the bound is infinite.
 func (s *scorer) addClause(clause clauseScorer) error {
 	if clause.field != nil {
 		boosts, err := s.rowsWithMeta(markBoosted, clause.field.number)

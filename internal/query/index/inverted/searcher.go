@@ -226,9 +226,10 @@ func (s *searcher) collectEqual(builder *rowSetBuilder, f *Field, v jsondoc.Valu
 }
 
 // equivalentNumberTerm takes a string term and returns the term of the number that has the same
-// text, if there is such a number.
+// text, if there is such a number. The text of a string term follows its marker byte and precedes
+// its two-byte terminator.
 func equivalentNumberTerm(term []byte) (number []byte, ok bool) {
-	const digitsMax = 32 // more than any number needs: 23 characters, or 21 zeros and a sign
+	const digitsMax = 32 // more than the term of any number's text needs
 	if len(term) > digitsMax || term[1] != '-' && term[1]-'0' > 9 {
 		return nil, false
 	}

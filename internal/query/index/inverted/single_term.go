@@ -13,8 +13,9 @@ import (
 // order. The total follows from the sizes of the term's blocks, and only the blocks of the page
 // have to be decoded, so this fast path builds no set of all matches.
 
-// searchSingleTerm runs req on the fast path. It returns nil if req is another kind of request, or
-// if scores or duplicate documents make the rows depend on each other.
+// searchSingleTerm runs req on the fast path. It returns nil if req is another kind of request, if
+// its value matches two terms (a string and a number), or if the rows must be ranked by their
+// boosts or cleared of duplicate documents.
 func (s *searcher) searchSingleTerm(req *Request) (*Result, error) {
 	equal, ok := req.Query.(Equal)
 	if !ok || len(req.Order) > 0 || equal.Field == FieldID {

@@ -57,12 +57,13 @@ func (s *searcher) sortByHeap(rows rowSet, o ordering) iter.Seq2[uint32, error] 
 }
 
 // buildHeap returns a heap of the first rows that sort after last, or the first rows overall if
-// last is nil. The heap has at least heapRowsMax rows, if that many remain.
+// last is nil. The heap has at least heapRowsMax rows, if that many remain. To bound memory,
+// buildHeap drops the larger half whenever it has collected twice that many.
 func (s *searcher) buildHeap(last *sortEntry, rows rowSet, o ordering) (sortHeap, error) {
 	rowsMax := heapRowsMax()
 	h := make(sortHeap, 0, min(rows.count, 2*rowsMax))
 	var arena, key []byte
-	var cutoff *sortEntry // rows that sort after it are not needed in this pass
+	var cutoff *sortEntry // the largest row kept so far; rows that sort after it are not needed in this pass
 	for row := range rows.all() {
 		var err error
 		if key, err = s.appendKey(key[:0], row, o); err != nil {

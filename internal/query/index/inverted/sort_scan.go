@@ -12,8 +12,10 @@ import (
 // index scan in PostgreSQL: the first page is complete after a few terms. If few rows match, most
 // terms have no matching row, and reading the record of each match is cheaper.
 
-// prefersTermScan reports whether a term scan is the cheaper way to process count matches. One page
-// of the scan reads about 25 × all rows / count terms, and six terms cost as much as one record.
+// prefersTermScan reports whether a term scan is the cheaper way to process count matches. To fill
+// a page of 25 hits, the scan reads about 25 × RowCount / count terms. Six terms cost as much as
+// one record, so that equals about 4 × RowCount / count records, against count records without the
+// scan.
 func (s *searcher) prefersTermScan(count int) bool {
 	const rowsMin = 256
 	if invariant.Enabled { // tests have few rows
@@ -82,8 +84,9 @@ func (o *orderedScan) run() error {
 	return nil
 }
 
-// steps returns the phases of the scan over values. If the bounds restrict the scan, complete is
-// false, and every match has a value.
+// steps returns the phases of the scan over values, in ascending order. needsValuelessRows reports
+// whether the caller must also emit the matches without a value. It is false if the bounds restrict
+// the scan, because every match then has a value.
 func (o *orderedScan) steps() (steps []func() error, complete bool) {
 	first := &o.order[0]
 	numbersOnly := first.bounds != nil && first.bounds.isNumeric()
@@ -109,7 +112,8 @@ func (o *orderedScan) emitWithoutValue() error {
 
 // emit yields rows that are equal in the first sort key, sorted by the remaining keys.
 func (o *orderedScan) emit(rows rowSet) error {
-	// nothing to sort; this is the case for most terms on the way to a deep page
+	// There is nothing to sort. A single row is the usual case for the terms that a scan passes on
+	// its way to a late page of results.
 	if rows.count == 1 || len(o.order) == 1 {
 		for row := range rows.all() {
 			if o.stopped = !o.yield(row, nil); o.stopped {
@@ -205,6 +209,7 @@ func (o *orderedScan) rowsWithoutValue() (rowSet, error) {
 	return builder.build(), nil
 }
 
+// scanTexts emits the matches in the order of their texts, treating numbers as text.
 func (o *orderedScan) scanTexts() error {
 	first := &o.order[0]
 	texts, err := o.iterateTexts(first.field, nil, first.Descending)
@@ -245,6 +250,8 @@ func (o *orderedScan) keyRange(mark byte) (from, to []byte) {
 	return fieldKey(first.field.number, []byte{mark}), fieldKey(first.field.number, []byte{mark + 1})
 }
 
+// scanNumbers emits the matches that have a number, in numeric order. With ByLong, numbers that
+// differ only in their fraction form one group.
 func (o *orderedScan) scanNumbers() error {
 	first := &o.order[0]
 	from, to := o.keyRange(markNumber)

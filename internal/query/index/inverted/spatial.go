@@ -96,8 +96,8 @@ func (s *searcher) collectPoints(matches *rowSetBuilder, filter *spatialFilter, 
 	return nil
 }
 
-// cellKey returns the key prefix of the field's point or cell terms, as mark selects, at a grid
-// position.
+// cellKey returns the key prefix of the field's terms at a grid position. mark is markPoint or
+// markCell; both kinds of terms continue with the position.
 func (s *searcher) cellKey(f *Field, mark byte, cell uint64) []byte {
 	key := appendCellTerm(nil, geo.Cell{First: cell})[:cellBytes-1]
 	key[0] = mark

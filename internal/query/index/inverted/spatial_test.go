@@ -24,8 +24,8 @@ func (idx *testIndex) putLocation(t rapid.TB, id string, location any, options *
 	return idx.writer.Put(id, []entry.Entry{{Fields: []entry.Field{{Name: "place", Value: toDoc(t, location).Root(), Spatial: true, Options: options}}}})
 }
 
-// A field can compare shapes by their bounding boxes. An edge crosses the antimeridian if that is
-// the shorter path.
+// With BoxesOnly, a field compares shapes by their bounding boxes. In either mode, an edge crosses
+// the antimeridian if that is the shorter path.
 func TestSearch_BoundingBoxesAndAntimeridian(t *testing.T) {
 	wantMatches := func(boxesOnly bool, indexedShape, queryShape string, want int) {
 		t.Helper()
@@ -164,7 +164,8 @@ func TestSearch_SpatialUnits(t *testing.T) {
 			t.Errorf("%v of unit %d: got %s, want %s", radius, unit, got, want)
 		}
 	}
-	wantWithinRadius(72, inverted.Kilometers, "here near") // at this latitude, a degree of longitude is 71.5 km or 44.4 miles
+	// at this latitude, a degree of longitude is 71.5 km or 44.4 miles
+	wantWithinRadius(72, inverted.Kilometers, "here near")
 	wantWithinRadius(71, inverted.Kilometers, "here")
 	wantWithinRadius(45, inverted.UnitOfField, "here near")
 	wantWithinRadius(44, inverted.Miles, "here")

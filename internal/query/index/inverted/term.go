@@ -50,7 +50,9 @@ func appendPlainTerm(dst, text []byte, exact bool) []byte {
 	} else {
 		dst = appendFolded(dst, text)
 	}
-	if bytes.IndexByte(dst[start:], 0) < 0 { // the common case: nothing to escape
+	// In the common case there is nothing to escape, and appending an empty string adds just the
+	// terminator.
+	if bytes.IndexByte(dst[start:], 0) < 0 {
 		return sortkey.AppendString(dst, "")
 	}
 	return sortkey.AppendString(dst[:start], bytes.Clone(dst[start:]))

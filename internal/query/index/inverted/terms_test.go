@@ -167,7 +167,8 @@ func TestReader_MatchOffsets(t *testing.T) {
 	wantHighlighted("The Red fox", inverted.Search{Field: "other", Text: "fox"}, "The Red fox")
 }
 
-// The largest int64 has no successor at which the scan could start.
+// To start after a text, the scan increments its leading digits; see decade.padDigits. Here those
+// digits are the largest int64, which cannot be incremented.
 func TestReader_TermsAfterMaxInt64(t *testing.T) {
 	idx := newIndex(t)
 	defer idx.close(t)

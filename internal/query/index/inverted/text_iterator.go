@@ -60,7 +60,8 @@ func (t *textIterator) next() bool {
 }
 
 // count returns the number of rows with the current text. A row that has it both as a number and as
-// a string counts once.
+// a string counts once: unless the block numbers ascend, blocks may overlap, and count builds their
+// union.
 func (t *textIterator) count(rowLimit uint32) int {
 	builder, n := newRowSetBuilder(rowLimit), 0
 	for i, b := range t.blocks {

@@ -61,7 +61,8 @@ func (s *scorer) ranked(expected int) iter.Seq2[uint32, error] {
 		if n <= 0 {
 			n = defaultTopK()
 		}
-		for remaining := s.rows.count; remaining > 0; n *= 8 { // a caller that takes more than expected usually takes many
+		// a caller that takes more than expected usually takes many
+		for remaining := s.rows.count; remaining > 0; n *= 8 {
 			n = min(n, heapRowsMax())
 			best, err := s.nextBest(s.last, n)
 			if err != nil {
@@ -81,7 +82,8 @@ func (s *scorer) ranked(expected int) iter.Seq2[uint32, error] {
 }
 
 // nextBest returns the best n rows that rank after last, or the best n overall if last is not
-// valid.
+// valid. Whenever it has collected 2n candidates, it keeps the better half and raises the pruning
+// threshold to the nth.
 func (s *scorer) nextBest(last scoredRow, n int) ([]scoredRow, error) {
 	best := make([]scoredRow, 0, min(s.rows.count, 2*n))
 	pruner := s.newPruner()
@@ -101,7 +103,7 @@ func (s *scorer) nextBest(last scoredRow, n int) ([]scoredRow, error) {
 		for offset := range rows.all() {
 			candidate := scoredRow{s.scores[offset], windowNumber*windowRows + offset, true}
 			if candidate.score < pruner.threshold.score && pruner.threshold.valid {
-				continue // the common case
+				continue // a cheap test that rejects most rows
 			}
 			if pruner.threshold.valid && candidate.compare(pruner.threshold) > 0 || last.valid && candidate.compare(last) <= 0 {
 				continue
@@ -122,10 +124,13 @@ func topN(best []scoredRow, n int) []scoredRow {
 
 // topKPruner skips rows that can no longer reach the top k results.
 type topKPruner struct {
-	threshold  scoredRow       // the kth best row so far; not valid until enough rows were seen
-	clauses    []*clauseScorer // the clauses with the highest bounds; the bounds of the others sum to restMax
-	restMax    float64
-	sufficient []uint // minimal subsets of clauses, as bit masks, whose bounds can exceed the threshold
+	threshold scoredRow       // the kth best row so far; not valid until enough rows were seen
+	clauses   []*clauseScorer // the clauses with the highest bounds; the bounds of the others sum to restMax
+	restMax   float64
+	// sufficient holds the minimal subsets of clauses, as bit masks, whose bounds can exceed the
+	// threshold. A row is scored only if it matches all clauses of one of them. The empty subset,
+	// 0, admits every row.
+	sufficient []uint
 }
 
 // prunerClausesMax limits the clauses that are tracked individually. Six clauses have at most 20

@@ -25,9 +25,11 @@ type rankingModel struct {
 }
 
 type rankedRow struct {
-	id                string
-	number            uint64
-	words             []string
+	id string
+	// the row's number in the index, as in Hit.Row
+	number uint64
+	words  []string
+	// the value of the field "a"
 	kind              string
 	boost, fieldBoost float64
 }

@@ -49,8 +49,8 @@ func (w *Writer) UseCache(c *TotalCache, tx storage.Tx) {
 // UseCache makes r use c. tx is the transaction that r was created from.
 func (r *Reader) UseCache(c *TotalCache, tx *storage.ReadTx) { r.totals, r.txID = c.current(), tx.ID() }
 
-// allocateIfLarge allocates the table once the index is large enough. No transaction after tx may
-// have started.
+// allocateIfLarge allocates the table once the index is large enough. No write transaction after tx
+// may have started, because its changes would not have been recorded in the table.
 func (c *TotalCache) allocateIfLarge(tx storage.Tx) {
 	if c == nil || c.current() != nil {
 		return

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Rows in two blocks move between three values, through commits, detached chunks and rolled-back
+// The test indexes enough rows for two blocks, because only totals of several blocks are cached. It
+// then changes the value of random rows, through commits, detached chunks and rolled-back
 // transactions. Old and new snapshots share the cache, and each must see its own totals.
 func TestTotalCache_IsCorrectForEverySnapshot(t *testing.T) {
 	const documents, values, seed = 8300, 3, 1

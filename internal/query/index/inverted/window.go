@@ -137,8 +137,8 @@ func lookupCount(stored []byte, offset uint32) uint16 {
 	return uint16(stored[from*countBytes+1])>>1 | uint16(stored[from*countBytes+2])<<7
 }
 
-// findBlock returns the stored counts of a window. They are usually in the entry after the previous
-// one, which needs no seek.
+// findBlock returns the stored counts of a window. Windows are usually read in ascending order, so
+// findBlock first tries the cursor's current and next entry, and seeks only if that fails.
 func (r *countReader) findBlock(window uint32) ([]byte, error) {
 	c, forward := &r.cursor, r.loaded && r.window < window
 	r.key = appendBlockNumber(r.key[:len(r.key)-blockBytes], window|countsFlag)

@@ -13,14 +13,14 @@ import (
 // Delete, and then Flush.
 //
 // A Writer lives as long as its index is open, and reuses its memory from batch to batch. It
-// remembers which fields are stored in the trees, so the caller must create a new Writer if the
-// transaction of a Flush does not commit. It is not safe for concurrent use.
+// remembers which fields it has written to the fields tree, so the caller must create a new Writer
+// if the transaction of a Flush does not commit. It is not safe for concurrent use.
 type Writer struct {
 	fieldOptions  map[string]entry.Options
 	fields        map[string]*Field
 	byNumber      []*Field // the first is nil, because number 0 is metaField
-	savedFields   int      // number of entries of byNumber that are stored in the trees
-	changedFields []*Field // stored fields that must be rewritten
+	savedFields   int      // number of leading entries of byNumber that are already in the fields tree
+	changedFields []*Field // fields whose entry in the fields tree must be rewritten
 
 	arena   []byte       // holds the IDs and records
 	docs    []pendingDoc // in call order
@@ -69,9 +69,10 @@ func (w *Writer) Bytes() int { return len(w.arena) }
 // DocumentCount returns the number of buffered documents.
 func (w *Writer) DocumentCount() int { return len(w.docs) }
 
-// Detach moves the buffered documents to another Writer, which can be flushed while w buffers more.
-// The returned Writer must be flushed in the same transaction as w's next Flush, and before that
-// Flush. chunk is the flushed result of the previous Detach, to be reused, or nil.
+// Detach moves the buffered documents to another Writer and returns that Writer, which can be
+// flushed while w buffers more. It must be flushed in the same transaction as w's next Flush, and
+// before that Flush. chunk is nil, or the result of the previous Detach, already flushed, whose
+// memory is then reused.
 func (w *Writer) Detach(chunk *Writer) *Writer {
 	if chunk == nil {
 		chunk = &Writer{}

@@ -31,10 +31,11 @@ func ParseGroupID(s string) (GroupID, bool) {
 // Change reports the new result of a group.
 type Change struct {
 	Group GroupID
-	// the same for this group in every index with the same definition; valid for as long as Row is
+	// Key is the encoded group key. Unlike Group, it is the same in every index with the same
+	// definition. It is valid for as long as Row is.
 	Key []byte
 	Row jsondoc.Doc // the new result; nil if there is none
-	// set if the group has rows but the reduce function failed; it is retried when the group next
-	// changes
+	// Err is set if the group has rows but the reduce function failed. The function is retried when
+	// the group next changes.
 	Err error
 }

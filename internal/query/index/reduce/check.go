@@ -37,10 +37,12 @@ type checker struct {
 
 // contributions sums up what the documents have contributed to one group.
 type contributions struct {
+	// number of documents that contribute to the group
 	rows   int
 	digest uint64 // order-independent hash of the document numbers
 	totals []decimal
-	count  int64
+	// rows summed into totals; 0 if the group stores its rows (RowWriter)
+	count int64
 }
 
 func (c *checker) report(tree string, group GroupID, reason string) {
@@ -155,7 +157,7 @@ func (c *checker) checkRows(r groupRecord, want *contributions) {
 }
 
 // checkNode adds the rows under a node to found, and returns the highest document number in the
-// node. last is the highest document number before the node.
+// node. previous is the highest document number before the node.
 func (c *checker) checkNode(group GroupID, level uint8, src []byte, found *contributions, last uint64) uint64 {
 	items, err := decodeItems(level, src)
 	if c.yieldError(err); err != nil || c.stopped {

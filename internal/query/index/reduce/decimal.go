@@ -21,8 +21,9 @@ const (
 	// digitsMax is the maximum number of digits that are represented exactly. A longer number is
 	// rounded to the nearest float64.
 	digitsMax = 40
-	// exponentMax exceeds any valid exponent, and the byte length of any valid digits, because
-	// numbers outside the range of float64 are rejected.
+	// exponentMax is a sanity limit for decoding. It exceeds both the exponent of any valid decimal
+	// and the byte length of its wide digits, because numbers outside the range of float64 are
+	// rejected.
 	exponentMax = 1000
 	// numberBytes is a buffer size that fits the text of most decimals.
 	numberBytes = 48
@@ -126,6 +127,8 @@ func (d decimal) negate() decimal {
 	return d
 }
 
+// add returns d + other. It scales the operand with the larger exponent to the smaller exponent,
+// and falls back to addWide if that scaling or the sum overflows an int64.
 func (d decimal) add(other decimal) decimal {
 	switch {
 	case d.wide != nil || other.wide != nil:

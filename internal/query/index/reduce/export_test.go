@@ -13,7 +13,8 @@ func CanonicalDecimal(number []byte) string {
 	return string(a.appendText(nil))
 }
 
-// AddWithRoundTrip returns a + b, computed as a + c + b - c.
+// AddWithRoundTrip returns a + b, computed as a + c + b - c, to show that subtracting c undoes
+// adding it.
 func AddWithRoundTrip(a, b, c []byte) string {
 	x := parseDecimal(c)
 	return string(parseDecimal(a).add(x).add(parseDecimal(b)).add(x.negate()).appendText(nil))

@@ -32,8 +32,9 @@ func (w *Writer) finishGroups(ctx context.Context, onChange func(Change) error) 
 	return nil
 }
 
-// finishGroup updates one group. It returns the group's new state and reports whether the caller
-// must be notified of it.
+// finishGroup updates the group with index i in w.groups, and returns its new state. changed
+// reports whether the caller must be notified: the result has changed or was deleted, or the reduce
+// function failed.
 func (w *Writer) finishGroup(ctx context.Context, i int) (change Change, changed bool, err error) {
 	g := &w.groups.entries[i]
 	key := appendGroupKey(w.scratch.key[:0], g.id)
@@ -70,7 +71,8 @@ func (w *Writer) finishGroup(ctx context.Context, i int) (change Change, changed
 	return change, reduceErr != nil || !bytes.Equal(oldResult, rec.result), err
 }
 
-// deleteGroup deletes a group that has no rows left.
+// deleteGroup deletes a group that has no rows left. recordKey is its key in groupsTree, and key is
+// the value that its rows are grouped by.
 func (w *Writer) deleteGroup(groupKey, key []byte) error {
 	if _, err := w.store.groups.Delete(groupKey); err != nil {
 		return err

@@ -64,7 +64,7 @@ func appendBytes(dst, b []byte) []byte {
 type record struct {
 	key    []byte
 	result jsondoc.Doc
-	state  []byte // owned by the aggregator
+	state  []byte // the totals or the root of the row tree; only the aggregator interprets it
 }
 
 func appendRecord(dst []byte, r record) []byte {

@@ -95,7 +95,8 @@ func appendArrayText(dst, key []byte) (text, rest []byte, err error) {
 	return append(dst, ']'), rest, nil
 }
 
-// lookupKey returns the form of key in keysTree. It may append to buf[:0].
+// lookupKey returns the form of key in keysTree. It may append to buf[:0]. A hashed key has
+// keyBytesMax+1 bytes, so it cannot equal a key that is stored whole.
 func lookupKey(buf, key []byte) []byte {
 	if len(key) <= keyBytesMax {
 		return key

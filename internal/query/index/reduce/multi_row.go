@@ -4,9 +4,9 @@ import "github.com/rookerydb/rookery/internal/base/jsondoc"
 
 // A document can contribute several rows to one group. They are reduced immediately, and their
 // result takes their place. While the group is small, the original rows are stored next to that
-// result. A function therefore sees all rows of a small group together, and never a lone result.
-// This makes many functions that cannot re-reduce their own output, such as a plain average,
-// correct for small groups.
+// result, and the group is reduced from them. The function then sees all rows of the group
+// together, rather than a mix of rows and partial results. This makes many functions that cannot
+// re-reduce their own output, such as a plain average, correct for small groups.
 
 // multiRowMark is the first byte of an item that holds several rows. An item with one row is just
 // that row, which starts like any jsondoc.Doc.
@@ -40,8 +40,8 @@ func splitMultiRow(data []byte) (value jsondoc.Doc, rows decoder, isResult bool)
 	return value, rows, true
 }
 
-// stripRows removes the original rows from multi-row items, leaving their results. It modifies
-// items in place.
+// stripRows removes the original rows from multi-row items, leaving their results. It is called
+// once a group has outgrown its root node. It modifies items in place.
 func stripRows(items []item) {
 	for i, it := range items {
 		if _, rows, _ := splitMultiRow(it.data); rows.hasMore() {

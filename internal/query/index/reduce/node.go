@@ -54,11 +54,13 @@ func decodeItems(level uint8, src []byte) ([]item, error) {
 	return items, d.err(groupsTree)
 }
 
-// child is a node whose parent is being rebuilt. items is nil unless it was loaded.
+// child is a node whose parent is being rebuilt.
 type child struct {
 	item
-	items  []item
+	items []item
+	// items holds the node's new content, which must be written; otherwise items is nil
 	loaded bool
+	// the batch has made the node smaller
 	shrunk bool
 }
 
@@ -110,8 +112,9 @@ func (t *treeAggregator) writeChildren(level uint8, children []child) ([]item, e
 				return nil, err
 			}
 		}
-		// New documents have the highest numbers, so the last child is split into full nodes. Other
-		// children are split evenly.
+		// New documents have the highest numbers, so they are only ever added to the last child.
+		// That child is therefore split into full nodes. Other children are split evenly, which
+		// leaves them room to grow.
 		for rest, node, n := c.items, c.node, 0; len(rest) > 0; rest, node = rest[n:], 0 {
 			n = splitPoint(rest, i == len(children)-1)
 			it, err := t.writeNode(level, node, rest[:n])

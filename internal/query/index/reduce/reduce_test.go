@@ -62,7 +62,8 @@ func intField(r jsondoc.Value, name string) int64 {
 	return n
 }
 
-// testDocument has one row for each item, with a group key and a number.
+// testDocument produces one row for each of its items. key is the row's group, n is the number to
+// aggregate, and bad makes sumReducer fail for the row.
 type testDocument []struct {
 	key string
 	n   int

@@ -9,7 +9,7 @@ import (
 )
 
 // Totals defines a reduce that counts and sums by key. Each result is an object with one field for
-// each name, so the names must be distinct.
+// each Key, one for Count and one for each Sum, so all their names must be distinct.
 type Totals struct {
 	Keys  []Key  // at least one
 	Count string // name of the field with the row count; empty for none
@@ -36,8 +36,8 @@ type Sum struct{ Name, Path string }
 // totalsAggregator is the aggregator for groups that store only totals.
 type totalsAggregator struct {
 	def    Totals
-	counts []int64   // by group index
-	sums   []decimal // len(def.Sums) for each group
+	counts []int64   // pending change of the row count, by index in Writer.groups
+	sums   []decimal // pending changes of the sums: len(def.Sums) for each group, in the same order
 	parser jsondoc.Parser
 	text   []byte
 	result []byte

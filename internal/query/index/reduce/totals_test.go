@@ -147,7 +147,8 @@ func TestTotals_EqualRecomputation(t *testing.T) {
 	})
 }
 
-// totalsFromScratch recomputes all totals with exact fractions.
+// totalsFromScratch recomputes all totals with exact fractions. Each result has the form "key count
+// sum(Items.N) sum(N)". A document without items counts as one row with a null key.
 func totalsFromScratch(docs map[string]jsondoc.Value) (results []string) {
 	type group struct {
 		count            int

@@ -13,14 +13,14 @@ type TotalsWriter struct {
 	Writer
 	totals      totalsAggregator
 	steps       []step          // the path segments of all keys, parents first
-	boundValues []jsondoc.Value // the document, followed by the current value of each step
+	boundValues []jsondoc.Value // the document, followed by the current value of each segment
 	meta        jsondoc.Value
 	keys        []valueSource
 	sums        []valueSource
 	key         []byte
 }
 
-// step is one segment of the path to a key. Several keys may share it.
+// pathSegment is one segment of the path to a key. Several keys may share it.
 type step struct {
 	parent int // index of the parent's value in boundValues
 	name   string
@@ -56,8 +56,8 @@ func NewTotalsWriter(def Totals) *TotalsWriter {
 	return w
 }
 
-// addStep returns the index in boundValues of the named step under parent, adding the step if
-// necessary.
+// addSegment returns the index in boundValues of the named segment under parent, adding the segment
+// if necessary.
 func (w *TotalsWriter) addStep(parent int, name string) int {
 	i := slices.Index(w.steps, step{parent, name})
 	if i < 0 {
@@ -75,7 +75,8 @@ func (w *TotalsWriter) pathRoot(path string) valueSource {
 	return valueSource{path: path}
 }
 
-// followKeySteps advances source along its path for as long as it shares steps with the keys.
+// followKeySegments advances source along its path for as long as it shares segments with the keys.
+// A sum through an array that a key expands thus sees only the current item.
 func (w *TotalsWriter) followKeySteps(source valueSource) valueSource {
 	for source.path != "" {
 		name, rest := jsondoc.CutPath(source.path)
@@ -109,8 +110,9 @@ func (w *TotalsWriter) Put(id string, doc, meta jsondoc.Value) (rows int, err er
 	return rows, nil
 }
 
-// expand emits the rows for every combination of values of the steps from i on, with the earlier
-// steps bound. The rows of the document start at index firstRow.
+// expand emits the rows for every combination of values of the segments from i on, with the earlier
+// segments bound. A missing value or an empty array counts as one null. The rows of the document
+// start at index firstRow.
 func (w *TotalsWriter) expand(i, firstRow int) error {
 	if i == len(w.steps) {
 		return w.emitRow(firstRow)
@@ -128,8 +130,8 @@ func (w *TotalsWriter) expand(i, firstRow int) error {
 	return w.expand(i+1, firstRow)
 }
 
-// bindEach binds step i to v, or to each of its items in turn, and expands the remaining steps. It
-// reports whether there was any value.
+// bindEach binds segment i to v, or to each of its items in turn, and expands the remaining
+// segments. It reports whether there was any value.
 func (w *TotalsWriter) bindEach(i int, v jsondoc.Value, firstRow int) (found bool, err error) {
 	if v.Kind() != jsondoc.Array {
 		w.boundValues[i+1] = v
@@ -145,7 +147,8 @@ func (w *TotalsWriter) bindEach(i int, v jsondoc.Value, firstRow int) (found boo
 	return found, nil
 }
 
-// emitRow adds a row for the current values of the steps.
+// emitRow adds a row for the current values of the segments. The row's data is a count of 1
+// followed by its sums.
 func (w *TotalsWriter) emitRow(firstRow int) error {
 	if len(w.rows)-firstRow == rowsMax {
 		return fault.Errorf(fault.TooLarge, "more than %d rows of one document", rowsMax)

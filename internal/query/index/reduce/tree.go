@@ -98,7 +98,8 @@ func (t *treeAggregator) finish(ctx context.Context, s *store, group int, id Gro
 	if err != nil {
 		return false, nil, err
 	}
-	// The root shares its value with the key and the result, which must also fit.
+	// The root is stored in the group's record, together with the key and the result, which reduce
+	// the space for its items.
 	capacity := max(nodeBytesMax-len(r.key)-len(r.result), nodeBytesMin)
 	if level == 0 && itemsSize(items) > capacity {
 		stripRows(items)

@@ -15,6 +15,7 @@ type TreePath struct {
 	MapResult []byte      // the row of the requested document as JSON; nil if no document was requested
 	Nodes     []Node      // from the root down; empty if only totals are stored
 
+	// the group key in its encoded form
 	key []byte
 }
 
@@ -27,12 +28,14 @@ type Node struct {
 
 // NodeItem is a row, or the result of a child node.
 type NodeItem struct {
-	// document number; for a child node, a number in its range; can be passed to
-	// Inspector.PathToGroup
+	// Number is the document number of a row. For a child node, it is a document number that leads
+	// into that child. It can be passed to Inspector.PathToGroup.
 	Number   uint64
-	Document string      // lowercase ID of the row's document; empty for a child node or if too costly to find
-	Value    jsondoc.Doc // the row or result (also for several rows of a document); nil if the function failed
-	Rows     int         // rows under the item, or 1 for a row; 0 if too costly to count
+	Document string // lowercase ID of the row's document; empty for a child node or if too costly to find
+	// the row, or the result of a child or of one document's several rows; nil if the function
+	// failed
+	Value jsondoc.Doc
+	Rows  int // rows under the item, or 1 for a row; 0 if too costly to count
 }
 
 // Inspector computes TreePaths. It is meant to be short-lived and is not safe for concurrent use.

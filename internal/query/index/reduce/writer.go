@@ -27,8 +27,9 @@ type Writer struct {
 // aggregator is the strategy by which the state of groups is maintained. It identifies a group by
 // its index in Writer.groups.
 type aggregator interface {
-	// replace records that a document contributes data to a group instead of old. Either may be nil
-	// for no contribution.
+	// replace records that a document contributes data to a group instead of old. data is nil if
+	// the document no longer contributes. old is empty if it did not contribute before, or if
+	// needsOldData is false.
 	replace(group int, document uint64, old, data []byte) error
 	// finish applies the recorded changes to r, the record of a group, and reports whether the
 	// group still has rows. reduceErr is an error of the reduce function, which leaves the group
@@ -194,6 +195,9 @@ func (w *Writer) replaceRows(ctx context.Context) error {
 	return nil
 }
 
+// replaceDocument passes the changes of one document to the aggregator, and updates the document's
+// entry in documentsTree. A new document gets a number only if rows are stored, because totals do
+// not need one.
 func (w *Writer) replaceDocument(d document) error {
 	key := append(w.scratch.key[:0], d.id...)
 	w.scratch.key = key

@@ -9,8 +9,8 @@ import (
 const (
 	// ScaleMax is the maximum number of digits after the decimal point.
 	ScaleMax = 28
-	// float64Digits is the number of digits that identify a float64 exactly. A rounded result with
-	// fewer significant digits is rejected.
+	// float64Digits is the number of significant digits that identify a float64 exactly. A result
+	// that rounding leaves with fewer digits is rejected, because a float64 would be more precise.
 	float64Digits = 17
 )
 
@@ -107,7 +107,8 @@ func (d Decimal) Quo(e Decimal) (quotient Decimal, ok bool) {
 		return quoWide(x, y, scale, negative)
 	}
 	q, rem := x.quo(y.low)
-	// Compute 19 more digits at a time, until there is a spare digit to round by.
+	// Long division: compute 19 more digits at a time, until the quotient is exact or is wider than
+	// a coefficient, so that fit has a digit to round by.
 	for rem != 0 && q.bitLen() <= bitsMax {
 		high, low := bits.Mul64(rem, powersOfTen[chunkDigits])
 		var nextDigits uint64

@@ -46,7 +46,9 @@ func TestDecimal_CalculatesLikeDotNet(t *testing.T) {
 	wantResult("19.99 * 1.19", "23.7881")
 	wantResult("-1.5 * 0", "0")
 	wantResult("1234567890.123456789 * 987654321.987654321", "1219326312467611632.3609205901")
-	wantResult("0.0000000000001 * 0.0000000000000001", "refused") // 1e-29, which a float64 can represent
+	// The product 1e-29 has too many decimal places for a Decimal, so the caller must use a
+	// float64.
+	wantResult("0.0000000000001 * 0.0000000000000001", "refused")
 	wantResult("1 / 3", "0.3333333333333333333333333333")
 	wantResult("2 / 3", "0.6666666666666666666666666667")
 	wantResult("10 / 3", "3.3333333333333333333333333333")

@@ -69,8 +69,9 @@ func (r Rounding) roundsAway(coeff uint192, dropped discarded, negative bool) bo
 }
 
 // fit returns coeff / 10^scale, rounded half to even to the precision of a Decimal. sticky is true
-// if the exact value has further nonzero digits after the last digit of coeff. fit returns false on
-// overflow, or if rounding leaves fewer than float64Digits digits.
+// if the exact value has further nonzero digits after the last digit of coeff. A negative scale is
+// multiplied out first, assuming at most 4 bits per digit. fit returns false on overflow, or if
+// rounding leaves fewer than float64Digits digits.
 func fit(coeff uint192, scale int, negative, sticky bool) (Decimal, bool) {
 	if scale < 0 {
 		if coeff.bitLen()-scale*4 > 192 && coeff != (uint192{}) {
@@ -80,7 +81,8 @@ func fit(coeff uint192, scale int, negative, sticky bool) (Decimal, bool) {
 	}
 	drop := max(0, scale-ScaleMax)
 	if excessBits := coeff.bitLen() - bitsMax; excessBits > 0 {
-		// 30103/100000 approximates log10(2). This is a lower bound; one more digit may be needed.
+		// Convert the excess bits to digits; 30103/100000 approximates log10(2). This is a lower
+		// bound, so the loop below may drop one more digit.
 		drop = max(drop, (excessBits-1)*30103/100000+1)
 	}
 	kept, dropped := coeff, exact

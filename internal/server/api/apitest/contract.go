@@ -36,7 +36,8 @@ type RoundTrip struct {
 }
 
 // Contract checks requests and responses against the OpenAPI document. A request may have
-// undescribed fields, which the server ignores, and enum values in any case. A response may not.
+// undescribed fields, which the server ignores, and its enum values are case-insensitive. A
+// response must match the document exactly.
 type Contract struct {
 	mu        sync.Mutex
 	doc       map[string]any
@@ -259,6 +260,7 @@ func validate(c *jsonschema.Compiler, subject string, content map[string]any, po
 	return nil
 }
 
+// escapePointer escapes s for use as one segment of a JSON Pointer (RFC 6901) in a URL fragment.
 func escapePointer(s string) string {
 	return url.PathEscape(strings.ReplaceAll(strings.ReplaceAll(s, "~", "~0"), "/", "~1"))
 }
@@ -287,7 +289,7 @@ func FindRoute(method, path string) string {
 	return rt.Method + " " + rt.Path
 }
 
-// SeenCount returns the number of routes from which Check has seen a successful response.
+// SucceededCount returns the number of routes from which Check has seen a successful response.
 func (c *Contract) SeenCount() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()

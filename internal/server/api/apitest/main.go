@@ -11,8 +11,8 @@ import (
 )
 
 // Main runs the tests of a package and returns the exit code. If all tests ran, it also fails if
-// one of routes never returned a successful response, unless exempt lists that route as "METHOD
-// path".
+// any of the given routes never returned a successful response, unless exempt lists that route as
+// "METHOD path".
 func Main(m *testing.M, routes []web.Route, exempt ...string) int {
 	code := m.Run()
 	if code != 0 || !ranAllTests() {

@@ -31,13 +31,15 @@ const (
 
 // RemoteClient calls a handler directly, with requests that appear to come from its own address.
 type RemoteClient struct {
-	t            *testing.T
-	Handler      http.Handler
-	Origin       string
-	RemoteAddr   string
-	Headers      []string
-	Cert         *x509.Certificate
-	Disconnected bool // the request is canceled, so a refusal is not delayed
+	t          *testing.T
+	Handler    http.Handler
+	Origin     string
+	RemoteAddr string
+	Headers    []string
+	Cert       *x509.Certificate
+	// Disconnected makes requests start with a canceled context, which skips the delay that the
+	// server adds to a refusal.
+	Disconnected bool
 }
 
 var remoteClientCount atomic.Uint32

@@ -190,8 +190,9 @@ func nodeTagParam(r *web.Request) (string, error) {
 // these clients expect an empty response, they fail if it has a body.
 func expectsEmptyResponse(r *web.Request) bool { return r.Header["Raven-Client-Version"] != nil }
 
-// writeMemberResult writes the result of a membership change, including the databases that left the
-// cluster with a removed node. If err is not nil, it returns err instead.
+// writeMemberResult writes the result of a membership change. After the removal of a node, that
+// includes the databases that the cluster has lost with it. If err is not nil, it returns err
+// instead.
 func (h *handler) writeMemberResult(r *web.Request, result cluster.MemberResult, err error, warnings ...string) error {
 	if err != nil {
 		return err

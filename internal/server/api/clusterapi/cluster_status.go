@@ -41,7 +41,7 @@ type clusterNode struct {
 	Started   *time.Time
 	Version   string
 	Problems  []gossip.Problem
-	Unreached []string // tags of the nodes that this node cannot connect to
+	Unreached []string // tags of the nodes that are up, but that the node Tag cannot connect to
 	Load      nodeLoad
 }
 
@@ -54,7 +54,7 @@ type nodeLoad struct {
 }
 
 // clusterDatabase is the status of one database group. Leaving lists the nodes that are deleting
-// their replica.
+// their replica, and CatchingUp has an entry for each promotable and rehab.
 type clusterDatabase struct {
 	Name                     string
 	Disabled                 bool
@@ -176,8 +176,9 @@ func databaseStatus(overview *monitor.ClusterOverview, d *state.Database) cluste
 	return status
 }
 
-// lagReason explains why the target of link lags behind the replica on node from. It returns "" if
-// the target is up to date, or if nothing is known to be wrong with the link.
+// lagReason explains why the target of link lags behind its source, which is the replica on the
+// node that from describes. It returns "" if the target is up to date, or if nothing is known to be
+// wrong with the link.
 func lagReason(overview *monitor.ClusterOverview, d *state.Database, from monitor.NodeOverview, link gossip.Link) string {
 	to, _ := overview.Node(link.To)
 	switch {

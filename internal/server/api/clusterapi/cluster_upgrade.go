@@ -19,7 +19,9 @@ func (h *handler) finishUpgrade(r *web.Request) error {
 	return r.JSON(upgrade)
 }
 
-// addGossipedBuilds fills in the build of nodes that report their version only through gossip.
+// addGossipedBuilds fills in the build of each node that responded to the upgrade check without
+// naming its build. It uses the product version that the node gossips. A NewestVersion of 0 means
+// that the node did not respond.
 func (h *handler) addGossipedBuilds(upgrade cluster.Upgrade) cluster.Upgrade {
 	overview := h.monitor.ClusterOverview()
 	for i := range upgrade.Nodes {

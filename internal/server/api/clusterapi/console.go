@@ -15,7 +15,8 @@ import (
 // a script has silenced it.
 const ConsolePath = "/admin/console"
 
-// consoleStatement is a statement that the console supports.
+// consoleStatement is a statement that the console supports. In its pattern, VALUE and BOOL are
+// placeholders for arguments (see anyValue and anyBool), which run receives in order.
 type consoleStatement struct {
 	pattern string
 	run     func(h *handler, r *web.Request, args []string) error
@@ -32,7 +33,7 @@ var consoleStatements = []consoleStatement{
 	},
 	{pattern: `server.ServerStore.WaitForTopology(VALUE, server.ServerStore.ServerShutdown).Wait()`, run: (*handler).consoleAwaitTopology},
 	{pattern: `server.ServerStore.Cluster.WaitForIndexNotification(VALUE).Wait()`, run: (*handler).consoleAwaitIndex},
-	// There are no licenses.
+	// Rookery has no licenses, so the license check always succeeds.
 	{pattern: `return server.ServerStore.LicenseManager.LicenseStatus.Type !== 'Invalid'`, run: doNothing, result: "true"},
 	{pattern: `server.Dispose()`, run: (*handler).consoleStop},
 	// Drivers send this together with the next statement.

@@ -110,7 +110,7 @@ func writeDatabaseRecord(r *web.Response, db *state.Database) {
 	r.Buf = server.WithRedactedTasks(db).AppendRecord(r.Buf, indexes)
 }
 
-// getRecordByPath returns the record of the database named in the path.
+// getRecordOfRequestDatabase returns the record of the database named in the URL path.
 func (h *handler) getRecordByPath(r *web.Request) error {
 	db, ok := h.server.Cluster().State().Database(r.DBName)
 	if !ok {
@@ -156,9 +156,8 @@ func (h *handler) putDatabase(r *web.Request) error {
 	return h.writeDatabaseResult(r, name, result, checked.Warnings...)
 }
 
-// checkRecord validates a database record with dbrecord.Check. It first completes the check
-// argument with the server's settings, the validation callbacks and, for an update, the stored
-// record.
+// checkRecord validates a database record with dbrecord.Check. It first completes req with the
+// server's settings, the validation callbacks and, for an update, the stored record.
 func (h *handler) checkRecord(r *web.Request, check dbrecord.Request) (dbrecord.Result, error) {
 	if etag, isUpdate := recordEtag(r.Header); isUpdate {
 		stored, ok := h.server.Cluster().State().Database(check.Name)
@@ -172,7 +171,9 @@ func (h *handler) checkRecord(r *web.Request, check dbrecord.Request) (dbrecord.
 			stored, ok = h.server.Cluster().State().Database(check.Name)
 		}
 		if !ok || stored.Etag != etag {
-			// The cluster will reject the update, unless it is a retry of one that was applied.
+			// The etag is stale or the database is gone, so there is nothing to validate against.
+			// The cluster will reject the update, unless it is a retry of an update that was
+			// already applied.
 			return dbrecord.Result{}, nil
 		}
 		check.Stored, check.ClientView = stored, server.WithRedactedTasks(stored)
@@ -486,7 +487,9 @@ func (h *handler) putClientConfiguration(r *web.Request) error {
 	return nil
 }
 
-// backupSummary is the backup status of one database in the list of databases.
+// backupSummary is the backup status of one database in the list of databases. HasSchedule is true
+// if at least one backup task is enabled, LastProven is when a restore drill last passed, and
+// Warning is the first of the database's backup warnings.
 type backupSummary struct {
 	HasSchedule bool
 	LastProven  *time.Time

@@ -22,7 +22,8 @@ func (h *handler) getRoot(r *web.Request) error {
 	return nil
 }
 
-// getBuildVersion returns the server version in the format that clients expect.
+// getBuildVersion returns the server version in the format that clients expect. It extends the
+// object that writeBuildInfo writes, and therefore first removes that object's closing brace.
 func (h *handler) getBuildVersion(r *web.Request) error {
 	writeBuildInfo(r.Response)
 	r.Buf = r.Buf[:len(r.Buf)-1]

@@ -74,9 +74,12 @@ func (h *handler) writeWorkerPort(r *web.Request, p subscriptions.WorkerPort) {
 	r.Str(`}`)
 }
 
-// clientFacingAddress returns the address at which this client can reach p. Without public URLs in
-// its settings, a node in a container or behind NAT does not know its external name, so it uses the
-// Host header of the request.
+// clientFacingAddress returns the address at which this client can reach p. That is p.Address,
+// unless p is on this node and the settings have no public URL. A node in a container or behind NAT
+// then does not know its external name, so the Host header of the request is used in two cases:
+//   - If workers share the TLS port, the header gives both the host and the port.
+//   - If p.Address is a loopback address but the client used another host, the header gives the
+//     host.
 func (h *handler) clientFacingAddress(r *web.Request, p subscriptions.WorkerPort) string {
 	settings := h.server.Config()
 	if p.NodeTag != h.server.NodeTag() || settings.PublicURL != "" || settings.PublicTCPURL != "" || r.HTTP.Host == "" {

@@ -129,6 +129,9 @@ func replicaRole(d *state.Database, tag string) string {
 	return "Member"
 }
 
+// replicaStatus returns the status of the replica of d on the node tag, and its problem, if any.
+// The node counts as not responding if this node has no recent report from it, or if it has not
+// reported since the leader marked it as away.
 func replicaStatus(overview *monitor.ClusterOverview, d *state.Database, tag string) (status state.ReplicaStatus, problem string) {
 	member, _ := overview.State.Node(tag)
 	n, _ := overview.Node(tag)

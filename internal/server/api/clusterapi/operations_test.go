@@ -141,7 +141,7 @@ func TestOperations_ReportFinalStatesInClientFormat(t *testing.T) {
 	n.Want(http.StatusNotFound, "GET", path+"/state?id=1", "")
 }
 
-// wantFinalStatus waits for an operation to end, and checks that its status is want.
+// wantFinalStatus polls an operation until it has ended, and checks that its status is want.
 func wantFinalStatus(n *apitest.Node, path, id, want string) {
 	n.T.Helper()
 	for {

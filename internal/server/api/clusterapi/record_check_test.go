@@ -108,6 +108,10 @@ func TestPutDatabase_WarnsAboutIgnoredProperties(t *testing.T) {
 	wantWarning(`"TruncatedClusterTransactionIndex":7`, "property TruncatedClusterTransactionIndex")
 }
 
+// A stored record may have unsupported or invalid properties. The test creates such a record by
+// proposing it directly, which bypasses validation. An update must be accepted if it leaves those
+// properties as they are, and rejected if it changes one of them to another unsupported or invalid
+// value.
 func TestPutDatabase_AcceptsUnchangedLegacyProperties(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

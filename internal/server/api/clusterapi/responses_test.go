@@ -8,6 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// This test calls the routes that need a secured node or several nodes, so that apitest compares
+// their responses with the descriptions in the route table.
 func TestDescriptions_MatchSecuredClusterResponses(t *testing.T) {
 	t.Parallel()
 	node := apitest.StartFullNode(t)

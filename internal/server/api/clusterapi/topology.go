@@ -55,7 +55,8 @@ func (h *handler) nodeURL(r *web.Request, st *state.State, tag string) string {
 }
 
 // getClientConfiguration returns the client configuration of a database. Etag must be the first
-// property, with no whitespace, because clients search for it in the raw text.
+// property, with no whitespace, because clients search for it in the raw text. An Etag of -2 means
+// that no configuration is set.
 func (h *handler) getClientConfiguration(r *web.Request) error {
 	st := h.server.Cluster().State()
 	db, ok := st.Database(r.DBName)

@@ -46,7 +46,8 @@ func TestBulkDocs_RejectsMalformedForms(t *testing.T) {
 	wantRejected(400, badRequest, "more parts than its 1", body, contentType)
 	body, contentType = multipartBatch(commands, strings.Repeat("long", 300_000))
 	wantRejected(400, badRequest, "read request body", body[:len(body)-90], contentType) // truncated in the content
-	wantRejected(400, badRequest, "form-data", body[:20], contentType)                   // truncated in the first part's header
+	// truncated in the first part's header
+	wantRejected(400, badRequest, "form-data", body[:20], contentType)
 	wantRejected(400, badRequest, "no boundary", body, "multipart/form-data")
 	wantRejected(400, badRequest, "no first part", body, "multipart/form-data; boundary=other")
 	wantRejected(400, badRequest, "not main", strings.Replace(body, `"main"`, `"other"`, 1), contentType)
@@ -55,7 +56,8 @@ func TestBulkDocs_RejectsMalformedForms(t *testing.T) {
 	wantRejected(500, "DocumentDoesNotExistException", "nobody", body, contentType)
 }
 
-// A copy cannot overwrite an existing attachment, and the error says so.
+// A copy cannot overwrite an existing attachment, even if the names differ in case, and the error
+// says so.
 func TestBulkDocs_CopyRejectsExistingAttachmentName(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -99,7 +99,7 @@ func (*bulkRequest) decodeMoveAttachment(v jsondoc.Value) (bulkCommand, error) {
 	}}, err
 }
 
-// writeAttachedResult writes the result of a put or a copy, which describes the new attachment.
+// writeAttachResult writes the result of a put or a copy, which describes the new attachment.
 func writeAttachedResult(r *web.Response, typ string, a *bundle.AttachResult) {
 	r.Str(`{"Type":`)
 	r.Quote(typ)
@@ -110,7 +110,7 @@ func writeAttachedResult(r *web.Response, typ string, a *bundle.AttachResult) {
 	writeAttachedFields(r, a)
 }
 
-// writeAttachedFields appends the properties that the results of put, copy and move share, and
+// writeAttachResultFields appends the properties that the results of put, copy and move share, and
 // closes the JSON object.
 func writeAttachedFields(r *web.Response, a *bundle.AttachResult) {
 	r.Str(`,"ChangeVector":`)

@@ -31,7 +31,8 @@ func (b *bulkBuffers) parseObject(text []byte) (jsondoc.Value, error) {
 // document copies v, a value in the request body, into b.documents and returns it as a document.
 func (b *bulkBuffers) document(v jsondoc.Value) jsondoc.Doc {
 	start := len(b.documents)
-	// Growing step by step would copy a large batch several times.
+	// The buffer for a large batch is allocated at once, because growing it step by step would copy
+	// the documents several times.
 	if start == 0 && len(b.body) > web.PooledBytesMax {
 		b.documents = make([]byte, 0, len(b.body))
 	}

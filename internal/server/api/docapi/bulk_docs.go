@@ -29,8 +29,9 @@ type bulkRequest struct {
 	// that ID. A later command that uses the same ID refers to that put's document.
 	generatedPuts map[string]*database.Put
 
-	form     *multipart.Reader // positioned after the commands; nil if the body is plain JSON
-	contents []*bundle.Content // contents of the AttachmentPUT commands, in the order of the form's parts
+	form *multipart.Reader // positioned after the commands; nil if the body is plain JSON
+	// where readContents stores the content of each AttachmentPUT, in the order of the form's parts
+	contents []*bundle.Content
 	uploads  *database.Uploads
 }
 

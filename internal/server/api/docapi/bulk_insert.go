@@ -78,8 +78,8 @@ func (b *bulkInsert) cleanup() {
 // disk. The handler's goroutine (storeAll) submits the batches in order.
 //
 // The reader hands a batch over when it is full. While the reader is blocked on the client, it
-// leaves its partly filled batch in the channel partial, where storeAll can take it on a timer. As
-// a result, the commands of a slow client are stored without much delay.
+// leaves its partly filled batch in the channel partialBatch, where storeAll can take it on a
+// timer. As a result, the commands of a slow client are stored without much delay.
 type bulkInsert struct {
 	h             *handler
 	r             *web.Request
@@ -91,15 +91,15 @@ type bulkInsert struct {
 	full chan *insertBatch // batches that are ready to be stored; closed at the end of the stream
 	// the current batch while the reader waits for the client; capacity 1, as there is one reader
 	partial chan *insertBatch
-	// free holds batches for reuse. Its capacity is 2: the batch being applied and the batch being
-	// written.
+	// freeBatches holds batches for reuse. Its capacity is 2, so that both the batch being applied
+	// and the batch being written can be returned before the reader takes either.
 	free    chan *insertBatch
 	stopped chan struct{}  // closed when no more batches will be stored
 	reader  sync.WaitGroup // waits for the reader goroutine
 
-	filling *insertBatch   // the batch being filled; owned by the reader, except while it is in partial
+	filling *insertBatch   // the batch being filled; owned by the reader, except while it is in partialBatch
 	batches []*insertBatch // all allocated batches, at most four
-	readErr error          // the error that ended the stream; valid once full is closed
+	readErr error          // the error that ended the stream; valid once fullBatches is closed
 
 	progress insertProgress
 }
@@ -268,8 +268,8 @@ func (e *BulkInsertError) Error() string {
 
 func (e *BulkInsertError) Unwrap() error { return e.err }
 
-// readBatches decodes the stream into batches and sends them on b.full. It returns at the end of
-// the stream, on an error, or soon after b.stopped is closed.
+// readBatches decodes the stream into batches and sends them on b.fullBatches. It returns at the
+// end of the stream, on an error, or soon after b.stopped is closed.
 func (b *bulkInsert) readBatches() {
 	defer close(b.full)
 	b.filling = b.nextBatch()
@@ -298,8 +298,8 @@ func (b *bulkInsert) readBatches() {
 	}
 }
 
-// Read reads from the request body. While it blocks, the current batch is offered on b.partial so
-// that it can be stored. b.filling may therefore be a different batch when Read returns.
+// Read reads from the request body. While it blocks, the current batch is offered on b.partialBatch
+// so that it can be stored. b.filling may therefore be a different batch when Read returns.
 func (b *bulkInsert) Read(p []byte) (int, error) {
 	b.partial <- b.filling
 	n, err := b.body.Read(p)

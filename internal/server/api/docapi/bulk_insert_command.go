@@ -159,7 +159,9 @@ var (
 )
 
 // cutPut extracts the ID and the document from a PUT without parsing it, if the command has the
-// exact layout that clients use. It does not validate the document.
+// exact layout that clients use. It does not validate the document: document is all the text
+// between putInfix and the command's last byte. If more properties follow the document, that text
+// does not parse, and decode falls back to the general path.
 func cutPut(text []byte) (id, document []byte, ok bool) {
 	rest, ok := bytes.CutPrefix(text, putPrefix)
 	if !ok {

@@ -85,7 +85,8 @@ func TestBulkInsert_ErrorIdentifiesCommand(t *testing.T) {
 	wantFailure(400, "BadRequestException", `{}`, `begins with a bracket`)
 }
 
-// The response is sent when the array ends, even though the client keeps its request open.
+// The response is sent when the array ends or a command fails, even though the client keeps its
+// request open. The server later closes the connection if the client stays idle.
 func TestBulkInsert_RespondsAtEndOfArray(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()

@@ -68,9 +68,10 @@ func writeSeriesResult(r *web.Response, typ, id string, out bundle.SeriesResult)
 }
 
 // writeDocumentChangeVectors appends the document's change vector after a command and, if the
-// command created a new version, the change vector before it. previous is empty otherwise. A client
-// that holds the previous version can adopt the new change vector without missing another client's
-// write.
+// command created a new version, the change vector before it. previous is empty otherwise.
+//
+// If previous is the change vector that the client holds, no other client wrote the document in
+// between, so the client can safely replace its change vector with current.
 func writeDocumentChangeVectors(r *web.Response, previous, current string) {
 	r.Str(`,"DocumentChangeVector":`)
 	r.Quote(current)

@@ -31,8 +31,9 @@ type changesFeed struct {
 	timing       web.FeedTiming
 	subscription *changes.Subscription
 	pending      []changes.Change // buffer for the changes taken from subscription; reused
-	// message is reused for every outgoing message. Its response buffer holds the text; its headers
-	// and caller are copied from the client's request.
+	// message is reused for every outgoing message, whose text is built in its response buffer. It
+	// is a web.Request because rendering an operation needs the headers and the caller, which are
+	// copied from the client's request.
 	message web.Request
 }
 

@@ -30,7 +30,8 @@ type watcher struct {
 	t             testing.TB
 	conn          *websocket.Conn
 	lastCommandID int // ID of the last command sent
-	received      []string
+	// elements received so far, each formatted by notification.String
+	received []string
 }
 
 func newWatcher(n *apitest.Node) *watcher {
@@ -58,7 +59,8 @@ func (w *watcher) send(text string) {
 	}
 }
 
-// runCommand sends a command and reads until it is confirmed.
+// runCommand sends a command and reads until it is confirmed. One name is sent as Param, and two
+// names as Params.
 func (w *watcher) runCommand(command string, names ...string) {
 	w.t.Helper()
 	w.lastCommandID++
@@ -128,8 +130,9 @@ func (w *watcher) readUntil(element string) {
 	}
 }
 
-// wantNotifications sends a final command and waits for its confirmation. It then compares
-// everything received so far, except confirmations, with want.
+// wantNotifications compares everything received since its last call, except confirmations, with
+// want. It first runs a command that has no other effect here: the confirmation is queued after all
+// earlier notifications, so they have all arrived by then.
 func (w *watcher) wantNotifications(want ...string) {
 	w.t.Helper()
 	w.runCommand("watch-topology-change")
@@ -230,8 +233,7 @@ func TestChanges_FilterByWatch(t *testing.T) {
 	w.wantNotifications()
 }
 
-// With many concurrent writers whose batches overtake each other, every watcher sees the changes in
-// commit order.
+// With many concurrent writers, every watcher sees the changes in commit order.
 func TestChanges_ArriveInCommitOrder(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)
@@ -264,8 +266,9 @@ func TestChanges_ArriveInCommitOrder(t *testing.T) {
 	}
 }
 
-// One client watches one of three operations while it runs; another watches all operations of the
-// database.
+// Three operations run: one of the server, one of another database, and one of db1. One client
+// watches the operation of db1 by its ID, and another watches all operations of db1. Watching an ID
+// that is unknown or only reserved produces no notification.
 func TestChanges_ReportOperationProgress(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)

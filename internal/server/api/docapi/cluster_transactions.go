@@ -256,9 +256,10 @@ func (b *clusterBatch) addExchange(typ string, write values.ExchangeWrite) {
 	})
 }
 
-// putResult returns the version of a document that the transaction wrote. If another write has
-// replaced the document since, the result has an older change vector than that write, so a client
-// that relies on the result will detect the other write.
+// putResult returns the version of a document that the transaction wrote. If an ordinary write has
+// since replaced the stored document, putResult returns the transaction's own change vector instead
+// of the stored one. The client has not seen that later write, so its next concurrency check must
+// fail.
 func (o *clusterOutcome) putResult(id string) (database.PutResult, error) {
 	doc, ok, err := o.store.Get(o.tx, id)
 	result := database.PutResult{
@@ -289,9 +290,10 @@ func IsClusterWide(r *web.Request) bool {
 }
 
 // ViewWithGuards calls read with a snapshot in which to load ids, like Request.View. If clusterWide
-// is set, the read is linearizable and also receives the atomic guards of ids. guards is nil if
-// clusterWide is not set, and if the snapshot was chosen earlier, because the guards could then be
-// newer than the documents.
+// is set, the read is linearizable and also receives the atomic guards of ids.
+//
+// guards is nil if clusterWide is not set. It is also nil if the request is already bound to a
+// snapshot (r.SnapshotToken or r.Tx), because the guards could then be newer than the documents.
 func ViewWithGuards(
 	env *web.Env, r *web.Request, ids []string, clusterWide bool, read func(tx *storage.ReadTx, guards *LoadGuards) error,
 ) error {

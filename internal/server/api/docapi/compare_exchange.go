@@ -12,8 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// getCompareExchange returns the compare-exchange values with the given keys, or those whose keys
-// begin with startsWith, in the order of the keys.
+// getCompareExchange returns the compare-exchange values with the given keys, in the order
+// requested. Without keys, it returns a page of the values whose keys begin with startsWith, sorted
+// by key.
 //
 // If several keys are requested, a missing one is returned with the index -1. A missing key is
 // omitted if it is the only one requested, and always for version 4 clients, which fail on an entry

@@ -200,17 +200,18 @@ func TestIdentities_CompleteIDs(t *testing.T) {
 	// IDs use the separator from the client configuration.
 	n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/client", `{"IdentityPartsSeparator":":"}`)
 	if got := putAndJoinIDs(user + `,{"Type":"PUT","Id":"a/","Document":{}}`); got != "users:7 a/" {
-		t.Errorf("IDs = %s, want them completed with the separator ':'", got)
+		t.Errorf("IDs = %s, want only IDs that end in '|' or ':' completed, with the separator ':'", got)
 	}
 	if got := putAndJoinIDs(`{"Type":"PUT","Id":"a:","Document":{}}`); !strings.HasPrefix(got, "a:000000000000000") {
-		t.Errorf("IDs = %s, want them completed with the separator ':'", got)
+		t.Errorf("IDs = %s, want only IDs that end in '|' or ':' completed, with the separator ':'", got)
 	}
 	n.Want(http.StatusNoContent, "PUT", "/databases/db1/admin/configuration/client", `{"IdentityPartsSeparator":":","Disabled":true}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=users%7C", `{"@metadata":{"@collection":"Users"}}`).WantField(t, "users/8", "Id")
 }
 
-// If the ID is taken on every attempt, the put fails with a conflict, and no existing document is
-// changed.
+// A put tries a limited number of identity values, here users/1 to users/16. If all of these IDs
+// are taken, it fails with a conflict, and no existing document is changed. The next put continues
+// from users/17 and finds the free ID users/21.
 func TestIdentities_GivesUpOnTakenIDs(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

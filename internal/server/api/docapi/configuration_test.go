@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// Each configuration is null at first, and can be read back after it is stored.
+// Each configuration is null at first, and can be read back after it is stored. The test also calls
+// the routes that change time series policies, value names and database settings.
 func TestConfigurations_RoundTrip(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -25,7 +26,7 @@ func TestConfigurations_RoundTrip(t *testing.T) {
 		}
 		n.Want(http.StatusOK, "POST", db+tc.post, tc.body)
 		if got := n.Want(http.StatusOK, "GET", db+tc.get, "").Get(t, tc.property); got == nil {
-			t.Errorf("%s has no %s after it was put", tc.get, tc.property)
+			t.Errorf("%s has no %s after it was stored", tc.get, tc.property)
 		}
 	}
 	policy := `{"Name":"ByHour","AggregationTime":{"Value":3600,"Unit":"Second"},"RetentionTime":{"Value":60,"Unit":"Month"}}`

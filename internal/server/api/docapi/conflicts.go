@@ -44,8 +44,8 @@ func (h *handler) getConflicts(r *web.Request) error {
 			}
 			largestEtag = v.Etag
 			count++
-			// Show when the body was written, which is the time that a person needs to compare
-			// versions.
+			// Report the time by which versions are ranked, which is when the document's body was
+			// written. A person needs that time to compare the versions.
 			v.LastModified = docstore.RankTime(&v)
 			r.Buf = v.AppendJSON(r.Buf)
 		}

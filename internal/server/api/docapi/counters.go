@@ -175,7 +175,8 @@ func (l *counterList) beginElement() {
 }
 
 // appendStored appends the stored counters with these names, with null for a missing one. If names
-// is empty, it appends all counters of the document.
+// is empty, it appends all counters of the document. If there turns out to be nothing to append, it
+// removes the comma that it has already written.
 func (l *counterList) appendStored(tx storage.Tx, store *bundle.Store, id string, names []string) (err error) {
 	before, wasNonEmpty := len(l.Buf), l.nonEmpty
 	l.beginElement()

@@ -66,6 +66,9 @@ func PostedIDs(r *web.Request) ([]string, error) {
 
 // loadDocuments responds with one entry for each ID, in the order requested, with null for a
 // missing document. It also writes the includes that the request selects.
+//
+// The response gets a combined ETag only if it has no compare-exchange values, time series or
+// atomic guards, because that ETag does not cover them.
 func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 	metadataOnly, err := r.BoolParam("metadataOnly")
 	if err != nil {
@@ -232,7 +235,7 @@ func (h *handler) headDocument(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	return h.loadDocuments(r, []string{id}) // so that the headers match those of GET
+	return h.loadDocuments(r, []string{id}) // Use the code of GET, so that both methods return the same headers.
 }
 
 // putDocument stores one document under the ID in the URL.

@@ -18,7 +18,7 @@ func TestIDs_RoundTrip(t *testing.T) {
 		strings.Repeat("x", 512), strings.Repeat("é", 256), strings.Repeat("Ⱥ", 256),
 	} {
 		if strings.HasSuffix(id, "/") {
-			continue // completed by the server
+			continue // The server would append a number to such an ID.
 		}
 		path := apitest.DocsPath + "?&id=" + url.QueryEscape(id)
 		n.Want(http.StatusCreated, "PUT", path, `{"v":1}`).WantField(t, id, "Id")

@@ -18,7 +18,7 @@ func TestLargeDocuments_AreNotBufferedForSlowClients(t *testing.T) {
 	if testing.Short() {
 		t.Skip("sends a document of 16 MiB nine times")
 	}
-	const size, clients = 16 << 20, 3 // larger than the socket buffers
+	const size, clients = 16 << 20, 3 // The document is larger than the socket buffers.
 	n := apitest.Start(t)
 	text := strings.Repeat("0123456789abcdef", size/16)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=large", `{"Text":"`+text+`","@metadata":{"Mine":1}}`)

@@ -40,8 +40,8 @@ const (
 	// revertDocumentsMax is the maximum number of documents that one request can revert, or whose
 	// revisions it can delete.
 	revertDocumentsMax = 1024
-	// revertWindowDefault is the default window of a revert: how far before the target time the
-	// revert keeps scanning revisions.
+	// revertWindowDefault is the default for history.RevertOptions.Window: how far before the
+	// target time a revert keeps scanning revisions.
 	revertWindowDefault = 96 * time.Hour
 	// revertWindowSecondsMax caps the window that a request can set, at 100 years.
 	revertWindowSecondsMax = 100 * 366 * 24 * 60 * 60

@@ -84,8 +84,9 @@ func decodeReadSetDocuments(v jsondoc.Value) ([]database.ReadDocument, error) {
 	return documents, nil
 }
 
-// decodeStateEtag returns the etag in the property State of a read set. Etags are local to a
-// replica, so a state from another replica is reported as an expired snapshot.
+// decodeStateEtag returns the etag in the property State of a read set, which has the form
+// "<etag>-<database ID>" (see formatState). Etags are local to a replica, so a state from another
+// replica is reported as an expired snapshot.
 func decodeStateEtag(r *web.Request, v jsondoc.Value) (etag int64, err error) {
 	name, err := web.StringField(v, "State")
 	if err != nil {

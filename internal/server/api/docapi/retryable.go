@@ -33,9 +33,10 @@ func readIdempotency(r *web.Request, respond func(*web.Response)) (*database.Ide
 		ID:    receipt.ID{Writer: writer, Number: number},
 		Tried: strings.FieldsFunc(strings.ToUpper(strings.Join(r.Header[web.TriedHeader], ",")), func(c rune) bool { return c == ',' || c == ' ' }),
 		Respond: func() ([]byte, error) {
-			// The write has its timestamp by now. If the client is still waiting, it has not
-			// retried yet, so this timestamp is earlier than the timestamp of any retry. If the
-			// client has disconnected, roll the write back.
+			// Roll the write back if the client has disconnected. The client may have retried on
+			// another node, and this attempt must not get a later timestamp than that retry. The
+			// database has already assigned this write's modification time when it calls Respond,
+			// so a client that is still waiting now can only retry at a later time.
 			if ctx.Err() != nil || web.PeerClosed(conn) {
 				return nil, fault.Errorf(fault.Unavailable, "the client closed the connection, so the write was not applied")
 			}

@@ -21,6 +21,8 @@ const (
 	counterDocPath = apitest.DocsPath + "?id=a"
 )
 
+// A retry with the same write ID gets the stored response and changes nothing. The writer's one
+// receipt is kept during receipt.Retention (0 removed), and deleted after it (1 removed).
 func TestWriteID_AppliesAWriteOnce(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -31,7 +31,7 @@ func TestHistory_RevertsDocumentsAndDeletesRevisions(t *testing.T) {
 	n.Want(http.StatusOK, "GET", db+"/revisions/count?id=a", "").WantField(t, 0.0, "RevisionsCount")
 }
 
-// escapeAll percent-encodes every byte of s.
+// percentEncodeAll percent-encodes every byte of s.
 func escapeAll(s string) (escaped string) {
 	for i := range len(s) {
 		escaped += fmt.Sprintf("%%%02X", s[i])

@@ -49,8 +49,8 @@ func includeRevisions(
 	return append(list, dated...), err
 }
 
-// loadRevisionsAtDate returns the revision of each found document that was current at the date
-// before. It returns nil if before is empty.
+// loadRevisionsAtDate returns the revision of each found document that was current at date. It
+// returns nil if date is empty.
 func loadRevisionsAtDate(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, before string) ([]render.IncludedRevision, error) {
 	if before == "" {
 		return nil, nil

@@ -93,6 +93,7 @@ func TestRevisions_KeepLastVersionWrittenWhileDisabled(t *testing.T) {
 	n.Want(http.StatusOK, "GET", revisionsPath+"/count?id=a", "").WantField(t, 0.0, "RevisionsCount")
 }
 
+// A revert saves the version that it replaces as a revision, even while revisions are disabled.
 func TestRevisions_KeepVersionReplacedByRevert(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

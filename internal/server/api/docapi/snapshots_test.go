@@ -10,7 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// Every read with a snapshot token sees the state at the time the snapshot was opened.
+// Every read with a snapshot token sees the state at the time the snapshot was opened. In that
+// state, v is 1 everywhere, the series has one entry, and users/2 exists but users/3 does not. In
+// the latest state, v is 2, the series has two entries, and users/3 exists but users/2 does not.
 func TestSnapshot_AppliesToEveryReadRoute(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

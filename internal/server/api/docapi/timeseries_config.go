@@ -32,8 +32,9 @@ func (h *handler) postTimeSeriesConfiguration(r *web.Request) error {
 	return h.putSeriesConfiguration(r, c)
 }
 
-// putTimeSeriesPolicy adds a policy, or replaces the policy with the same name. The raw policy is
-// recognized by its reserved name.
+// putTimeSeriesPolicy adds a policy, or replaces the policy with the same name. The reserved name
+// timeseries.RawPolicyName selects the raw policy, which sets the retention of the original entries
+// instead of a rollup.
 func (h *handler) putTimeSeriesPolicy(r *web.Request) error {
 	text, err := r.ReadRawObject()
 	if err != nil {

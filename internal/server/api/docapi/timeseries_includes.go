@@ -68,7 +68,7 @@ func decodeCountInclude(name string, rest web.Params) (seriesInclude, error) {
 	return seriesInclude{requestedRange: requestedRange{name: name}, lastCount: n}, err
 }
 
-// parseLastCount checks that the parameter typeParam is "Last", and returns the positive integer in
+// parseLastValue checks that the parameter typeParam is "Last", and returns the positive integer in
 // the parameter valueParam.
 func parseLastCount(rest web.Params, typeParam, valueParam string) (int, error) {
 	if t := rest.Get(typeParam); !strings.EqualFold(t, "Last") {

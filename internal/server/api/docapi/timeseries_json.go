@@ -11,8 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// writeSeriesGroups appends an object that maps series names to ranges. It stops when the page is
-// full, because nothing is known about the ranges that were not read.
+// writeSeriesGroups appends an object that maps series names to ranges. Once the page is full, it
+// omits the remaining ranges. Writing them as empty would be wrong, because they have not been read
+// and may have entries.
 func writeSeriesGroups(r *web.Request, tx *storage.ReadTx, q *seriesQuery, groups [][]requestedRange) error {
 	r.Str(`{`)
 	for i, group := range groups {
@@ -80,8 +81,10 @@ func writeSeriesRange(r *web.Request, tx *storage.ReadTx, q *seriesQuery, rng re
 }
 
 // coveredRange returns the part of rng for which the written entries are complete. Clients cache
-// the entries and do not request that part again, so it must exclude any entry that paging skipped.
-// For an empty page, it is the gap between the neighboring entries.
+// the entries and do not request that part again, so it must exclude any entry that paging left
+// out. For an empty page, it is the gap between the neighboring entries.
+//
+// total is the number of entries in rng, and skipped is the number of them that precede the page.
 func (w *seriesWriter) coveredRange(view timeseries.View, rng requestedRange, skipped, total int) (requestedRange, error) {
 	covered := rng
 	var err error

@@ -54,9 +54,9 @@ var databaseDebugFiles = []debugFile{
 	{"time-series.json", "time series configuration", "/timeseries/config"},
 }
 
-// getInfoPackage serves the route info-package. It returns the debug package, a ZIP archive for
-// remote troubleshooting, which covers the node and all open databases, or the databases named in
-// the request.
+// getInfoPackage returns the debug package, a ZIP archive for remote troubleshooting, which the
+// route calls "info package". It covers the node and all open databases, or the node and the
+// databases named in the request.
 func (h *handler) getInfoPackage(r *web.Request) error {
 	names := r.Params.All("database")
 	if len(names) == 0 {

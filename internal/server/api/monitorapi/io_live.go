@@ -35,8 +35,9 @@ func (f *ioFeed) sendNew(send web.SendFunc) error {
 }
 
 // buildMessage builds a message from the next events, and reports whether there were any. If
-// includeIdle is set, it also lists environments without new events, because an operation that
-// hangs produces no event.
+// includeIdle is set, it also lists environments without new events, with their running operations.
+// Otherwise the client would never see an operation that hangs, because an operation produces its
+// event only when it ends.
 func (f *ioFeed) buildMessage(includeIdle bool) (hasEvents bool) {
 	// A new map drops the environments that no longer exist.
 	lastSent := make(map[*iometrics.Recorder]uint64, len(f.lastSent))

@@ -42,7 +42,8 @@ type liveClient struct {
 	lost          uint64
 	journalBytes  int64 // total size of the journal writes seen
 	emptyMessages int   // consecutive messages without events
-	runningOp     string
+	// type of the last running operation that a message listed
+	runningOp string
 }
 
 func dialLive(n *apitest.Node) *liveClient {
@@ -90,9 +91,9 @@ func (c *liveClient) readMessage(ctx context.Context) error {
 	return nil
 }
 
-// readInBackground reads in a goroutine until it has seen the event with sequence number last. The
-// test may set last later; 0 means not set yet. Keep-alive messages make the goroutine check last
-// again when no more events arrive.
+// readInBackground reads in a goroutine until it has seen the event whose sequence number is in
+// finalSequence. The test may set finalSequence later; 0 means not set yet. Keep-alive messages
+// make the goroutine check it again when no more events arrive.
 func (c *liveClient) readInBackground(ctx context.Context, last *atomic.Uint64) <-chan error {
 	done := make(chan error, 1)
 	go func() {
@@ -185,7 +186,7 @@ func TestLive_EndsWhenDatabaseCloses(t *testing.T) {
 		err = client.readMessage(t.Context())
 	}
 	if websocket.CloseStatus(err) != websocket.StatusGoingAway {
-		t.Errorf("the feed ended with %v, which is not the expected close status", err)
+		t.Errorf("the feed ended with an unexpected close status: %v", err)
 	}
 	n.WantSockets(0)
 }
@@ -204,7 +205,7 @@ func TestLive_RejectsClientMessages(t *testing.T) {
 		err = client.readMessage(t.Context())
 	}
 	if websocket.CloseStatus(err) != websocket.StatusPolicyViolation {
-		t.Errorf("the feed ended with %v, which is not the expected close status", err)
+		t.Errorf("the feed ended with an unexpected close status: %v", err)
 	}
 	n.WantSockets(0)
 }

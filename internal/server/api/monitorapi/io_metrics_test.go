@@ -31,7 +31,9 @@ func TestIOMetrics_MatchRecorder(t *testing.T) {
 	n := apitest.Start(t)
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/docs?id=a", `{}`)
 	resp := n.Want(http.StatusOK, "GET", "/databases/db1/debug/io-metrics", "")
-	last, _ := resp.Get(t, "Environments", 0, "LastSequence").(float64) // the next journal may be created concurrently
+	// The recorder may get more events after this, because the next journal is created in the
+	// background.
+	last, _ := resp.Get(t, "Environments", 0, "LastSequence").(float64)
 	resp.WantField(t, "db1", "Database")
 	resp.WantField(t, "A", "Node")
 	resp.WantField(t, "documents", "Environments", 0, "Name")
@@ -82,7 +84,7 @@ func TestIOMetrics_ExportRoundTrips(t *testing.T) {
 	}
 	events, lost := ioRecorder(n).Since(0, iometrics.EventsMax, nil)
 	if n := len(got.Environments[0].Events); n >= 2000 && n <= len(events) {
-		events = events[:n] // the next journal may have been created since
+		events = events[:n] // Ignore events after the export, such as the creation of the next journal.
 	}
 	want := []iometrics.Environment{{Name: "documents", Type: "Documents", Path: "data/Databases/db1", Lost: lost, Events: events}}
 	if diff := cmp.Diff(want, got.Environments); diff != "" || got.Database != "db1" || got.Node != "A" {

@@ -2,8 +2,8 @@ package monitorapi
 
 // Limits of requests and responses.
 const (
-	// feedEventsMax is the maximum number of events in one feed message, which is then about 350
-	// KB.
+	// ioFeedEventsMax is the maximum number of events in one message of the live I/O feed. A full
+	// message has about 350 KB.
 	feedEventsMax = 2048
 
 	// watchedRequestsMax is the number of requests buffered for traffic watchers.

@@ -10,9 +10,11 @@ import (
 	"github.com/rookerydb/rookery/internal/server/logbuffer"
 )
 
-// logConfiguration is the log configuration that clients read and write. Logs go to standard error,
-// so their retention is up to the program that collects them. The retention properties are stored
-// and returned, but have no effect.
+// logConfiguration is the log configuration that clients read and write. CurrentMode is the mode in
+// effect, and Mode is the mode from the settings, which applies again after a restart.
+//
+// Logs go to standard error, so their retention is up to the program that collects them. The
+// retention properties are stored and returned, but have no effect.
 type logConfiguration struct {
 	CurrentMode   string
 	Mode          string

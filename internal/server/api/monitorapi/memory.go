@@ -91,6 +91,8 @@ func writeMemoryStatus(r *web.Response, limit memory.Limit, s memory.Status, spa
 	r.Str(`}`)
 }
 
+// writeDatabaseMemory sorts list by name and appends it. PagesHeld and PagesUnflushed are sizes in
+// bytes, not numbers of pages.
 func writeDatabaseMemory(r *web.Response, list []monitor.DatabaseMemory) {
 	slices.SortFunc(list, func(a, b monitor.DatabaseMemory) int { return cmp.Compare(a.Name, b.Name) })
 	r.Str(`,"Databases":[`)

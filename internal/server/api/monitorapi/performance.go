@@ -57,7 +57,8 @@ func writeBatchRun(r *web.Response, run database.BatchRun) {
 	r.IntField(`,"Size":`, int64(run.Bytes))
 }
 
-// getTransactionInfo lists the open transactions in the environments of a database.
+// getTransactionInfo lists the open transactions in the environments of a database. The property
+// Readers lists the requests and snapshots that have held a state of the database for a long time.
 func (h *handler) getTransactionInfo(r *web.Request) error {
 	r.Str(`{"Environments":[`)
 	for i, env := range r.DB.Environments() {

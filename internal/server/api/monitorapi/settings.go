@@ -34,7 +34,7 @@ func (h *handler) getDatabaseSettings(r *web.Request) error {
 	if !ok {
 		return &state.DatabaseMissingError{Name: r.DBName}
 	}
-	// An invalid value is ignored, and is reported below as having no effect.
+	// ForDatabase leaves out invalid overrides. The loop below reports them as having no effect.
 	c, _ := h.server.Config().ForDatabase(record.Settings)
 	list := effectiveSettings(c)
 	for key, value := range record.Settings {
@@ -47,7 +47,8 @@ func (h *handler) getDatabaseSettings(r *web.Request) error {
 			list = append(list, effectiveSetting{Key: key, Class: config.Local.String()})
 		}
 		if list[i].Source != sourceRecord {
-			// The override has no effect; the node's value applies.
+			// ForDatabase did not apply this override. Show the value from the record, and mark it
+			// as having no effect.
 			list[i].Value, list[i].Source, list[i].Name, list[i].Acts = config.Redact(key, value), sourceRecord, "", false
 		}
 	}
@@ -61,7 +62,9 @@ func effectiveSettings(c config.Config) []effectiveSetting {
 	sources := [...]string{
 		config.Default: "Default", config.Environment: "Environment", config.File: "File",
 		config.CommandLine: "CommandLine", config.DatabaseRecord: sourceRecord,
-		config.EmbeddingProgram: "CommandLine", // set by the embedding program, which starts the node
+		// Values that the embedding program passes when it starts the node are shown like command
+		// line flags.
+		config.EmbeddingProgram: "CommandLine",
 	}
 	var list []effectiveSetting
 	for e := range c.Entries() {

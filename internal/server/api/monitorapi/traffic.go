@@ -103,8 +103,8 @@ func redactQuery(query string) string {
 	return strings.Join(parts, "&")
 }
 
-// addToTotals adds a finished request to the totals and to the per-second history, and returns the
-// ID of the request.
+// addToTotals adds a finished request to the totals and to the per-second history. It returns the
+// ID of the request, which is the number of requests finished so far.
 func (t *Traffic) addToTotals(r *web.Request, ended time.Time, elapsed time.Duration, completed bool) (id uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

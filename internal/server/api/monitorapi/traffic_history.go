@@ -39,8 +39,9 @@ func newRequestHistory() requestHistory {
 
 // add counts a finished request.
 func (h *requestHistory) add(r *web.Request, ended time.Time, elapsed time.Duration) {
-	// A request may acquire the lock after a request that finished in the next second, and is then
-	// counted in that later second. A larger step backward means that the clock was set back.
+	// Start a new second if this request ended after the current one. A request from the previous
+	// second may have acquired the lock late; it is counted in the current second. A larger step
+	// backward means that the clock was set back, and also starts a new second.
 	if second := ended.Unix(); second > h.second || second < h.second-1 {
 		for _, sum := range h.current {
 			h.past.Add(sum)

@@ -120,7 +120,8 @@ func TestAnalyzers_ApplyToIndexesAndRejectInvalidCode(t *testing.T) {
 	n.Want(http.StatusBadRequest, "DELETE", "/databases/db1/admin/analyzers", ``)
 }
 
-// waitForReplacement waits until no side-by-side index is left to replace the only index.
+// waitForReplacement waits until a side-by-side index, if there is one, has replaced the database's
+// only index.
 func waitForReplacement(n *apitest.Node) {
 	n.T.Helper()
 	for {

@@ -101,8 +101,9 @@ func (h *handler) deleteByQuery(r *web.Request) error {
 	return h.startByQuery(r, change, "DeleteByQuery")
 }
 
-// startByQuery reads the options that patches and deletes by query share into change, and starts
-// the operation.
+// startByQuery starts the operation that runs change. It first sets the fields of change from the
+// URL parameters that patches and deletes by query share. kind is the kind under which the
+// operation is listed.
 func (h *handler) startByQuery(r *web.Request, change *executor.Change, kind string) (err error) {
 	if change.AllowStale, err = r.BoolParam("allowStale"); err != nil {
 		return err

@@ -110,7 +110,9 @@ func TestHints_TrackDocumentChanges(t *testing.T) {
 	n.Put("shops/10", "Shops")
 	wantCounts(0, 1)
 	wantCounts(0, 1, snapshotWithoutField...)
-	wantCounts(1, 0, snapshotWithField...) // even though the latest documents are known to lack the field
+	// The snapshot has the field, so there is no hint, although the latest documents are known to
+	// lack it.
+	wantCounts(1, 0, snapshotWithField...)
 	n.AdvanceClock(time.Second)
 	wantCounts(0, 1)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=shops/1", `{"Late":1,"@metadata":{"@collection":"Shops"}}`)

@@ -17,8 +17,8 @@ type dryRunRequest struct {
 	query      *executor.Query // nil if the request has no query
 }
 
-// postIndexTest builds a temporary index from a sample of documents and returns its contents.
-// Nothing is stored.
+// postIndexDryRun tests an index definition: it builds a temporary index from a sample of documents
+// and returns its contents. Nothing is stored.
 func (h *handler) postIndexTest(r *web.Request) error {
 	request, err := h.readDryRunRequest(r)
 	if err != nil {

@@ -21,7 +21,7 @@ func TestIndexTest_ReturnsMapAndReduceResults(t *testing.T) {
 	resp.WantField(t, "users/2", "MapResults", 0, "Document")
 	resp.WantField(t, "Bob", "MapResults", 0, "Rows", 0, "name")
 	resp.WantField(t, "Bob", "ReduceResults", 1, "name")
-	resp.WantField(t, "users/1", "Errors", 0, "Document") // its age is 0, so the map divides by zero
+	resp.WantField(t, "users/1", "Errors", 0, "Document") // The age of users/1 is 0, so the map divides by zero.
 	resp.WantField(t, 3.0, "QueryResults", "TotalResults")
 	resp.WantField(t, false, "QueryResults", "IsStale")
 

@@ -18,7 +18,8 @@ type indexPerformance struct {
 }
 
 // batchPerformance holds the statistics of one indexing batch, or of several small batches
-// combined.
+// combined. ID is its sequence number in the index's history, Batches is the number of batches
+// combined, and ChangedResults is the number of reduce results that changed.
 type batchPerformance struct {
 	ID                                              uint64 `json:"Id"`
 	Batches                                         int
@@ -93,7 +94,8 @@ func (h *handler) getLiveIndexPerformance(r *web.Request) error {
 	names := slices.DeleteFunc(r.Params.All("name"), func(name string) bool { return name == "" })
 	lastSent := map[*index.Index]uint64{}
 	return h.env.ServeFeed(r, &web.Feed{Done: r.DB.Closing(), CloseReason: web.DatabaseClosing, Poll: func(send web.SendFunc) error {
-		nextLastSent := make(map[*index.Index]uint64, len(lastSent)) // rebuilt on each poll, to drop deleted indexes
+		// rebuilt on each poll, to drop deleted indexes
+		nextLastSent := make(map[*index.Index]uint64, len(lastSent))
 		updates := []indexPerformance{}
 		for _, idx := range r.DB.Indexes().All() {
 			if len(names) > 0 && !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, idx.Definition().Name) }) {

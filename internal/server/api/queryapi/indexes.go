@@ -79,7 +79,9 @@ func (h *handler) getIndexes(r *web.Request) error {
 	return nil
 }
 
-// deleteIndex deletes an index. It succeeds even if the index does not exist.
+// deleteIndex deletes an index. It succeeds even if the index does not exist. A provisional index
+// exists only on this node, so deleting it needs no cluster command. The name of a side-by-side
+// replacement deletes the definition of the index that it would replace.
 func (h *handler) deleteIndex(r *web.Request) error {
 	name, err := requiredIndexName(r)
 	if err != nil {
@@ -127,8 +129,8 @@ func (h *handler) resetIndex(r *web.Request) error {
 	return nil
 }
 
-// postIndexChanged reports whether a definition differs in meaning from the existing definition
-// with that name.
+// postIndexHasChanged reports whether a definition differs in meaning from the existing definition
+// with that name. It also reports a change if there is no static index with that name.
 func (h *handler) postIndexChanged(r *web.Request) error {
 	text, err := r.ReadBody()
 	if err != nil {

@@ -63,8 +63,8 @@ func (h *handler) setIndexState(r *web.Request, state index.State) error {
 }
 
 // changeDefinitions modifies the definitions of the named indexes in one cluster command. It calls
-// change for static indexes and changeAutomatic for auto-indexes. The configuration lock serializes
-// such requests on this node.
+// changeStatic for static indexes and changeAuto for auto-indexes. The configuration lock
+// serializes such requests on this node.
 func (h *handler) changeDefinitions(
 	r *web.Request, names []string, change func(*index.Definition), changeAutomatic func(*index.AutoDefinition) error,
 ) error {

@@ -209,7 +209,9 @@ func (h *handler) getIndexTerms(r *web.Request) error {
 // if field X contains arrays.
 const isArraySuffix = "_IsArray"
 
-// writeTerms appends at most limit terms of field, separated by commas.
+// writeTerms appends at most limit terms of field, separated by commas. It starts after the term in
+// the parameter "fromValue". If field ends in isArraySuffix and the index has no real field of that
+// name, it is treated as the pseudo-field.
 func writeTerms(r *web.Request, reader *inverted.Reader, field string, limit int) error {
 	n := 0
 	if limit == 0 {

@@ -47,8 +47,8 @@ func TestIndexes_PutReadAndDelete(t *testing.T) {
 	n.Want(http.StatusNotFound, "GET", "/databases/db1/indexes?name=Users/ByName", "")
 }
 
-// A query on a field that the index cannot have fails, even before the index has entries. Dynamic
-// fields, whose names come from documents, cannot be checked in advance.
+// A query on a field that the index cannot have fails, both before and after the index has entries.
+// Dynamic fields, whose names come from documents, cannot be checked in advance.
 func TestIndexes_RejectQueriesOnUnknownFields(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -176,7 +176,7 @@ func TestIndexes_ErrorsAreListed(t *testing.T) {
 	list.WantField(t, "Map", "Results", 0, "Errors", 0, "Action")
 	n.Want(http.StatusNoContent, "DELETE", "/databases/db1/indexes/errors", "")
 	if list := n.Want(http.StatusOK, "GET", "/databases/db1/indexes/errors", ""); !strings.Contains(list.Body, `"Errors":[]`) {
-		t.Errorf("errors are still there: %s", list.Body)
+		t.Errorf("indexing errors after they were cleared = %s, want none", list.Body)
 	}
 }
 

@@ -50,7 +50,8 @@ func (h *handler) getMapReduce(r *web.Request) error {
 }
 
 // findTreePaths returns the paths in the reduce tree that the parameter "docId" or "key" selects.
-// Without either, it returns the first results.
+// Without either, it returns the first results. With "key", the parameter "through" is the number
+// of an item, and extends the path from the root down to that item.
 func findTreePaths(r *web.Request, inspector *reduce.Inspector) ([]reduce.TreePath, error) {
 	if id := r.Params.Get("docId"); id != "" {
 		return inspector.PathsFromDocument(string(docstore.Folded(id)))

@@ -109,7 +109,8 @@ func PlanQuery(env *web.Env, r *web.Request, req executor.Request) (*executor.Qu
 }
 
 // withQueryView calls fn with the snapshots that q reads. fn may stream results to the client.
-// Killing the query interrupts a write that is blocked on the client.
+// Killing the query interrupts a write that is blocked on the client; withQueryView then allows
+// writes again, so that the error can be sent.
 func withQueryView(r *web.Request, q *executor.Query, fn func(executor.View) error) error {
 	q.Unblock = r.Interrupt
 	err := q.View(r.HTTP.Context(), func(v executor.View) error {
@@ -196,7 +197,8 @@ func writeHints(r *web.Response, list []schema.Hint) {
 	r.Str(`}]`)
 }
 
-// queryTimes holds the start time of a query and the times at which its steps ended.
+// queryTimes holds the start time of a query and the times at which its steps ended: planning,
+// opening the snapshots, searching the index, and writing the results.
 type queryTimes struct{ started, planned, opened, searched, ended time.Time }
 
 // writeTimings appends the property Timings, a tree with the duration of each step.

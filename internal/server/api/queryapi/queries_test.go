@@ -240,7 +240,7 @@ func TestPatchByQuery_RunsScriptOnMatches(t *testing.T) {
 	n.AwaitStartedOperation(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, longScript)).WantField(t, "Faulted", "Status")
 	n.AwaitStartedOperation(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath+"?ignoreMaxStepsForScript=true", longScript)).WantField(t, "Completed", "Status")
 
-	// An exception in the script is reported with its position in the query.
+	// An exception in the script fails the operation with a JavaScriptException.
 	faulted := n.AwaitStartedOperation(n.Want(http.StatusAccepted, "PATCH", apitest.QueriesPath, `{"Query":{"Query":"from Shops update { throw 5; }"}}`))
 	faulted.WantField(t, "Faulted", "Status")
 	faulted.WantField(t, "Raven.Client.Exceptions.Documents.Patching.JavaScriptException", "Result", "Type")
@@ -295,8 +295,8 @@ func TestPatchByQuery_DryRunWritesNothing(t *testing.T) {
 	n.Want(http.StatusBadRequest, "PATCH", dryRunPath, `{"Query":{"Query":"from Shops group by City update { this.a = 1 }"}}`).WantError(t, "BadRequestException", "map-reduce index")
 }
 
-// TestPatchByQuery_LimitsTransactionSize patches documents that are too large to be written
-// together.
+// TestPatchByQuery_LimitsTransactionSize patches four documents that are too large for one write
+// command, and checks that they are split into two.
 func TestPatchByQuery_LimitsTransactionSize(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -56,7 +56,8 @@ type modelDatabase struct {
 	node  *apitest.Node
 	name  string
 	model querytest.Model
-	// hinted holds the queries that have received hints since the last change.
+	// hinted holds the queries of the current round that received a hint about a field that a later
+	// change may add. The next round repeats up to three of them.
 	hinted []querytest.Query
 }
 
@@ -157,7 +158,7 @@ func (d *modelDatabase) checkQuery(t *rapid.T, q querytest.Query) {
 }
 
 // checkHints fails the test if a hint is wrong, or if the index covers the field "Gone", which no
-// document ever has.
+// document ever has. It adds q to d.hinted if a hint names anything other than that field.
 func (d *modelDatabase) checkHints(t *rapid.T, q querytest.Query, hints []schema.Hint, index string) {
 	t.Helper()
 	if strings.Contains(index, "Gone") {

@@ -13,8 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// While a client does not read, its snapshot keeps later writes in the journals. The reader is
-// listed in the transaction info, and its stream is aborted once it retains too much.
+// While a client does not read, its snapshot keeps later writes in the journals. The stream is
+// listed as a reader in the transaction info, and is aborted once the retained journals exceed
+// Storage.MaxHeldBackInMb.
 func TestStreams_AbortWhenRetainingTooMuchDisk(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()

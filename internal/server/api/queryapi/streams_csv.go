@@ -13,7 +13,8 @@ import (
 //
 // forEach may be called twice. The header precedes the rows, but the columns are not known until
 // all rows have been seen, so a first pass collects them. This way, memory use does not depend on
-// the number of rows. The "field" parameters can name the columns instead.
+// the number of rows. If the "field" parameters name the columns, the first pass only examines
+// their values, and output for a spreadsheet needs no first pass at all.
 func writeCSV(r *web.Request, forEach func(emit func(row []byte) error) error) error {
 	columns, err := dump.NewColumns(r.Params.All("field")...)
 	if err != nil {
@@ -41,7 +42,9 @@ func writeCSV(r *web.Request, forEach func(emit func(row []byte) error) error) e
 		if columns, err = dump.NewColumns(names...); err != nil || len(names) == 0 {
 			return err
 		}
-	} else if spreadsheet == nil { // whether strings need quotes to keep their type depends on all values
+	} else if spreadsheet == nil {
+		// Whether a column's strings need quotes, so that an import reads them as strings again,
+		// depends on all values in the column.
 		if err := forEach(withParsed(func(doc jsondoc.Doc) error { columns.ObserveValues(doc); return nil })); err != nil {
 			return err
 		}

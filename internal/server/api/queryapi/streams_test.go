@@ -94,8 +94,8 @@ func TestStreams_WriteQueryResultsAsCSV(t *testing.T) {
 		"").Body; !strings.HasPrefix(got, "\ufeff'@id,Of\r\nusers/a,\"{\"\"City") {
 		t.Errorf("spreadsheet CSV = %q, want a byte order mark, an escaped @id and CRLF", got)
 	}
-	// Without quotes around the strings, 7 would be imported as a string, like the other cell of
-	// its column.
+	// A column that mixes types has its strings quoted. Otherwise an import would read the number 7
+	// as a string, like the other cell of that column.
 	if got := n.Want(http.StatusOK, "GET",
 		streamsPath+"/queries?format=csv&field=V&query="+url.QueryEscape("from Users as u order by u.Name select { V: u.Name == 'Bob' ? 7 : 'x' }"),
 		"").Body; got != "\"V\"\n\"x\"\n7\n" {

@@ -26,7 +26,8 @@ func CompareExchange(r *web.Response, value values.CompareExchange, clusterTxID 
 }
 
 // ClusterTransactionID returns the ID that follows the Raft index in the change vectors of the
-// database's compare-exchange values and cluster-wide transactions.
+// database's compare-exchange values and cluster-wide transactions. It returns "" if the database
+// of r does not exist.
 func ClusterTransactionID(env *web.Env, r *web.Request) string {
 	d, ok := env.Server.Cluster().State().Database(r.DBName)
 	if !ok {

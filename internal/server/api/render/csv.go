@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/openapi"
 )
 
-// Descriptions of the parameters that ReadCSVOptions reads.
+// Descriptions of the parameters that ReadSpreadsheetOptions reads.
 var (
 	SpreadsheetParam = openapi.Param{
 		"spreadsheet", "bool", "write CSV for Excel and other spreadsheets instead of the exact form: text never becomes a formula, number or date",
@@ -16,8 +16,9 @@ var (
 	}
 )
 
-// ReadCSVOptions reads the options for writing CSV for a spreadsheet. It returns nil if the request
-// does not ask for the spreadsheet form. isCSV is true if the requested format is CSV.
+// ReadSpreadsheetOptions reads the options for writing CSV for a spreadsheet. It returns nil if the
+// request does not ask for the spreadsheet form. isCSV is true if the requested format is CSV;
+// asking for the spreadsheet form of any other format is an error.
 func ReadCSVOptions(r *web.Request, isCSV bool) (*dump.SpreadsheetOptions, error) {
 	forSpreadsheet, err := r.BoolParam("spreadsheet")
 	separator := r.Params.Get("decimal")

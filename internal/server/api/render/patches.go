@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// PatchResponse appends PatchOutcome and the original document, and closes the object.
+// PatchResponse is like PatchOutcome, but also appends the original document and closes the object.
 func PatchResponse(r *web.Response, out *patch.Outcome, debug bool) {
 	PatchOutcome(r, out, debug)
 	r.Str(`,"OriginalDocument":`)
@@ -14,7 +14,10 @@ func PatchResponse(r *web.Response, out *patch.Outcome, debug bool) {
 	r.Str(`}`)
 }
 
-// PatchOutcome appends the status of a patch and the fields that every patch response has.
+// PatchOutcome appends the status of a patch and the properties that every patch response has. The
+// status comes first, as a bare value: the caller must have opened the object and written the name
+// of the status property, and must close the object. If debug is set, the script's output and
+// actions are included.
 func PatchOutcome(r *web.Response, out *patch.Outcome, debug bool) {
 	r.Quote(string(out.Status))
 	if out.ChangeVector != "" {

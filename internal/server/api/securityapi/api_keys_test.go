@@ -31,7 +31,7 @@ func TestAPIKeys_AuthenticateOnSecuredNode(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartSecured(t)
 	for name, test := range map[string]func(*testing.T, *apitest.Node){
-		"life cycle": testKeyLifeCycle, "expiry": testKeyExpiry, "refusals": testUniformRejection, "management": testNoPrivilegeEscalation,
+		"life cycle": testKeyLifeCycle, "expiry": testKeyExpiry, "uniform rejection": testUniformRejection, "no privilege escalation": testNoPrivilegeEscalation,
 		"sessions": testStudioSessions, "plain HTTP": testKeysRequireTLS, "throttling": testFailuresAreThrottled, "streams": testRevocationEndsStreams,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -219,8 +219,9 @@ func testKeysRequireTLS(t *testing.T, n *apitest.Node) { //nolint:thelper // thi
 	plain.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "unsecured", "Via")
 }
 
-// A flood of requests fills the queue of delayed callers, so one of them gets 429. The test can
-// thus show that failures are delayed, without measuring time.
+// The test shows that failed authentications are delayed, without measuring time. After 12 failures
+// from one address, it sends a flood of concurrent requests from that address. They fill the queue
+// of delayed callers, so the first response must be a 429.
 func testFailuresAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	_, key := n.CreateAPIKey(apitest.ReaderGrant)
 	unknownCert := nodetest.ForeignCertificate(t, time.Now()).Leaf
@@ -296,7 +297,10 @@ func testRevocationEndsStreams(t *testing.T, n *apitest.Node) { //nolint:thelper
 	feed := dial(app)
 	n.AdvanceClock(time.Hour)
 	app.WantUnauthenticated(errcode.BearerExpired)
-	for range 2 { // Once the second feed has ended, a complete recheck has run since the token expired.
+	// The server periodically rechecks the credentials of open streams, and ends a session's feed
+	// when it does. The first feed may end in a recheck that began before the token expired, but
+	// the second shows that a complete recheck has run since.
+	for range 2 {
 		studio, _ := client.SignIn(key)
 		sessionFeed := dial(studio)
 		studio.Want(204, "DELETE", "/studio-session", "")

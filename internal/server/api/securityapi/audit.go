@@ -56,7 +56,8 @@ func (h *handler) getAudit(r *web.Request) error {
 	return r.JSON(map[string]any{"Results": results})
 }
 
-// getAuditVerification checks this node's audit log.
+// getAuditVerification checks that this node's audit log has not been tampered with, and lists the
+// problems found.
 func (h *handler) getAuditVerification(r *web.Request) error {
 	log, err := h.auditLog()
 	if err != nil {

@@ -51,7 +51,8 @@ func (h *handler) postJoinToken(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	// The join command needs the node's cluster URL; the caller may have used localhost.
+	// The join command uses the URL under which the cluster knows this node. The URL of this
+	// request may be a localhost address, which a joining node cannot use.
 	self, _ := h.server.Cluster().State().Node(h.server.NodeTag())
 	resp := describeToken(created)
 	resp["Token"], resp["Command"] = token, security.JoinCommand(self.URL, token)

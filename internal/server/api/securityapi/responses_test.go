@@ -15,6 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/cert"
 )
 
+// The tests in this file call the routes that need a secured node, so that apitest compares their
+// responses with the descriptions in the route table.
 func TestDescriptions_MatchServerCertificateResponses(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "server.pfx")

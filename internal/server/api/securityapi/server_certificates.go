@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
-// requireTLS returns the node's security service, or an error if the server is unsecured and so has
-// no server certificate.
+// requireServerCertificate returns the node's security service, or an error if the server is
+// unsecured and so has no server certificate.
 func (h *handler) requireTLS() (*security.Service, error) {
 	if sec := h.server.Security(); sec != nil {
 		return sec, nil
@@ -42,8 +42,9 @@ func (h *handler) refreshServerCertificate(r *web.Request) error {
 			"there is nothing to reload: set Security.Certificate.Path or Security.Certificate.Load.Exec")
 	}
 	if err := sec.Refresh(r.HTTP.Context()); err != nil {
-		// Report a request error even if the certificate program failed, because a 503 would send
-		// clients to another node.
+		// Report the failure as an invalid request, whatever its cause. If the program in
+		// Security.Certificate.Load.Exec failed, the original error could result in a 503, which
+		// would send clients to another node.
 		return fault.Errorf(fault.Invalid, "%v", err)
 	}
 	r.NoContent()

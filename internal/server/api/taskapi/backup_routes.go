@@ -56,7 +56,8 @@ func (h *handler) backupRoutes() []web.Route {
 	}
 	return web.InGroup("Backups", []web.Route{
 		{
-			// Using a folder, a program or a secret of the server needs a higher permission.
+			// If the definition uses a folder, a program or a secret of the server, the caller also
+			// needs access.Operate.
 			Method: "POST", Path: "/databases/{db}/admin/periodic-backup", Permission: access.AdminDatabase,
 			Handler:   h.putBackupTask,
 			Summary:   "Creates a backup task, or replaces the one with the TaskId.",
@@ -115,8 +116,8 @@ func (h *handler) backupRoutes() []web.Route {
 			Responses: startedResponses,
 		},
 		{
-			// These two handlers, for the definition and the status, check the caller's access to
-			// the database named in their parameters.
+			// This route and the next have no database in their path, so their handlers check the
+			// caller's access to the database in the parameter "name".
 			Method: "GET", Path: "/periodic-backup", Permission: access.AnyUser,
 			Handler:   h.getBackupTask,
 			Summary:   "Returns the definition of a backup task. It needs the permission to administer the database.",

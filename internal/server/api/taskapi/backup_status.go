@@ -14,7 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// backupTaskStatus is the JSON form of a backup task in Rookery's own backup route.
+// backupTaskStatus is the JSON form of a backup task in Rookery's own backup route. Live is true if
+// the status is the owner's current one, and false if it is the last status that the owner saved.
+// LastProven is when a restore drill last passed.
 type backupTaskStatus struct {
 	TaskID                     uint64 `json:"TaskId"`
 	Name                       string

@@ -181,7 +181,8 @@ func (h *handler) backUpOnce(r *web.Request) error {
 	return writeBackupStarted(r, h.server.NodeTag(), id)
 }
 
-// delayBackup postpones the running backup of a task.
+// delayBackup stops the running backup of a task, and postpones the task's scheduled backups for
+// the duration in the request.
 func (h *handler) delayBackup(r *web.Request) error {
 	name, err := readDatabaseParam(r, "database", access.AdminDatabase)
 	if err != nil {

@@ -63,7 +63,8 @@ func TestBackups_AreDefinedRunAndDeleted(t *testing.T) {
 	}
 	redacted := n.Want(http.StatusOK, "GET", "/periodic-backup?name=db1&"+taskParam, "").Body
 	n.Want(http.StatusCreated, "POST", putBackupPath, strings.Replace(redacted, `😀/%`, "new", 1)).WantField(t, id, "TaskId")
-	// The backup can be incremental only if the key is unchanged.
+	// The redacted definition had "***" for the key. An incremental backup shows that writing it
+	// back kept the key, because a new key would force a full backup.
 	runBackup(n, "/databases/db1/admin/backup/database?isFullBackup=false&"+taskParam, "").WantField(t, "Incremental", "Result", "Kind")
 
 	for _, path := range []string{

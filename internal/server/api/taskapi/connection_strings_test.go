@@ -149,7 +149,7 @@ func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 	legacy := state.PutRecordFields{
 		Name: "db1", Fields: []byte(`{"SqlEtls":[{"Name":"old"}],"SqlConnectionStrings":{"old":{"FactoryName":"Npgsql","ConnectionString":"Password=of old"}}}`),
 	}
-	// stores the fields as an earlier release did
+	// Store the fields directly in the record, as an earlier release did.
 	if _, err := n.Server.PutRecordFields(t.Context(), "", legacy); err != nil {
 		t.Fatal(err)
 	}

@@ -77,8 +77,8 @@ func (d deadLetterHandler) changeSelected(r *web.Request, apply func(deadletter.
 	if err != nil {
 		return err
 	}
-	// Wait for the write concern even if nothing changed: an earlier attempt may have done the
-	// work.
+	// Apply the write concern even if this request changed nothing. It may be the retry of a
+	// request that made the changes, but failed before they were replicated.
 	if err := r.DB.TrackCommitted(r.HTTP.Context()); err != nil {
 		return err
 	}

@@ -48,7 +48,9 @@ func (h *handler) getDefinitions(r *web.Request) error {
 }
 
 // postDefinitions compares the files in the body with the database's definitions, and applies the
-// differences. It applies nothing in a dry run, or if any change is rejected.
+// differences. It applies nothing in a dry run, or if any change is rejected. The parameter "plan"
+// can hold the plan ID from an earlier dry run; the request then fails if the differences are no
+// longer the same.
 func (h *handler) postDefinitions(r *web.Request) error {
 	dryRun, dryErr := r.BoolParam("dryRun")
 	prune, pruneErr := r.BoolParam("prune")

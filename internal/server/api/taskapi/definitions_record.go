@@ -145,6 +145,9 @@ func (d deployment) indexKind() *deploy.Kind {
 	}
 }
 
+// prepareIndex validates a change of an index before anything is applied. It honors the lock mode
+// of the existing index, and checks that the new definition compiles. all holds all changes of the
+// plan.
 func (d deployment) prepareIndex(c *deploy.Change, all []*deploy.Change) error {
 	var old *index.Definition
 	if c.Old != nil {
@@ -165,8 +168,8 @@ func (d deployment) prepareIndex(c *deploy.Change, all []*deploy.Change) error {
 	if old != nil && !old.SameEntries(def) {
 		c.Note = "it is built side by side; the old index answers until the new one has caught up"
 	}
-	// An analyzer that the same plan creates does not exist yet, so validate with a built-in
-	// analyzer.
+	// An analyzer that the same plan creates does not exist yet. Validate a field that uses such an
+	// analyzer with a built-in analyzer instead.
 	for name, field := range def.Fields {
 		if slices.ContainsFunc(all, func(other *deploy.Change) bool {
 			return other.Kind == "Analyzer" && strings.EqualFold(other.Name, field.Analyzer)

@@ -19,8 +19,10 @@ import (
 )
 
 var (
-	// taskLocalProperties and taskInitialProperties are the values of deploy.Kind.Local and
-	// deploy.Kind.Initial for tasks.
+	// taskLocalProperties are the properties of a task that belong to one deployment environment:
+	// definition files omit them, and an update preserves them (deploy.Kind.Local).
+	// taskInitialProperties are the local properties that a file may still set when it creates a
+	// task (deploy.Kind.Initial).
 	taskLocalProperties   = []string{"TaskId", "Disabled", "MentorNode", "PinToMentorNode", "CreatedAt"}
 	taskInitialProperties = []string{"Disabled"}
 )

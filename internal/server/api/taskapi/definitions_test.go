@@ -24,8 +24,9 @@ func definitionsBody(pairs ...string) string {
 	return `{"Definitions":[` + strings.Join(files, ",") + `]}`
 }
 
-// deploy posts definition files, and checks that the action, file and note of each change start
-// with the corresponding element of want. It returns the ID of the plan.
+// deploy posts definition files, and checks the changes in the response. Each change is formatted
+// as its action, file and note, separated by spaces, and must start with the corresponding element
+// of want. deploy returns the ID of the plan.
 func deploy(n *apitest.Node, params, body string, wantApplied bool, want ...string) string {
 	n.T.Helper()
 	var resp struct {

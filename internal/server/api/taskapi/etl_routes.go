@@ -11,7 +11,8 @@ func (h *handler) connectionStringRoutes() []web.Route {
 	changed := []string{"200 {RaftCommandIndex: int}"}
 	return web.InGroup("Connection strings", []web.Route{
 		{
-			// Using a folder, a file or the server's certificate needs a higher permission.
+			// If the connection string uses a folder, a file or the certificate of the server, the
+			// caller also needs access.Operate.
 			Method: "PUT", Path: "/databases/{db}/admin/connection-strings", Permission: access.AdminDatabase,
 			Handler:   h.putConnectionString,
 			Summary:   "Creates or replaces a connection string, without connecting.",

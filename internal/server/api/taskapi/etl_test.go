@@ -107,7 +107,8 @@ func TestETL_NewScriptResumesSelfPausedTask(t *testing.T) {
 	id := n.Want(http.StatusOK, "PUT", etlPath, salesTask(rejectBadOrders, "")).Get(t, "TaskId")
 	awaitETL(n, etlStatsPath, `"Status":"Paused"`, "20 of the last 20 documents failed")
 	awaitETL(n, "/admin/cluster/events", "ETL task sales paused itself")
-	// Clients send back the value of Disabled that they have read.
+	// Clients send back the value of Disabled that they have read, which is true for a task that
+	// paused itself. The new script must resume the task nevertheless.
 	n.Want(http.StatusOK, "PUT", fmt.Sprint(etlPath, "?id=", id), salesTask("", `,"Disabled":true`))
 	awaitETL(n, etlStatsPath, `"Processed":20`, `"DeadLetters":0`)
 }

@@ -16,8 +16,9 @@ const (
 	// deadLettersPageMax limits a page of dead letters, which is built in memory.
 	deadLettersPageMax = 10_000
 	// canceledImportGrace is how long a read from the client may still block after an import was
-	// canceled. A client that keeps sending gets the error response. Interrupting the read at once
-	// would prevent that: nothing can be read after an interrupted read, so the connection breaks.
+	// canceled. If the client keeps sending, its reads finish within this time, and it gets the
+	// error response. Interrupting the read at once would prevent that: nothing can be read after
+	// an interrupted read, so the connection breaks.
 	canceledImportGrace = time.Second
 	// drainTimeMax limits how long the rest of the body is read after an import has failed.
 	drainTimeMax = 30 * time.Second

@@ -17,7 +17,8 @@ import (
 // This file builds the responses that describe ETL tasks, queue sinks and external replication,
 // independent of their kind.
 
-// ongoingMetrics holds the properties that an ongoing task has in addition to taskMetrics.
+// ongoingStatusResponse holds the properties that an ongoing task has in addition to
+// taskStatusResponse.
 type ongoingMetrics struct {
 	TaskID           uint64 `json:"TaskId"`
 	ConnectionString *string

@@ -63,6 +63,8 @@ func isBackupRequest(r *web.Request) bool {
 	return strings.EqualFold(r.Params.Get("type"), state.BackupKind)
 }
 
+// isOngoingRequest reports whether the parameter "type" names a kind of state.OngoingTask: ETL, a
+// queue sink or replication, but not a subscription or a backup.
 func isOngoingRequest(r *web.Request) bool {
 	_, ok := state.FindOngoingKind(r.Params.Get("type"))
 	return ok
@@ -201,7 +203,9 @@ func (h *handler) toggleOngoingTask(r *web.Request) error {
 		return h.writeChangedTask(r, changed.ID, changed.Index)
 	}
 	if ref.ID != 0 {
-		ref.Name = "" // together with an ID, a name would rename the subscription
+		// The ID alone selects the subscription. A name in addition to it would rename the
+		// subscription.
+		ref.Name = ""
 	}
 	unchanged := func(old state.Subscription) (state.Subscription, error) { return old, nil }
 	changed, err := h.subscriptions.Update(r.HTTP.Context(), r.RaftRequestID(), r.DBName,

@@ -37,7 +37,7 @@ func (h *handler) connectReplication(r *web.Request) error {
 		return r.JSON(map[string]any{"Message": handshake.Why, "Urls": handshake.URLs})
 	}
 	r.Writer.Header().Set(dial.ResponseHeader, admission.Response.Header())
-	r.Hijacked = true // Accept writes the response if it rejects the handshake
+	r.Hijacked = true // From here on, websocket.Accept writes the response, also if it rejects the handshake.
 	socket, err := websocket.Accept(r.Writer, r.HTTP, &websocket.AcceptOptions{CompressionMode: websocket.CompressionDisabled})
 	if err != nil {
 		return nil

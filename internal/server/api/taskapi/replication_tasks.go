@@ -48,7 +48,8 @@ func (h *handler) putReplicationTask(r *web.Request, kind, property string) erro
 		return err
 	}
 	if sent := jsonProperty(text, ongoing.SinkCertificateProperty); sent != nil && change.Secrets[ongoing.SinkCertificateProperty] == "" {
-		// A null value removes the certificate; omitting the property keeps it.
+		// The property is present but null or empty. Record an empty secret, which removes the
+		// stored certificate. Omitting the property would keep the certificate.
 		change.Secrets[ongoing.SinkCertificateProperty] = ""
 	}
 	auditReplicationTarget(r, h.server.Cluster().State(), change.ConnectionString)

@@ -77,8 +77,8 @@ func (h *handler) resumeRestoredTasks(r *web.Request) error {
 // readRestoreRequest decodes a body that identifies a backup. Its errors never quote a value,
 // because some values are secrets.
 //
-// An unknown property is rejected unless its value is empty. Otherwise, a misspelled PointInTime
-// would silently restore the newest point.
+// Properties that are null or "", or whose name starts with "$", are ignored. Any other unknown
+// property is rejected, so that a misspelled PointInTime cannot silently restore the newest point.
 func readRestoreRequest(r *web.Request, dst any) error {
 	text, err := r.ReadBody()
 	defer clear(text)

@@ -163,7 +163,8 @@ func (h *handler) definitionRoutes() []web.Route {
 			Responses: []string{"200 {Definitions: {Kind: string, Name: string, File: string, Definition: object}[]}"},
 		},
 		{
-			// Each definition also needs the permission of its own route.
+			// The caller also needs, for each definition, the permission of the route that changes
+			// that kind of definition.
 			Method: "POST", Path: "/databases/{db}/admin/definitions", Permission: access.AdminDatabase,
 			Handler: h.postDefinitions,
 			Summary: "Compares files with the definitions of a database, and applies the differences unless one is refused.",
@@ -268,7 +269,8 @@ func (h *handler) transferRoutes() []web.Route {
 			Responses: file,
 		},
 		{
-			// An imported file may contain the database's settings.
+			// An import needs access.AdminDatabase, because the file may contain the database's
+			// settings.
 			Method: "POST", Path: "/databases/{db}/smuggler/import", Permission: access.AdminDatabase,
 			Handler: h.postImport,
 			Summary: "Imports a file into the database. Existing documents with the same ID are overwritten.",

@@ -101,7 +101,7 @@ func (props *propertyReader) lookup(name string) (jsondoc.Value, bool) {
 	return v, ok && !v.IsNull() && props.err == nil
 }
 
-// check records an error for the property unless ok is true, and returns ok. want describes the
+// expect records an error for the property unless ok is true, and returns ok. want describes the
 // expected value.
 func (props *propertyReader) check(ok bool, name string, v jsondoc.Value, want string) bool {
 	if !ok {

@@ -80,7 +80,9 @@ func newSubscriptionStatus(r *web.Request, s *subscriptions.LiveStatus, now time
 	for _, e := range s.OwnerStatus.Errors {
 		status.Errors = append(status.Errors, subscriptionFailure{e.At.UTC(), e.Node, e.ID, e.Message})
 	}
-	// Include the saved error, which outlives the node that reported it.
+	// Add the last error that was saved in the cluster state, unless the owner already lists it. An
+	// owner keeps its errors in memory, so only the saved error survives a restart or a change of
+	// owner.
 	if last := s.Status.Progress.LastError; last.Message != "" &&
 		!slices.ContainsFunc(status.Errors, func(e subscriptionFailure) bool { return e.Message == last.Message }) {
 		status.Errors = append(status.Errors, subscriptionFailure{At: last.At, Node: last.Node, Message: last.Message})

@@ -36,7 +36,9 @@ func (t subscriptionTransfer) All(ctx context.Context) iter.Seq2[[]byte, error] 
 }
 
 // Put imports one subscription. An existing subscription gets the new definition and keeps its
-// position. The preferred node is ignored, because it refers to another cluster.
+// position. A new subscription starts at the exported position if this database has all writes up
+// to that position, and from the beginning otherwise. The preferred node is ignored, because it
+// refers to another cluster.
 func (t subscriptionTransfer) Put(ctx context.Context, item jsondoc.Value) (notes []string, err error) {
 	var name, from string
 	var disabled bool

@@ -12,7 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// taskMetrics is the JSON form of a task's status.
+// taskStatusResponse is the JSON form of a task's status. Owner is the node that should run the
+// task, and Holder is the node that claimed it in Term and has not released it yet. Seekable is
+// true if the task can restart from a position, not only from the beginning.
 type taskMetrics struct {
 	Database, Name, Kind string
 	Key                  uint64

@@ -153,7 +153,7 @@ func (h *handler) postImport(r *web.Request) error {
 func drainImport(r *web.Request) {
 	deadline := time.Now().Add(drainTimeMax)
 	if http.NewResponseController(r.Writer).SetReadDeadline(deadline) == nil {
-		_, _ = io.Copy(io.Discard, r.Body) // the response is already determined
+		_, _ = io.Copy(io.Discard, r.Body) // Errors are ignored, because the response is already determined.
 	}
 }
 
@@ -307,7 +307,8 @@ func (h *handler) runTransfer(
 // interruptOnCancel arranges for blocked reads or writes of the connection to fail once ctx has
 // been done for the grace period, by calling setDeadline. Calling stop undoes the arrangement.
 func interruptOnCancel(ctx context.Context, setDeadline func(time.Time) error, grace time.Duration) (stop func()) {
-	// setDeadline fails only for connections that do not support deadlines, which end on their own.
+	// setDeadline fails only for connections that do not support deadlines. Their reads and writes
+	// cannot be interrupted, and are left to end on their own.
 	unregister := context.AfterFunc(ctx, func() { _ = setDeadline(time.Now().Add(grace)) })
 	return func() { unregister() }
 }

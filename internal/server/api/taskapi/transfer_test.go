@@ -20,7 +20,8 @@ import (
 )
 
 // describeDatabase returns the entire content of a database, one line per item. It omits etags and
-// change vectors, which differ in a copy.
+// change vectors, which differ in a copy. It also fails the test if the store's consistency check
+// finds a problem.
 func describeDatabase(n *apitest.Node, name string) []string {
 	n.T.Helper()
 	db, err := n.Server.Database(n.T.Context(), name)

@@ -87,7 +87,9 @@ func (s *workerStream) run(ctx context.Context) error {
 		err = context.Cause(ctx)
 	}
 	if web.IsError[*subscription.ClosedError](err) {
-		s.worker.Release(s.lastBatchID) // a server shutdown must not count as a failure of the documents
+		// Return the last batch to the queue, so that a server shutdown does not count as a failure
+		// of its documents.
+		s.worker.Release(s.lastBatchID)
 	}
 	return err
 }
@@ -101,7 +103,9 @@ func (s *workerStream) deliverBatch(ctx context.Context) error {
 	if err := s.send(batch); err != nil || s.explicitAck {
 		return err
 	}
-	if web.PeerClosed(s.conn) { // the first write to a closed connection still succeeds
+	// Check the connection before acknowledging, because the first write to a connection that the
+	// peer has closed still succeeds.
+	if web.PeerClosed(s.conn) {
 		return errWorkerDisconnected
 	}
 	if err := s.worker.Ack(ctx, batch.ID, nil); !web.IsError[*subscription.BatchExpiredError](err) {

@@ -44,7 +44,8 @@ func (r *Request) AuditEntry() audit.Entry {
 		switch name := strings.ToLower(p.Name); {
 		case p.Value == "":
 		case ContainsFold(targetParams, name), name == "id" && !isDatabaseRoute:
-			// Document IDs are omitted, because the database may be encrypted.
+			// On a database route, "id" is usually a document ID, which is omitted because the
+			// database may be encrypted. The next case records the IDs of tasks.
 			target = append(target, p.Name+"="+p.Value)
 		case (name == "id" || name == "key") && r.Route != nil && isTaskRoute(r.Route.Path):
 			target = append(target, p.Name+"="+p.Value)
@@ -68,7 +69,7 @@ func isTaskRoute(path string) bool {
 // AuditBody adds the names in the body of an audited request to the target of its entry. A property
 // that occurs twice is recorded twice, because handlers differ in which occurrence they use.
 func (r *Request) AuditBody(text []byte) {
-	// The body of the secret routes is the secret itself.
+	// The body of the routes for secrets and encryption keys is the secret itself.
 	if r.Audit == nil || strings.HasPrefix(r.Route.Path, "/admin/secret") {
 		return
 	}

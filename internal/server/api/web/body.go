@@ -98,7 +98,8 @@ func (r *Request) readSized(in io.Reader, buf []byte) ([]byte, error) {
 	for {
 		n, err := io.ReadFull(in, body[len(body):cap(body)])
 		body = body[:len(body)+n]
-		if errors.Is(err, io.EOF) { // the body ended exactly between two reads
+		// io.ReadFull returns io.EOF if it read nothing, but the body is still incomplete.
+		if errors.Is(err, io.EOF) {
 			err = io.ErrUnexpectedEOF
 		}
 		if err != nil {
@@ -272,7 +273,8 @@ func (r *Request) ReadRawObject() (json.RawMessage, error) {
 	return json.RawMessage(doc.Text()), nil
 }
 
-// DecodeBody unmarshals the body. If that fails, the error says that want was expected.
+// DecodeBody unmarshals the JSON body into dst. If that fails, it returns an *InvalidError that
+// quotes the beginning of the body, and in which want describes the expected body.
 func (r *Request) DecodeBody(dst any, want string) error {
 	text, err := r.ReadBody()
 	if err != nil {

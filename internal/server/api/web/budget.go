@@ -78,8 +78,9 @@ func (b *RequestBudget) Release(n int64) {
 	b.released = make(chan struct{})
 }
 
-// ReserveParseMemory waits until a body of n bytes may be parsed. The memory is released when the
-// request ends.
+// ReserveParseMemory waits until a body of n bytes may be parsed. Bodies smaller than
+// LargeBodyBytes need no reservation, and a request reserves at most once. The memory is released
+// when the request ends.
 func (r *Request) ReserveParseMemory(n int) (err error) {
 	if n < LargeBodyBytes || r.ParseBudget == nil || r.ParseBytes > 0 {
 		return nil

@@ -13,7 +13,8 @@ func IsError[E error](err error) bool {
 	return ok
 }
 
-// InvalidError reports an invalid part of a request.
+// InvalidError reports an invalid part of a request. What names the part, such as "parameter id",
+// and Want describes the value that was expected.
 type InvalidError struct {
 	What, Want string
 	Value      string // the value as sent; empty if it is missing

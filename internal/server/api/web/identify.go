@@ -25,7 +25,8 @@ func (env *Env) IsUnsecured(r *http.Request) bool {
 }
 
 // Identify authenticates a request to a secured node by its bearer token, its Studio session or its
-// certificate, in that order. A route that is open to anyone checks no token and is never delayed.
+// certificate, in that order. Failed attempts are delayed, to slow down guessing. If permission is
+// access.Anyone, Identify checks no token and never delays.
 func (env *Env) Identify(r *http.Request, permission access.Permission) (access.Caller, error) {
 	sec := env.Server.Security()
 	if token, ok := BearerToken(r); ok && permission != access.Anyone {
@@ -45,11 +46,13 @@ func (env *Env) Identify(r *http.Request, permission access.Permission) (access.
 	}
 	caller, err := sec.Identify(r.TLS.PeerCertificates)
 	switch {
-	case err == nil || permission == access.Anyone: // an expired cookie must not lock out a valid certificate
+	case err == nil || permission == access.Anyone:
+		// The caller is accepted. An expired cookie must not lock out a valid certificate.
 	case hasCookie:
 		return sec.IdentifySession(r.Context(), r.RemoteAddr, cookie)
 	case errcode.Of(err) == errcode.Unregistered && r.Context().Value(http.LocalAddrContextKey) != nil:
-		// A request without a socket comes from this process, and is not delayed.
+		// Throttle callers with an unregistered certificate. A request without a local address has
+		// no socket: it comes from this process, and is not delayed.
 		sec.DelayUnknown(r.Context(), r.RemoteAddr, r.TLS.PeerCertificates[0])
 	}
 	return caller, err

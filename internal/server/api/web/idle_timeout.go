@@ -96,8 +96,9 @@ func (w *IdleTimeoutWriter) watchProgress(control *http.ResponseController, conn
 	}
 }
 
-// extendDeadline restarts the idle timeout. If SetDeadline was called concurrently to end the
-// write, it expires the deadline instead.
+// extendDeadline restarts the idle timeout. Another goroutine may have called SetDeadline just
+// before, to end the write. extendDeadline would have overwritten that deadline, so it checks
+// afterwards, and in that case expires the deadline.
 func (w *IdleTimeoutWriter) extendDeadline(control *http.ResponseController) {
 	// SetWriteDeadline fails only for writers that do not support deadlines, which never block.
 	_ = control.SetWriteDeadline(time.Now().Add(w.Timeout))
@@ -116,7 +117,8 @@ func (w *IdleTimeoutWriter) SetDeadline(at time.Time) error {
 // resume undoes SetDeadline, so that later writes can succeed.
 func (w *IdleTimeoutWriter) resume() {
 	w.deadlineFixed.Store(false)
-	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Time{}) // as in extendDeadline
+	// As in extendDeadline, the error is ignored.
+	_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Time{})
 }
 
 // ConnKey is the context key of a request's net.Conn.
@@ -165,10 +167,11 @@ func (r *IdleTimeoutReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// Done clears the read deadline, because net/http keeps reading the connection to detect its end
-// while the handler runs.
+// Done clears the read deadline. While the handler runs, net/http keeps reading the connection to
+// detect that the client has closed it, and an expired deadline would make it cancel the request.
 func (r *IdleTimeoutReader) Done() {
 	if r.deadlineSet {
-		_ = http.NewResponseController(r.w).SetReadDeadline(time.Time{}) // setting it succeeded before
+		// This cannot fail, because setting the deadline succeeded.
+		_ = http.NewResponseController(r.w).SetReadDeadline(time.Time{})
 	}
 }

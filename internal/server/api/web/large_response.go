@@ -100,9 +100,12 @@ func (r *Response) AppendRow(result *query.Result, row *query.Row, reread Reread
 	return r.StreamLarge(text, id, extraMetadata, reread)
 }
 
-// StreamLarge sends the buffer and then text, in pieces. Most large documents are stored
-// compressed, so text has its own memory. StreamLarge holds it through a weak pointer: the garbage
-// collector may free it while a slow client reads a piece, and reread then restores it.
+// StreamLarge sends the buffer and then text, in pieces. id and extraMetadata are the arguments for
+// reread.
+//
+// Most large documents are stored compressed, so text is usually a decompressed copy on the heap.
+// StreamLarge holds it only through a weak pointer. The garbage collector may therefore free it
+// while a slow client reads a piece, and StreamLarge then calls reread to get it again.
 func (r *Response) StreamLarge(text *LargeText, id string, extraMetadata []byte, reread RereadFunc) error {
 	total, weakText := text.Len(), weak.Make(text)
 	text = nil

@@ -111,7 +111,10 @@ func Unquote(s string) string {
 // anyone get such requests.
 func (r *Request) IsAnonymous() bool { return !r.Caller.May(access.AnyUser, "") }
 
-// Headers of retryable writes; see ADR 0060.
+// Headers of retryable writes; see ADR 0060. WriteIDHeader carries the ID that makes a write safe
+// to retry, and TriedHeader the tags of the nodes that may have received that write already. The
+// response has the write's position in PositionHeader. A client sends such positions in AfterHeader
+// to read its own writes.
 const (
 	WriteIDHeader  = "Rookery-Write-Id"
 	TriedHeader    = "Rookery-Tried-Nodes"

@@ -39,10 +39,12 @@ type Response struct {
 	Writer      http.ResponseWriter // points to Conn; nil for inner requests, which never flush
 	Conn        IdleTimeoutWriter
 	HeadersSent bool
-	SentBytes   int64         // bytes of the body that have been sent
-	Hijacked    bool          // whether the handler has taken over the connection, so that Send does nothing
-	StartedAt   time.Time     // when the request arrived
-	waited      time.Duration // total time spent waiting for the client to read
+	SentBytes   int64 // bytes of the body that have been sent
+	// whether the handler has taken over the connection or already sent the response, so that Send
+	// does nothing
+	Hijacked  bool
+	StartedAt time.Time     // when the request arrived
+	waited    time.Duration // total time spent waiting for the client to read
 
 	Budget       *ResponseBudget       // nil for inner requests
 	trackedBytes int64                 // bytes counted in Budget
@@ -259,7 +261,8 @@ func (w BodyWriter) Write(p []byte) (int, error) {
 	return len(p), w.FlushIfFull()
 }
 
-// SentStatus returns the status that the client received.
+// SentStatus returns the status that the client received. If Hijacked is set, it assumes a
+// WebSocket handshake and returns 101.
 func (r *Response) SentStatus() int {
 	switch {
 	case r.Hijacked:

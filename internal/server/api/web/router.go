@@ -9,8 +9,8 @@ const databasePrefix = "/databases/"
 
 // Router finds the route for a method and a path.
 type Router struct {
-	exact    map[string]*Route // method + lower-case path
-	database map[string]*Route // method + lower-case path after /databases/{db}
+	exact    map[string]*Route // routes without a database, by method + lower-case path
+	database map[string]*Route // by method + lower-case path after /databases/{db}
 	// methods maps each lower-case path that has a route to its comma-separated methods. The keys
 	// of database routes start with "{db}".
 	methods map[string]string

@@ -15,8 +15,9 @@ import (
 )
 
 // ServeWebSocket upgrades r to a WebSocket, and calls write while read runs in a second goroutine.
-// Their context ends when read returns: with the connection's error if the client has disconnected,
-// or with a *CloseError to send to the client. write must return then.
+// The context of both functions is canceled when read returns, and write must then return too. read
+// returns the connection's error if the client has disconnected, or a *CloseError to send to the
+// client.
 //
 // The handler returns the result of ServeWebSocket. An error before the upgrade gets the usual
 // error response; after the upgrade, the connection is closed.
@@ -33,7 +34,7 @@ func (env *Env) ServeWebSocket(
 		return fault.Errorf(fault.Unavailable, "%d WebSockets are open, which is the limit", cap(env.sockets))
 	}
 	r.Writer.Header()["Raven-Server-Version"] = serverVersion
-	r.Hijacked = true // Accept writes the response if it rejects the handshake
+	r.Hijacked = true // From here on, websocket.Accept writes the response, also if it rejects the handshake.
 	conn, err := websocket.Accept(r.Writer, r.HTTP, &websocket.AcceptOptions{CompressionMode: websocket.CompressionDisabled})
 	if err != nil {
 		return nil
@@ -99,7 +100,8 @@ func CheckSocketRequest(r *Request) error {
 	return nil
 }
 
-// OriginError reports a request from a page of another origin.
+// OriginError reports a request from a page of another origin. What is the refused action, as a
+// verb phrase that Host completes, such as "sign in to".
 type OriginError struct{ What, Origin, Host string }
 
 func (e *OriginError) Kind() fault.Kind { return fault.Forbidden }

@@ -72,7 +72,8 @@ func (n *Node) Await(description string, cond func() bool) {
 	}
 }
 
-// CatchUp waits until n has applied the current cluster state of the node other.
+// CatchUp waits until n has applied the cluster state that other has now, and has opened the
+// databases in that state.
 func (n *Node) CatchUp(other *Node) {
 	n.tb.Helper()
 	index := other.Server.Cluster().State().Index

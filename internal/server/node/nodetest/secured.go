@@ -23,8 +23,9 @@ import (
 // Node is a secured node under test.
 type Node struct {
 	*node.Node
-	URL   string
-	Dir   string
+	URL string
+	Dir string
+	// Admin is the client certificate of the cluster's first administrator.
 	Admin *cert.Pair
 	Log   *Log
 	Close func() // kills the node; also called when the test ends
@@ -140,7 +141,8 @@ func (l *Log) Write(line []byte) (int, error) {
 	return l.text.Write(line)
 }
 
-// Await waits until the log contains part, and returns the whole log.
+// Await waits until the log contains part, and returns the whole log. With an empty part, it
+// returns the current log at once.
 func (l *Log) Await(tb testing.TB, part string) string {
 	tb.Helper()
 	for timeout := time.After(time.Minute); ; {

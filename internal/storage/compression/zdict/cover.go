@@ -58,7 +58,8 @@ func coverContent(samples [][]byte, size, segmentBytes int) []byte {
 
 func newCover(samples [][]byte) *cover {
 	c := &cover{counts: make([]uint32, 1<<coverHashBits), window: make([]uint16, 1<<coverHashBits)}
-	lastSample := make([]uint32, 1<<coverHashBits) // by hash: the last sample that was counted
+	// by hash: 1 + the index of the last sample that was counted, so that each sample counts once
+	lastSample := make([]uint32, 1<<coverHashBits)
 	for i, s := range samples {
 		for pos := 0; pos+hashReadBytes <= len(s); pos++ {
 			if h := coverHash(s[pos:]); lastSample[h] != uint32(i+1) {

@@ -57,7 +57,7 @@ const (
 	// frame and block headers.
 	encodeOverheadBytes = 32
 
-	// encoderLevel is the zstd compression level. With a dictionary, the fastest level also gave
-	// smaller output, with a third of the memory.
+	// encoderLevel is the zstd compression level. With a dictionary, the fastest level is not only
+	// faster: it also gave smaller output in measurements, with a third of the memory.
 	encoderLevel = zstd.SpeedFastest
 )

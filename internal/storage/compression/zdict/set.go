@@ -1,7 +1,8 @@
 package zdict
 
-// A Set decompresses values for any of its dictionaries. It is meant for tools that have a file of
-// copies but no environment; the compression service uses a bounded cache instead.
+// A Set decompresses values for any of its dictionaries. It is meant for tools that have a backup
+// file of the dictionaries (see Copies), but no open storage environment. The compression service
+// uses a bounded cache instead.
 //
 // Once all calls to Add are done, Append is safe for concurrent use.
 type Set struct {

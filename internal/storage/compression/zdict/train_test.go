@@ -42,7 +42,8 @@ func TestTrain_SameSamplesGiveSameDictionary(t *testing.T) {
 	}
 }
 
-// Any kind of samples must produce either a working dictionary or an *UntrainableError.
+// Any kind of samples must produce either a working dictionary or an *UntrainableError. In the
+// cases with mustFail, only the error is acceptable.
 func TestTrain_HandlesDegenerateSamples(t *testing.T) {
 	orders := compressiontest.NewOrders(1)
 	generate := func(n int, sample func(i int) []byte) [][]byte {

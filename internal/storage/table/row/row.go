@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/invariant"
 )
 
-// Row is one parsed row. It points into the bytes from which it was parsed, usually a page. Copy
-// them to keep the row longer.
+// Row is one parsed row. It points into the bytes from which it was parsed, usually a page. To use
+// the row for longer than those bytes are valid, parse a copy of them.
 type Row struct {
 	bytes  []byte
 	ends   [FieldsMax]uint32 // offset in bytes of the end of each field
@@ -106,7 +106,7 @@ func (r *Row) Parse(src []byte) (reason string) {
 		}
 		off += width
 		total += n
-		r.ends[i] = uint32(total) // relative to start, which is not known yet
+		r.ends[i] = uint32(total) // relative to r.start for now; the next loop makes it absolute
 	}
 	if total > uint64(len(src)-off) {
 		return "the fields reach beyond the bytes"
@@ -148,7 +148,9 @@ func PeekField(src []byte, i int) (field []byte, ok bool) {
 	return field[:length:length], true
 }
 
-// checksum computes the checksum that belongs in the header of row.
+// checksum computes the checksum that belongs in the header of row. It hashes the bytes after the
+// header, and uses the first 8 bytes of the header as the seed, so that it covers every byte except
+// the checksum itself.
 func checksum(row []byte) uint64 {
 	return xxh3.HashSeed(row[HeaderBytes:], binary.LittleEndian.Uint64(row))
 }

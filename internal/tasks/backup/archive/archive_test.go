@@ -48,8 +48,8 @@ func wantDamage(t *testing.T, err error, name string) {
 	}
 }
 
-// samplePages returns pages that compress about as well as documents. For every fifth seed they are
-// random bytes.
+// samplePages returns n pages that compress about as well as documents. For every fifth seed they
+// are random bytes.
 func samplePages(seed uint64, n int) []byte {
 	b := bytes.Repeat([]byte(secretText), n*PageBytes/len(secretText)+1)[:n*PageBytes]
 	noise := rand.NewChaCha8([32]byte{byte(seed), byte(seed >> 8)})

@@ -45,8 +45,9 @@ type LogFolder struct {
 
 // Unreadable is a manifest or a timeline file that cannot be used.
 type Unreadable struct {
-	ID       ID
-	Name     string
+	ID   ID
+	Name string
+	// Timeline is true for a timeline file, and false for a manifest.
 	Timeline bool
 	Err      error // *DamagedError, *KeyError or *NewerFormatError
 }
@@ -88,7 +89,8 @@ type lister struct {
 	documents []listedDocument
 }
 
-// listedDocument is a manifest or a timeline file.
+// metadataFile is a manifest or a timeline file in a listing. log is set for a timeline file, and
+// backup for a manifest once it has been read.
 type listedDocument struct {
 	id     ID
 	name   string
@@ -211,7 +213,7 @@ func (l *lister) readDocuments(ctx context.Context, t objstore.Target, key *Key)
 	return cmp.Or(failures...)
 }
 
-// read fetches and decodes the document. It returns errors of the target, and stores errors in the
+// read fetches and decodes the file. It returns errors of the target, and stores errors in the
 // file's content in d.err.
 func (d *listedDocument) read(ctx context.Context, t objstore.Target, key *Key) error {
 	b, err := fetchDocument(ctx, t, d.name)
@@ -233,8 +235,8 @@ func (d *listedDocument) read(ctx context.Context, t objstore.Target, key *Key) 
 	return nil
 }
 
-// fetchDocument reads a file whose size and hash are not known in advance. It truncates a file that
-// is too long.
+// fetchDocument reads a manifest or timeline file, whose size and hash are not known in advance. It
+// truncates a file that is too long.
 func fetchDocument(ctx context.Context, t objstore.Target, name string) ([]byte, error) {
 	r, err := t.Get(ctx, name, 0, -1)
 	if err != nil {
@@ -265,7 +267,7 @@ func (l *lister) claim(ctx context.Context, t objstore.Target, b *Backup) error 
 		if listed {
 			continue
 		}
-		if len(b.Faults) < probesMax { // the listing can be older than the manifest
+		if len(b.Faults) < probesMax { // check by name: the listing may predate the upload of the file
 			exists, err := Exists(ctx, t, o.Name)
 			if err != nil {
 				return err

@@ -10,7 +10,8 @@ import (
 	"strconv"
 )
 
-// A manifest or timeline file is JSON with a fixed beginning and end, so that the hash covers every
+// A manifest or timeline file is called a document in this package, and has nothing to do with the
+// documents of a database. It is JSON with a fixed beginning and end, so that the hash covers every
 // byte. All later versions keep this envelope:
 //
 //	{"SHA256":"<of the file's own name, a line feed, and all that follows>","Format":1,"Content":{…}}

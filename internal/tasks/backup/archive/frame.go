@@ -65,7 +65,8 @@ func (p *packer) start(dst []byte, packing Packing, content contentType) []byte 
 	if k := packing.Key; k != nil {
 		header[cipherOff] = byte(crypt.Preferred())
 		copy(header[keyIDOff:], k.id[:])
-		// never from a seeded source: a repeated salt would reveal the contents
+		// The salt always comes from crypto/rand, never from a seeded source. Two files with the
+		// same salt would share their key and nonces, which would reveal their contents.
 		fillRandom(nil, header[saltOff:headerSumOff])
 		p.aead = k.fileCipher(crypt.Preferred(), header[:headerSumOff])
 	}
@@ -101,6 +102,8 @@ func (p *packer) appendFrame(dst, raw []byte, flags byte) []byte {
 	return dst
 }
 
+// compress appends the compressed form of raw to dst, and returns the codec that it used. It
+// appends raw itself if compression does not make it smaller.
 func (p *packer) compress(dst, raw []byte) ([]byte, byte) {
 	start := len(dst)
 	switch p.compression {
@@ -262,8 +265,10 @@ func pack(raw []byte, packing Packing, c contentType) []byte {
 // without being buffered.
 type framer struct {
 	packer
+	// pending is the input that does not fill a frame yet.
 	pending []byte
-	out     []byte
+	// out is the encoded file so far.
+	out []byte
 }
 
 func (f *framer) reset(packing Packing, c contentType) {

@@ -15,8 +15,8 @@ const (
 	// LogBytes is the size of the records in a full log file.
 	LogBytes = 16 << 20
 	// FileBytesMax limits the size of a part, a log file or a file of cluster data, packed or
-	// unpacked, since each is held in memory. It is large enough for the longest run of pages and
-	// the largest transaction.
+	// unpacked, since each is held in memory. It is large enough for the longest run of consecutive
+	// pages and the largest transaction.
 	FileBytesMax = 1 << 30
 	// ManifestBytesMax is enough to list the parts of more than 4 TB, even with long names.
 	ManifestBytesMax = 128 << 20
@@ -30,5 +30,6 @@ const (
 	nameBytesMax         = 255     // limit of most file systems for one path element
 	databaseNameBytesMax = 64      // length of a database name within a folder name
 	listFetchers         = 8       // manifests that are fetched concurrently
-	probesMax            = 8       // missing files of one backup that are checked by name before the listing is trusted
+	// missing files of one backup that are checked by name before the listing is trusted
+	probesMax = 8
 )

@@ -38,6 +38,8 @@ func boolToDigit(b bool) int {
 	return 0
 }
 
+// parseLogName is the inverse of baseName. The six numbers in the name are First, Last, AfterGap,
+// Earliest, Time and Size.
 func parseLogName(name, base string) (LogFile, bool) {
 	var n [6]int64
 	sum, ok := parseNumbers(n[:], base, logSuffix)
@@ -121,8 +123,8 @@ func (w *LogWriter) Finish() (LogFile, []byte) {
 }
 
 // ReadLogFile fetches a log file, checks it against f, and returns its records. If key is not nil,
-// the file must be encrypted: no manifest authenticates a log file, so an attacker could replace it
-// with an unencrypted one.
+// the file must be encrypted. No manifest authenticates a log file, so without this rule an
+// attacker could replace it with an unencrypted one.
 func ReadLogFile(ctx context.Context, t objstore.Target, key *Key, f LogFile) ([]storage.LogRecord, error) {
 	b, err := Fetch(ctx, t, f.Object, nil)
 	if err != nil {
@@ -178,8 +180,8 @@ type Log struct {
 	After storage.LogPoint // the records begin after this point
 	Files []LogFile        // in order
 	UpTo  storage.TxID     // the last record
-	// NotAfter, if not zero, may end the range before UpTo: at the last record of the last file
-	// that is not later than NotAfter.
+	// NotAfter, if not zero, may end the range before UpTo: the range then ends at the last record
+	// in the last file whose time is not later than NotAfter.
 	NotAfter  time.Time
 	Encrypted bool
 }
@@ -196,9 +198,10 @@ func (l Log) Records(ctx context.Context, t objstore.Target, key *Key) iter.Seq2
 
 func (l Log) yieldRecords(ctx context.Context, t objstore.Target, key *Key, yield func(storage.LogRecord, error) bool) error {
 	if !l.Encrypted {
-		key = nil // the caller's key may belong to another backup in the folder
+		key = nil // the caller's key may be meant for another backup in the same target
 	}
-	if !l.NotAfter.IsZero() && len(l.Files) > 0 { // find the end first, since an earlier file can extend beyond it
+	// Find the end first: files overlap, so an earlier file can also have records beyond it.
+	if !l.NotAfter.IsZero() && len(l.Files) > 0 {
 		records, err := ReadLogFile(ctx, t, key, l.Files[len(l.Files)-1])
 		if err != nil {
 			return err

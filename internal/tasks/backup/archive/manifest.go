@@ -39,7 +39,7 @@ type Manifest struct {
 	Owner
 	Database  string // database name
 	Node      string // the tag of the node that made the backup
-	ReplicaID string `json:",omitempty"` // ID of that node's replica, as in change vectors
+	ReplicaID string `json:",omitempty"` // the ID that the node's replica has in change vectors
 	Timeline  string `json:",omitempty"` // Timeline.Name; set for every snapshot, even if no log is shipped
 
 	// Time is when the database was in the state that the backup contains. For a snapshot, read the
@@ -62,6 +62,7 @@ type Manifest struct {
 	Cluster      *Stream `json:",omitempty"` // all cluster data, not a delta
 	ClusterIndex uint64  `json:",omitempty"` // orders Cluster among the timeline's files of cluster data
 
+	// Counts has the number of exported items of each kind. It is set only for logical backups.
 	Counts map[string]int64 `json:",omitempty"`
 	Resume json.RawMessage  `json:",omitempty"` // where the next incremental logical backup begins
 }
@@ -70,20 +71,24 @@ type Manifest struct {
 type Environment struct {
 	// Name is the index's folder within the database's Indexes folder. It is empty for the
 	// documents.
-	Name      string `json:",omitempty"`
-	Identity  storage.Identity
+	Name     string `json:",omitempty"`
+	Identity storage.Identity
+	// Header is the environment's storage header, as of Start.
 	Header    []byte
 	DataBytes int64 // size of the data file, to check whether a restore has enough disk space
 
 	// Since is 0 if Parts has all pages. Otherwise Parts has only the pages written after Since,
 	// and the parent backup has the rest.
-	Since      storage.TxID     `json:",omitempty"`
-	Start, End storage.LogPoint // the transaction of Header, and the first restorable transaction
-	Parts      []Part           // a page in a later part replaces the same page in an earlier one
-	Tail       []LogFile        // the records after Start, up to End
+	Since storage.TxID `json:",omitempty"`
+	// the commit at which the copy began, and the one at which it ended (the first that can be
+	// restored)
+	Start, End storage.LogPoint
+	Parts      []Part    // a page in a later part replaces the same page in an earlier one
+	Tail       []LogFile // the records after Start, up to End
 }
 
-// StartChain makes m a full backup in a new folder. If random is nil, it uses crypto/rand.
+// StartChain makes m a full backup, with a new ID and a new folder. If random is nil, it uses
+// crypto/rand.
 func (m *Manifest) StartChain(now time.Time, random io.Reader) {
 	suffix := snapshotsSuffix
 	if m.Kind == Logical {
@@ -93,8 +98,8 @@ func (m *Manifest) StartChain(now time.Time, random io.Reader) {
 	m.Folder = folderName(m.ID, m.Database, m.Node, suffix)
 }
 
-// Follow makes m an incremental backup on parent. Its ID sorts after the parent's, even if the
-// clock went back.
+// Follow makes m an incremental backup that builds on parent. Its ID sorts after the parent's, even
+// if the clock went back.
 func (m *Manifest) Follow(parent *Manifest, now time.Time, random io.Reader) {
 	if earliest := parent.ID.Time().Add(time.Millisecond); now.Before(earliest) {
 		now = earliest
@@ -233,7 +238,8 @@ func DecodeManifest(name string, b []byte, key *Key) (*Manifest, error) {
 	return m, nil
 }
 
-// check validates a manifest in its stored form.
+// check validates a manifest in its stored form. encrypted reports whether the manifest's own file
+// is encrypted.
 func (m *Manifest) check(encrypted bool) error {
 	switch {
 	case !m.ID.valid() || !m.ID.BelongsTo(m.Owner) || !m.Full() && (!m.Parent.valid() || m.Parent >= m.ID):

@@ -43,7 +43,8 @@ func NewID(o Owner, now time.Time, random io.Reader) ID {
 	return ID(stamp + "-" + o.Tag() + "-" + tagEncoding.EncodeToString(b[:]))
 }
 
-// Tag returns the short string that represents the owner in names.
+// Tag returns the short string that represents the owner in names: 6 base32 characters of a hash of
+// the database ID, followed by 4 characters for the low 20 bits of the task ID.
 func (o Owner) Tag() string {
 	database := sha256.Sum256([]byte(o.DatabaseID))
 	task := binary.BigEndian.AppendUint32(nil, uint32(o.Task<<12))

@@ -81,8 +81,9 @@ func Fetch(ctx context.Context, t objstore.Target, o Object, buf []byte) ([]byte
 	return b, nil
 }
 
-// readAll reads r to the end. It preallocates the expected length only up to the size of a typical
-// file, and beyond that grows the buffer as bytes arrive.
+// readAll reads r to the end, reusing buf. The expected length comes from the target and is not
+// trusted, so readAll preallocates at most twice the size of a full part, and beyond that grows the
+// buffer as bytes arrive.
 func readAll(r io.Reader, buf []byte, expected int) ([]byte, error) {
 	buf = slices.Grow(buf[:0], min(expected, 2*PartPages*PageBytes)+1)
 	for {

@@ -15,7 +15,7 @@ type Part struct {
 	Object
 	First, Last storage.PageNo // the lowest and highest page number; pages between them may be absent
 	Pages       int
-	IndexOff    int64 // offset of the part's index
+	IndexOff    int64 // offset of the part's index, which follows its pages and lists their numbers and frames
 }
 
 // extent is a run of consecutive pages, which are also consecutive in the part.

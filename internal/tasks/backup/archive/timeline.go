@@ -26,8 +26,9 @@ type Timeline struct {
 	ReplicaID string `json:",omitempty"`
 	Identity  storage.Identity
 	Encrypted bool
-	Reason    string  `json:",omitempty"` // human-readable reason why the timeline began
-	Parent    *Branch `json:",omitempty"`
+	Reason    string `json:",omitempty"` // human-readable reason why the timeline began
+	// Parent is set on the first timeline of a restored database.
+	Parent *Branch `json:",omitempty"`
 }
 
 // Branch is the point in another timeline from which a database was restored.
@@ -55,7 +56,8 @@ func (tl *Timeline) Put(ctx context.Context, t objstore.Target, key *Key, keepUn
 	if !tl.ID.valid() || tl.Encrypted != (key != nil) {
 		return fmt.Errorf("BUG: timeline %q is not started, or is wrong about its encryption", tl.ID)
 	}
-	// Encrypting the file again would yield different bytes, which the target would reject.
+	// Do not upload an existing file again. Encryption yields different bytes each time, and a
+	// target rejects different bytes under an existing name.
 	if b, err := fetchDocument(ctx, t, tl.FileName()); err == nil {
 		_, err = DecodeTimeline(tl.FileName(), b, key)
 		return err
@@ -121,6 +123,8 @@ func (f ClusterFile) label() string {
 	return fmt.Sprintf("%016d-%d-%d-%d-%d-", f.Index, f.Previous, boolToDigit(f.Delta), f.Tx, encodeTime(f.Time))
 }
 
+// parseClusterName parses a name that PackCluster generated. The six numbers in the name are Index,
+// Previous, Delta, Tx, Time and Size.
 func parseClusterName(name, base string) (ClusterFile, bool) {
 	var n [6]int64
 	sum, ok := parseNumbers(n[:], base, clusterSuffix)

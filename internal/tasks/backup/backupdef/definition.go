@@ -54,9 +54,12 @@ type Definition struct {
 	TimeZone                   string `json:",omitempty"`
 	Continuous                 bool
 
-	MaxBytesPerSec int64          `json:",omitempty"`
-	ObjectLockFor  *timespan.Span `json:",omitempty"`
-	SkipDrill      bool           `json:",omitempty"`
+	MaxBytesPerSec int64 `json:",omitempty"`
+	// ObjectLockFor is how long the files of a restore point are protected from deletion, in S3 and
+	// Azure targets.
+	ObjectLockFor *timespan.Span `json:",omitempty"`
+	// SkipDrill turns off restore drills, which are test restores of the backups.
+	SkipDrill bool `json:",omitempty"`
 
 	RetentionPolicy          *Retention
 	SnapshotSettings         *SnapshotSettings
@@ -143,7 +146,8 @@ func normalizeEnum(property string, value *string, choices ...string) error {
 	return nil
 }
 
-// Validate performs the checks that apply even to a disabled task.
+// Validate performs the checks that apply even to a disabled task. ValidateRun and ValidateSchedule
+// add stricter ones.
 func (d *Definition) Validate() error {
 	_, timesErr := d.Timetable()
 	_, keyErr := d.ProvidedKey()
@@ -173,7 +177,8 @@ func (d *Definition) ValidateRun() error {
 	return nil
 }
 
-// ValidateSchedule is like ValidateRun, and also checks that an enabled task would ever run.
+// ValidateSchedule is like ValidateRun, and also checks that the task has a schedule or a
+// continuous log, without which it would never run.
 func (d *Definition) ValidateSchedule() error {
 	if times, err := d.Timetable(); err == nil && times.Full == nil && times.Incremental == nil && !d.Continuous {
 		return newInvalidError(`it would never run: set FullBackupFrequency (such as "0 2 * * *"), IncrementalBackupFrequency or Continuous`)

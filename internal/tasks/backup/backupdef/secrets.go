@@ -41,7 +41,8 @@ func (d Definition) WithSecretsOf(old Definition, secrets Secrets) (_ Definition
 	if e := d.BackupEncryptionSettings; e != nil && e.Key == redact.Mask {
 		key := secrets[keyProperty]
 		switch {
-		case e.EncryptionMode != UseProvidedKey: // only the mode was changed
+		case e.EncryptionMode != UseProvidedKey:
+			// the client changed the mode and sent the masked key back, so drop the key
 			key = ""
 		case key == "":
 			return d, newInvalidError("%s is %s, which only stands for a stored key: send the key itself", keyProperty, redact.Mask)
@@ -65,8 +66,8 @@ func (d Definition) mapSecrets(replace func(property, value string) (string, err
 }
 
 // Privileges returns the resources of the node that d uses: folders, programs and server secrets.
-// It skips a target that is unchanged from old, because that target was authorized when it was
-// defined.
+// It skips a target that is the same in old, the previous definition, because that target was
+// authorized when it was defined.
 func (d *Definition) Privileges(old *Definition) []connection.Privilege {
 	return connection.TargetPrivileges(d.Settings, old.Settings)
 }
@@ -83,7 +84,7 @@ func (d Definition) InDatabase(folder string) Definition {
 		}
 		*dir += folder
 	}
-	d.Settings = d.Redacted() // copies the settings of all targets except Local
+	d.Settings = d.Redacted() // Redacted copies the settings of all targets except Local, so they can be modified
 	if d.Local != nil {
 		d.Local = new(*d.Local)
 		adaptTarget(&d.Local.FolderPath, &d.Local.Script)

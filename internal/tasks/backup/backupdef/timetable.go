@@ -58,7 +58,9 @@ func (t *Times) LongestInterval(from time.Time) (longest time.Duration) {
 	for at, end := from, from.AddDate(1, 2, 0); t != nil && at.Before(end); {
 		next := t.Next(at)
 		longest = max(longest, next.Sub(at)+day)
-		at = next.Add(day) // skip a day at a time, so that frequent schedules cost no more than daily ones
+		// skip the runs within the next day, so that frequent schedules cost no more than daily
+		// ones
+		at = next.Add(day)
 	}
 	return longest
 }

@@ -234,7 +234,8 @@ func (g *generator) changeSeries(id string) database.Command {
 	return &database.ChangeSeries{In: change}
 }
 
-// rollUp applies a policy, which deletes old entries without leaving a deleted range.
+// rollUp returns a command that applies time series policies. Unlike an ordinary deletion, their
+// retention removes old entries without recording a deleted range.
 func (g *generator) rollUp(id string) (database.Command, error) {
 	const policy = `{"RawPolicy":{"Name":"rawpolicy","RetentionTime":{"Value":14400,"Unit":"Second"}},` +
 		`"Policies":[{"Name":"ByHour","AggregationTime":{"Value":3600,"Unit":"Second"},"RetentionTime":{"Value":36000,"Unit":"Second"}}]}`

@@ -130,7 +130,9 @@ func (di *digester) addRevisions() {
 		must(di.t, err)
 		id := strings.ToLower(d.ID)
 		if counts[id]++; !di.exact {
-			d.Collection = "its body's" // a version that lost a conflict is stored under the winner's collection
+			// Ignore the collection, which an export does not preserve: a version that lost a
+			// conflict is stored under the winner's collection.
+			d.Collection = "its body's"
 		}
 		key := fmt.Sprintf("revision %d of %s", counts[id], id)
 		di.result[key] = di.describe(&d) +

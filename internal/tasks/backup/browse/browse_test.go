@@ -159,7 +159,8 @@ func recoverableContents(t *testing.T, db *database.DB, keep func(id string) boo
 				for e, err := range series.Page(timeseries.InstantMin, timeseries.InstantMax, 0, -1) {
 					must(t, err)
 					text := fmt.Sprintf("%.6f %s", e.Values, e.Tag)
-					// Values that a later increment added remain as zeros, so ignore zeros.
+					// If an increment after the backup added more values to an entry, Recover
+					// resets them to zero but cannot remove them. Ignore zeros for that reason.
 					if timeseries.KindOf(r.Name) == timeseries.Incremental {
 						text = strings.ReplaceAll(strings.ReplaceAll(fmt.Sprintf("%.6f", e.Values), "-0.000000", "0.000000"), " 0.000000", "")
 					}

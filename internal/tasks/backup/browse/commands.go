@@ -65,8 +65,9 @@ func (c *recoverCommand) write(tx *storage.WriteTx, store *bundle.Store) error {
 		return fault.Errorf(fault.Conflict,
 			"attachment %q of document %q changed during the restore; run the restore again", missing[0].Name, c.ID)
 	}
-	// Compute the operations again: replacing a document of another collection deletes its
-	// counters, and hidden counters reappear.
+	// Compute the counter operations again, because the put may have changed the counters:
+	// replacing a document of another collection deletes them, and counters that were hidden become
+	// visible again.
 	ops, err := c.counterOps(tx, store)
 	if err != nil || len(ops) == 0 {
 		return err
@@ -132,8 +133,8 @@ func (c *putEntriesCommand) Run(tx *storage.WriteTx, store *bundle.Store) error 
 		if timeseries.KindOf(c.name) != timeseries.Incremental {
 			return store.RestoreSeries(tx, c.document.ID, c.name, entries)
 		}
-		// Write them as increments of this replica, because the backup's original entries would
-		// lose against their own deletions.
+		// Write the entries as new increments of this replica. If the series was deleted after the
+		// backup, the original entries would be older than that deletion, and would be discarded.
 		_, err := store.ChangeSeries(tx, bundle.SeriesChange{ID: c.document.ID, Name: c.name, Increments: entries})
 		return err
 	})

@@ -21,8 +21,9 @@ type Options struct {
 	Key    *archive.Key // nil unless the backup is encrypted
 	Path   plan.Path
 	// Database describes the scratch database, whose directory Close removes. For a snapshot, its
-	// Encryption must be that of the original database. For a logical backup, Encryption may have
-	// any key, and keeps the documents from reaching the disk in clear text.
+	// Encryption must be the same as that of the original database. For a logical backup,
+	// Encryption may have any key; it only keeps the documents from reaching the disk in clear
+	// text.
 	Database database.Options
 	// Only selects the documents to read from a logical backup. A snapshot always has all
 	// documents.

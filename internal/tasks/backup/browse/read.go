@@ -32,7 +32,9 @@ type documentReader struct {
 	etag      int64     // etag of the last document read from the collection
 	done      bool
 
-	notFound   []string
+	notFound []string
+	// inConflict counts the requested documents that are in conflict in the backup, and were
+	// skipped.
 	inConflict int64
 }
 

@@ -19,10 +19,13 @@ type Recovery struct {
 	Selection
 	OnlyMissing bool         // leave existing documents unchanged
 	Progress    func(Result) // called after each transaction; may be nil
-	// Guard, if not nil, is called before each transaction with the IDs of its documents that a
-	// cluster-wide transaction had written, so that they get atomic guards again.
+	// Guard, if not nil, restores atomic guards. It is called before each write transaction, with
+	// the IDs of those documents in it whose version in the backup was written by a cluster-wide
+	// transaction.
 	Guard func(ids []string) error
-	// HadGuard, if not nil, selects further documents for Guard, such as imported ones.
+	// HadGuard, if not nil, reports whether a document had an atomic guard although its change
+	// vector does not show that, as with imported documents. Such documents are also passed to
+	// Guard.
 	HadGuard func(id string) bool
 }
 

@@ -73,8 +73,8 @@ func (f *remoteFile) ReadAt(p []byte, off int64) (int, error) {
 	})
 }
 
-// hideEOF keeps a broken connection from being mistaken for the end of the file, beyond which all
-// pages read as zeros.
+// hideEOF converts an io.EOF from the target into io.ErrUnexpectedEOF. Otherwise a broken
+// connection would be mistaken for the end of the data file, beyond which all pages read as zeros.
 func hideEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return fmt.Errorf("%s: %w", err.Error(), io.ErrUnexpectedEOF)

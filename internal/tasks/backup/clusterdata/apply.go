@@ -43,7 +43,8 @@ type ApplyOptions struct {
 	SkipIndexes bool
 	// Point selects the changes of later captures that are restored; see Data.AddLater.
 	Point Point
-	// OlderNodes reports whether the cluster may have nodes from before state.DurabilityVersion.
+	// OlderNodes reports whether the cluster may have nodes from before state.DurabilityVersion. If
+	// so, Apply skips markTransactionsKnown.
 	OlderNodes bool
 }
 
@@ -131,8 +132,8 @@ func (a *applier) restoreTransactions(ctx context.Context) error {
 	return nil
 }
 
-// releaseHolds releases the tombstones that a snapshot retains for the logical backups of the
-// original database.
+// releaseHolds removes the change feed consumers of the original's logical backup tasks. A restored
+// snapshot inherits them, and they would retain tombstones forever.
 func (a *applier) releaseHolds(ctx context.Context) error {
 	return a.DB.RemoveConsumers(ctx, bundle.BackupConsumerPrefix, func(string, int64) bool { return true })
 }

@@ -41,13 +41,16 @@ type Mark struct {
 	databaseID, checksum string
 	// the indexes of the last Raft log entries that are reflected in the values and in the cluster
 	// state
-	valuesIndex, stateIndex            uint64
+	valuesIndex, stateIndex uint64
+	// The versions of the captured entries. smallEntries covers all kinds except compare-exchange
+	// values, atomic guards and transactions.
 	smallEntries, values, transactions versions
 }
 
 // Index orders the captures of one node: a later capture with different data has a higher index. It
-// is the sum of the log indexes of the values and of the state, because each tracks only its own
-// last entry, and the two are not read at the same instant.
+// is the sum of two Raft log indexes, that of the values and that of the cluster state. Neither
+// would do alone, because each tracks only its own last entry, and the two are not read at the same
+// instant.
 func (m *Mark) Index() uint64 { return m.valuesIndex + m.stateIndex }
 
 // ValuesIndex returns the index of the last Raft log entry that is reflected in the captured

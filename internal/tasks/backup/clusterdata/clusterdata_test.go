@@ -175,6 +175,8 @@ func TestRecord_EachFieldIsIncludedOrExcludedExplicitly(t *testing.T) {
 	checkFields(reflect.TypeFor[state.Backup](), "Name Definition", "ID Etag CreatedAt ServerWide ByOperator Secrets")
 }
 
+// The secret "hunter1" may appear in encrypted backups, and "hunter2" in none. "aHVudGVy" is
+// "hunter" in base64.
 func TestApply_RestoresTheRecordWithoutCredentials(t *testing.T) {
 	f := newFixture(t)
 	id := findRecord(t, f.Cluster, "shop").ID
@@ -212,7 +214,7 @@ func TestApply_RestoresTheRecordWithoutCredentials(t *testing.T) {
 	}
 	if c, _ = f.restore(clusterdata.ApplyOptions{SkipIndexes: true}); findRecord(t, c, "copy").Field("Novel") == nil ||
 		findRecord(t, c, "copy").Field("Indexes") != nil {
-		t.Errorf("restored data = %s, want the latest data of the capture and nothing that was skipped", findRecord(t, c, "copy").AppendRecord(nil, nil))
+		t.Errorf("restored data = %s, want what the last capture has, without the data that the restore skips", findRecord(t, c, "copy").AppendRecord(nil, nil))
 	}
 }
 
@@ -226,11 +228,12 @@ func TestApply_WritesPendingTransactions(t *testing.T) {
 	f.capture()
 	c, _ := f.restore(clusterdata.ApplyOptions{DB: db})
 	if got := backuptest.Digest(t, db)["document users/1"]; !strings.Contains(got, `:11}`) || len(backuptest.ClusterDigest(t, c, "copy")) > 0 {
-		t.Errorf("restored data = %s, want the latest data of the capture and nothing that was skipped", got)
+		t.Errorf("restored data = %s, want what the last capture has, without the data that the restore skips", got)
 	}
 }
 
-// In this test, the new IDs of some subscriptions are the old IDs of other subscriptions.
+// Dead letters are stored by subscription ID, and a restore assigns new IDs. In this test, the new
+// IDs of some subscriptions are the old IDs of others, so a careless renumbering would mix them up.
 func TestApply_KeepsPositionsAndDeadLetters(t *testing.T) {
 	newKeys := func(id string) func() *crypt.ExternalKeys {
 		return func() *crypt.ExternalKeys { return crypt.NewExternalKeys(&[crypt.KeyBytes]byte{1}, id) }

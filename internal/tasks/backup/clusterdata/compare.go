@@ -17,13 +17,14 @@ type Comparison struct {
 	Different int // values that are wrong or missing in the capture, or should not be in it
 }
 
-// Compare compares the data with the current cluster. A value that was last written before the
-// capture must be in it.
+// Compare compares the data with the current cluster. A compare-exchange value that has not been
+// written since the capture must be in the capture, with the same contents. If no value has changed
+// since then, the capture must have no other values either.
 func (d *Data) Compare(src Source) (c Comparison, err error) {
 	err = src.view(func(_ *state.State, db *state.Database, v *values.View) error {
 		count, identities, _ := d.Counts()
 		index, err := v.Index()
-		// the capture is from another Raft log
+		// Nothing can be compared if the capture is of another database or from another Raft log.
 		if err != nil || db.ID != d.head.DatabaseID || index < d.head.Index {
 			c.Changed = count + identities
 			return err

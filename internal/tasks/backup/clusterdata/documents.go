@@ -12,11 +12,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// scanRowsMax bounds the rows that one read transaction of scanDocuments visits.
+// scanRowsMax bounds the rows that one read transaction of scanClusterTxDocuments visits.
 const scanRowsMax = 65_536
 
-// scanDocuments calls visit for each document and tombstone of db that a cluster-wide transaction
-// has written. The ID of a tombstone is empty.
+// scanClusterTxDocuments calls visit for each document and tombstone of db that a cluster-wide
+// transaction has written. The ID of a tombstone is empty.
 func scanDocuments(ctx context.Context, db *database.DB, visit func(id string, v changevector.Vector)) error {
 	var after int64
 	scan := func(tx *storage.ReadTx) (more bool, err error) {
@@ -77,8 +77,8 @@ func GuardDocuments(ctx context.Context, c Cluster, db *database.DB) error {
 
 // inventory records which cluster-wide transactions the restored documents contain.
 type inventory struct {
-	// newest has the highest index of each transaction ID. A database has several IDs if the
-	// original was itself restored.
+	// newest has the highest index for each ID under which cluster-wide transactions appear in
+	// change vectors. A database has several such IDs if the original was itself restored.
 	newest changevector.Vector
 	// newerDocuments lists the documents and tombstones that are newer than the cluster data.
 	newerDocuments []writtenDocument
@@ -119,9 +119,10 @@ func (a *applier) restoreGuards(ctx context.Context) error {
 	return values.RestoreGuards(ctx, a.databaseName, guards, a.Cluster.Propose)
 }
 
-// markTransactionsKnown records that the database contains the original's transactions. No further
-// transactions will arrive under the original's ID, and the replicas of the restored database keep
-// a tombstone until they all know every entry of its change vector.
+// markTransactionsKnown adds the original's cluster-wide transactions to the change vector of what
+// the database is known to contain. Replicas keep a tombstone until they all know every entry of
+// its change vector. No further transactions will arrive under the original's ID, so without this
+// step the tombstones of those transactions would never be purged.
 func (a *applier) markTransactionsKnown(ctx context.Context) error {
 	if a.OlderNodes {
 		return nil

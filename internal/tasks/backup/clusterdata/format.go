@@ -59,13 +59,13 @@ type head struct {
 	Database   string
 	DatabaseID string
 	DecisionID string // ID of the database's cluster-wide transactions in change vectors
-	Index      uint64 // index in the cluster's log
+	Index      uint64 // index of the last Raft log entry that the captured values reflect
 	Base       string `json:",omitempty"` // checksum of the previous capture; empty for a full capture
 
 	// Guards reports whether the capture lists the atomic guards. Older versions left them out.
 	Guards bool `json:",omitempty"`
-	// ChangesAfter is the index after which the capture lists every change. It is nil if the
-	// capture lists no changes.
+	// ChangesAfter is the Raft log index after which the capture lists every change. It is nil if
+	// the capture lists no changes.
 	ChangesAfter *uint64 `json:",omitempty"`
 }
 

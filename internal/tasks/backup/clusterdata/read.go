@@ -24,7 +24,8 @@ type Data struct {
 	later    []*Data // captures after the restore point; see AddLater
 
 	// These fields are set only in an element of later. Such a capture is read by itself, without
-	// the captures that it builds on.
+	// the captures that it builds on. changes has the changes that it lists, and removed the
+	// entries that it removes.
 	isLater bool
 	changes []values.Change
 	removed map[entryID]bool

@@ -54,7 +54,8 @@ func (d *Data) changesAfter() uint64 {
 	return *d.head.ChangesAfter
 }
 
-// rollForward advances the data to the restore point.
+// rollForward advances the data to the restore point. It first determines end, the Raft log index
+// described at the top of this file, and then replays the listed changes up to end.
 func (a *applier) rollForward(context.Context) error {
 	last, err := a.DB.LastClusterTx(a.head.DecisionID)
 	if err != nil {
@@ -102,9 +103,13 @@ func (d *Data) replay(c *values.Change) {
 	}
 }
 
-// bridgeGap approximates the changes up to end that next does not list, because the node crashed or
-// an older version wrote the backup. The result is exact unless a key changed again before next was
-// captured, or was deleted in a gap that reaches beyond end.
+// bridgeGap approximates the changes up to end that happened before next begins to list them. Such
+// a gap exists if the node crashed, or an older version wrote the backup.
+//
+// If the whole gap is at or before end, bridgeGap takes the values and guards from next, including
+// its deletions. Otherwise it takes only the values whose own index is at most end. The result is
+// exact unless a key changed again before next was captured, or was deleted in a gap that reaches
+// beyond end.
 func (d *Data) bridgeGap(next *Data, end uint64) {
 	gapEnd := next.changesAfter()
 	changedLater := map[entryID]bool{}
@@ -116,7 +121,8 @@ func (d *Data) bridgeGap(next *Data, end uint64) {
 	}
 	for id, e := range next.entries {
 		switch {
-		case e.Kind == identityKind: // an identity that is too high only leaves IDs unused
+		case e.Kind == identityKind:
+			// always take the later identity: one that is too high only leaves some IDs unused
 			d.put(e)
 		case changedLater[id] || e.Kind != valueKind && e.Kind != guardKind:
 		case gapEnd <= end:
@@ -137,8 +143,8 @@ func (d *Data) bridgeGap(next *Data, end uint64) {
 	})
 }
 
-// reportUnlisted adds atomic guards for the documents of transactions that no capture lists, and
-// warns the user.
+// guardAndReportUnlisted adds atomic guards for the documents of transactions that no capture
+// lists, and warns the user.
 func (a *applier) reportUnlisted(documents []writtenDocument) {
 	if len(documents) == 0 {
 		return

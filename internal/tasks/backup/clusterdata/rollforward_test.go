@@ -18,8 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/clusterdata"
 )
 
-// recordChanges makes the following captures list changes. The nth change is applied after commit
-// n.
+// recordChanges makes the following captures list changes. The nth change is recorded as applied
+// after commit n, at Unix time n.
 func (f *fixture) recordChanges() {
 	var tx storage.TxID
 	f.Changes = f.Cluster.RecordValues(findRecord(f.t, f.Cluster, "shop").ID, func() values.CommitPoint {

@@ -83,8 +83,9 @@ func TestWrite_IncrementalHasOnlyChanges(t *testing.T) {
 	c.wantRestoreMatchesSource()
 }
 
-// remoteDeleteCommand simulates a delete on another replica, which has not seen the counters and
-// time series.
+// remoteDeleteCommand simulates a delete on another replica, which has not seen the document's
+// counters and time series. Those therefore survive the delete, and become visible again if the
+// document is recreated.
 type remoteDeleteCommand struct{ id string }
 
 func (c remoteDeleteCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
@@ -143,7 +144,8 @@ func TestWrite_RequiresFullBackup(t *testing.T) {
 		c.wantRestoreMatchesSource()
 	}
 	wantFullNeeded("another replica", func(c *chain) { c.point.Replica = strings.Repeat("B", 22) })
-	wantFullNeeded("does not know the last backup", func(c *chain) { c.point.Etag++ }) // as if older files had been copied back
+	// as if older files had been copied back
+	wantFullNeeded("does not know the last backup", func(c *chain) { c.point.Etag++ })
 	wantFullNeeded("no longer known", func(c *chain) { must(t, logical.Release(t.Context(), c.src.DB, func(string) bool { return true })) })
 	wantFullNeeded("no longer known", func(c *chain) {
 		cleaner := tombstone.Cleaner{DB: c.src.DB, BackupHeldMax: 1}

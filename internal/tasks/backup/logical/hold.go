@@ -12,8 +12,9 @@ import (
 )
 
 // A hold is a consumer of the change feed, positioned at the end of the last backup in one target.
-// It is stored in the database's own files, so it also proves that these are the files that were
-// backed up: if older files are copied back, the hold is at a different etag.
+// It retains the tombstones that the next incremental backup needs. It is stored in the database's
+// own files, so it also proves that these are the files that were backed up: if older files are
+// copied back, the hold is at a different etag.
 
 // FullNeededError reports that no incremental backup can follow a point. Nothing was written.
 type FullNeededError struct{ Reason string }
@@ -31,8 +32,8 @@ func Advance(ctx context.Context, db *database.DB, hold string, to Point) error 
 	return ignoreDiskFull(db.Do(ctx, &advanceCommand{name: bundle.BackupConsumerPrefix + hold, etag: to.Etag}))
 }
 
-// ignoreDiskFull lets a backup succeed on a full disk, when it is needed most. The next backup is
-// then a full one.
+// ignoreDiskFull lets a backup succeed on a full disk, when it is needed most, even though its hold
+// cannot be written. The next backup is then a full one.
 func ignoreDiskFull(err error) error {
 	if _, full := errors.AsType[*storage.DiskFullError](err); full {
 		return nil
@@ -83,8 +84,9 @@ func holdPositions(tx storage.Tx, store *bundle.Store) (map[string]int64, error)
 	return positions, nil
 }
 
-// checkIncremental returns a *FullNeededError unless the state in tx records all changes since the
-// point after.
+// checkIncremental returns a *FullNeededError unless the database, as seen by tx, still has all
+// changes since the point after, and each hold is at that point. A zero after means a full backup,
+// which is always possible.
 func checkIncremental(tx storage.Tx, db *database.DB, holds []string, after *Point) error {
 	switch {
 	case after.IsZero():

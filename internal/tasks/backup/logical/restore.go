@@ -23,8 +23,9 @@ type RestoreOptions struct {
 	IDs        []string
 	Collection string
 
-	// Cluster is for files without accompanying cluster data. It receives the record, indexes,
-	// identities and compare-exchange values that the files contain, as in an import.
+	// Cluster is set when the files come without cluster data of their own (see package
+	// clusterdata). It receives the record, indexes, identities and compare-exchange values that
+	// the files contain, as in an import.
 	Cluster       transfer.Cluster
 	Subscriptions transfer.Subscriptions // if nil, subscriptions are skipped
 	SkipIndexes   bool

@@ -42,7 +42,8 @@ type Progress struct {
 	Bytes   int64 // before compression
 }
 
-// Counts holds the numbers of items in the state that a backup restores to.
+// Counts holds the numbers of items in the state that a backup restores to. Versions counts
+// conflicting versions.
 type Counts struct{ Documents, Revisions, Versions int64 }
 
 // Result describes the backup that was written.
@@ -51,14 +52,14 @@ type Result struct {
 	Counts    Counts
 	Items     int64 // number of items in the file
 	TextBytes int64 // before compression
-	Unchanged bool  // the backup is incremental, and no document or extension was written since the point
+	Unchanged bool  // the backup is incremental, and no document or extension was written since the previous backup
 	Scratch   bool  // the backup was read from a scratch copy
 }
 
 // A BeginFunc returns the writer for the backup file. It is called as soon as the state to export
 // is chosen, with the last cluster-wide transaction that this state is known to include. The
-// function should capture the cluster data at that moment. If it is called a second time,
-// everything written so far must be discarded.
+// function should capture the cluster data at that moment. It is called a second time if Write
+// starts over from a scratch copy, and must then discard everything written so far.
 type BeginFunc func(lastClusterTx uint64) (io.Writer, error)
 
 // Write exports one state of a database: all of it, or the changes after a point. It never blocks

@@ -33,9 +33,9 @@ func filterCatalog(c *archive.Catalog, request Request) (*archive.Catalog, error
 		return nil, notFoundError(c, chosen, request)
 	}
 	for _, u := range chosen.Unreadable {
-		// An unreadable manifest of another database makes the request ambiguous, unless the user
-		// gave a key that does not decrypt it: the user then means a database that the key
-		// decrypts.
+		// An unreadable manifest of another database makes the request ambiguous. The exception is
+		// a manifest that the user's key does not decrypt: a user who gives a key means a database
+		// that this key decrypts.
 		keyErr, isKeyError := errors.AsType[*archive.KeyError](u.Err)
 		if len(ids) == 1 && !request.isSpecific() && !u.ID.BelongsToDatabase(ids[0]) && (!isKeyError || keyErr.Given == "") {
 			return nil, ambiguousSource(append(descriptions, fmt.Sprintf("one that cannot be read (%v)", u.Err)))
@@ -54,6 +54,7 @@ func filterCatalog(c *archive.Catalog, request Request) (*archive.Catalog, error
 	return chosen, nil
 }
 
+// isSpecific reports whether the request has a field that identifies one database.
 func (r Request) isSpecific() bool {
 	return r.Database != "" || r.Timeline != "" || r.LastFileName != ""
 }

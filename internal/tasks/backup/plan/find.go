@@ -23,11 +23,11 @@ type Request struct {
 	LastFileName string       // selects a backup by its file name
 
 	// OrEarlier selects the nearest earlier point if the requested one cannot be restored.
-	// Path.Notes then says so.
+	// RestorePath.Notes then says so.
 	OrEarlier bool
 }
 
-// Path lists the files that a restore reads to reach a point.
+// RestorePath lists the files that a restore reads to reach a point.
 type Path struct {
 	Backups []*archive.Backup // the full backup and the incremental backups that follow it
 	// Point is the restore point. If Log.NotAfter is set, Point.Tx is only an upper bound, and the
@@ -43,8 +43,10 @@ type Path struct {
 	// Cluster is the cluster data, if it comes from the files shipped with the log: a full file,
 	// then deltas. If it is empty, use Last().Cluster.
 	Cluster []archive.ClusterFile
-	// LaterCluster holds the files of cluster data that follow, which list the changes up to the
-	// point. They are optional, so Objects omits them.
+	// LaterCluster holds the next files of cluster data after the one that the restore starts from.
+	// They were captured after the point, but they list individual changes, including those between
+	// the starting data and the point, which the restore replays. A restore works without these
+	// files, so Objects omits them.
 	LaterCluster []archive.ClusterFile
 	Request      Request  // the request for which the path was found
 	Notes        []string // for the user
@@ -122,7 +124,9 @@ type finder struct {
 	notes   []string
 }
 
-// route is a restore point, with the backup and the log files that lead to it.
+// route is the result of a search: a restore point, the last backup before it, and the log files
+// from that backup to the point. buildPath expands a route to a RestorePath, which has the full
+// list of files.
 type route struct {
 	link       *chainLink
 	timeline   *timeline // nil if only the backup is restored, without a log
@@ -195,8 +199,9 @@ func (f *finder) routeToPoint(p Point) route {
 	return route{link: l, point: p}
 }
 
-// blockingDamage returns the error of a damaged file between the restorable point before and tx, or
-// nil if none is known.
+// blockingDamage returns the error of a damaged file that keeps a restore from getting from
+// lastGood to tx, or nil if none is known. lastGood is the nearest earlier point that can be
+// restored, or nil.
 func (f *finder) blockingDamage(t *timeline, before *Point, tx storage.TxID) error {
 	var after storage.TxID
 	if before != nil {
@@ -271,7 +276,10 @@ func (t *timeline) lastPossibleTx(when time.Time) storage.TxID {
 }
 
 // routeToTime returns the route to the state at the given time. It succeeds only if the files prove
-// that no transaction committed between the point and that time.
+// that no transaction committed between the point and that time. Any of these is such a proof: a
+// backup or a file of cluster data shows that the point was still the latest commit at that time;
+// the point committed at exactly that time; or the next transaction is known from a log file or a
+// backup, and committed later.
 func (t *timeline) routeToTime(when time.Time) (route, bool) {
 	tx, file := t.lastPossibleTx(when), t.findLogFile(when)
 	exact := slices.ContainsFunc(t.links, func(l *chainLink) bool { return l.lastTx() == tx && !l.stateTime().After(when) })

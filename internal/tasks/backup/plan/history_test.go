@@ -188,7 +188,7 @@ func (h *history) randomStep(faulty bool) {
 		h.shipCluster(n > 30)
 	case n == 33:
 		h.startTimeline()
-	case n == 34: // the target was unreachable for too long
+	case n == 34: // the target was unreachable for too long, so these commits are never shipped
 		h.commit(2)
 		h.shipped = h.lastTx()
 	case n == 35: // an interrupted backup

@@ -78,7 +78,8 @@ func LossOfManifest(c *archive.Catalog, id archive.ID) Loss {
 }
 
 // LossOfLog returns the transactions that cannot be restored because the log of a timeline lacks
-// the transactions from first to last.
+// the transactions from first to last. The loss extends beyond last, up to the next snapshot or the
+// end of the log.
 func LossOfLog(c *archive.Catalog, log *archive.LogFolder, first, last storage.TxID) Loss {
 	for _, f := range log.Files {
 		last = max(last, f.Last)

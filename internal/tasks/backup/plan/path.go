@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// buildPath returns the Path with all files that a route needs.
+// buildPath returns the RestorePath with all files that a route needs.
 func (f *finder) buildPath(r route) (Path, error) {
 	p := Path{Backups: r.link.chain(), Point: r.point, Request: f.request, Notes: f.notes}
 	for _, u := range f.catalog.Unreadable {
@@ -52,8 +52,9 @@ func (f *finder) buildPath(r route) (Path, error) {
 }
 
 // laterClusterFiles returns up to two files that follow the cluster data of p. The first was
-// captured after the point. The second is needed because replication can deliver a document just
-// after the first capture has waited for the Raft log.
+// captured after the point, so it normally lists every change up to the point. But replication can
+// deliver the document of a cluster-wide transaction just after that capture has waited for the
+// Raft log, and such a transaction is listed only in the second file.
 func (f *finder) laterClusterFiles(r route, p *Path) (files []archive.ClusterFile) {
 	const filesMax = 2
 	after := r.link.ClusterIndex

@@ -124,8 +124,9 @@ func (t *timeline) spans() []Span {
 	return spans
 }
 
-// gaps returns the holes after the start of the log. The missing log between older snapshots is not
-// a gap, because retention deleted it.
+// gaps returns the holes between spans, from the first log file on. The holes between snapshots
+// that are older than the first log file are not gaps, because retention deleted that part of the
+// log on purpose.
 func (t *timeline) gaps(spans []Span) []Gap {
 	if len(t.log.Files) == 0 {
 		return nil

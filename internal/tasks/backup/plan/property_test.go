@@ -178,6 +178,8 @@ func TestFind_NewestIsNeverSilentlyOlder(t *testing.T) {
 	})
 }
 
+// Retention must keep the points that the rule requires, even if deletion stops after any file. It
+// must also be idempotent, and leave the files of other tasks alone.
 func TestRetain_KeepsRequiredPoints(t *testing.T) {
 	removed := 0
 	forEachSeed(t, 6, func(t *testing.T, seed uint64) {

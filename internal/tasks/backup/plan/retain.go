@@ -141,6 +141,8 @@ func (r *retainer) collectChains() []*chain {
 	return chains
 }
 
+// keepByRule marks the chains that are kept because of MinimumChains, MinAge, an object lock,
+// TaskInfo.Keep or a pin.
 func (r *retainer) keepByRule(chains []*chain) {
 	keepAll := r.rule.MinAge <= 0 && r.rule.MinimumChains <= 0
 	stillNeeded := max(r.rule.MinimumChains, 1)
@@ -241,8 +243,8 @@ func (r *retainer) removeUnfinished() {
 	}
 }
 
-// trimLog plans the removal of the start of a log, up to the snapshot base, or of the entire log if
-// base is nil.
+// trimLog plans the removal of the start of a log, up to the last transaction of base. base is the
+// snapshot that keepChainsForLog returned; if it is nil, the entire log may be removed.
 func (r *retainer) trimLog(log *archive.LogFolder, base *chainLink) {
 	if r.mustKeepEntireLog(log, base) {
 		return
@@ -295,7 +297,7 @@ func (r *retainer) mayNeedUnreadableBackup(log *archive.LogFolder, base *chainLi
 		return false
 	}
 	if _, isKeyError := errors.AsType[*archive.KeyError](u.Err); isKeyError && log.Timeline != nil && u.ID < log.ID {
-		return false // the backup uses an earlier key, and a timeline has only one key
+		return false // the backup predates the timeline and uses an earlier key, so it is not part of this timeline
 	}
 	if r.rule.PointInTimeFor <= 0 {
 		return true
@@ -333,6 +335,8 @@ func (r *retainer) trimCluster(log *archive.LogFolder, base *chainLink) {
 	}
 }
 
+// recoveryWindowStart returns the earliest time that must stay restorable in a log that is kept
+// from base on.
 func (r *retainer) recoveryWindowStart(base *chainLink) time.Time {
 	if r.rule.PointInTimeFor <= 0 || r.isPinned(base) {
 		return base.Time

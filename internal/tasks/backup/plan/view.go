@@ -33,11 +33,14 @@ type timeline struct {
 	log    *archive.LogFolder
 	intact []archive.LogFile // the log files that have the right size
 	runs   []logRun
-	// for a transaction, the time until which it is known to have been the latest
+	// idleUntil maps a transaction to the time until which it is known to have been the latest
+	// commit. Backups and files of cluster data provide this, because each records the last commit
+	// at its time.
 	idleUntil map[storage.TxID]time.Time
 }
 
-// logRun is a sequence of log files without a hole.
+// logRun is a maximal sequence of intact log files without a hole: its first transaction, and the
+// file that extends furthest.
 type logRun struct {
 	first storage.TxID
 	last  archive.LogFile
@@ -192,9 +195,9 @@ func (l *chainLink) chain() []*archive.Backup {
 	return chain
 }
 
-// baseIndex returns the index in usable of the best snapshot from which to restore tx, or -1 if all
-// snapshots are later. If the log leads to tx from any snapshot, it also leads there from this
-// snapshot.
+// baseIndex returns the index in usable of the last snapshot that ends at or before tx, or -1 if
+// all snapshots are later. That is the best snapshot from which to restore tx: if the log leads to
+// tx from any snapshot, it also leads there from this one.
 func (t *timeline) baseIndex(tx storage.TxID) int {
 	return sort.Search(len(t.usable), func(i int) bool { return t.usable[i].lastTx() > tx }) - 1
 }

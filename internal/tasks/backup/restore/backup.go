@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// Backup is an open backup location, with its catalog. The caller must call Close.
+// Backup is an open backup location, with its catalog. The location may hold any number of backups.
+// The caller must call Close.
 type Backup struct {
 	Target  objstore.Target
 	Key     *archive.Key // nil if none was given
@@ -175,10 +176,10 @@ func (b *Backup) LaterClusterData(ctx context.Context, p plan.Path, add func(io.
 	return nil
 }
 
-// DrainAndCheck reads the rest of the backup file r, and returns the error to report for an
-// operation that read from r and returned err. A file's hash is verified only at its end, and an
-// error that names the damaged file is more useful than the error that the damage caused in the
-// reader.
+// DrainAndCheck reads the rest of the backup file r, after an operation has read from r and
+// returned err. It returns the error to report. A file's hash is verified only at its end, so
+// damage may first surface as an obscure error of the operation. In that case DrainAndCheck returns
+// the *archive.DamagedError, which names the file, instead of err.
 func DrainAndCheck(r io.Reader, err error) error {
 	_, drainErr := io.Copy(io.Discard, r)
 	if _, damaged := errors.AsType[*archive.DamagedError](drainErr); damaged || err == nil {

@@ -17,7 +17,8 @@ type Export struct {
 	Database, Node string    // from the name of its folder; may be empty
 	Time           time.Time // from its name, interpreted as UTC; may be zero
 	Full           bool
-	suffix         string
+	// suffix is the part of the name after ".ravendb-", such as "full-backup".
+	suffix string
 }
 
 // Folder returns the file's folder within the location, which is empty at the root.
@@ -52,7 +53,8 @@ func (b *Backup) Exports() []Export {
 		}
 		const timeLayout = "2006-01-02-15-04-05"
 		e, base := Export{Object: o, Full: !strings.Contains(suffix, "incremental"), suffix: suffix}, path.Base(o.Name)
-		e.Time, _ = time.Parse(timeLayout, base[:min(len(base), len(timeLayout))]) // zero if the name has no timestamp
+		// zero if the name has no timestamp
+		e.Time, _ = time.Parse(timeLayout, base[:min(len(base), len(timeLayout))])
 		e.Database, e.Node = parseFolderName(path.Base(cmp.Or(e.Folder(), b.Target.Location())))
 		all = append(all, e)
 	}
@@ -60,8 +62,9 @@ func (b *Backup) Exports() []Export {
 	return all
 }
 
-// stem returns the name without folder and suffix. Stems sort by time, even if a second file of the
-// same second has a number appended.
+// stem returns the name without folder and suffix. Stems sort by time, whereas full names do not: a
+// second file of the same second has a number appended to its stem, and its full name would sort
+// first.
 func (e *Export) stem() string { return strings.TrimSuffix(path.Base(e.Name), path.Ext(e.Name)) }
 
 // parseFolderName parses the name of a chain's folder: "2024-05-01-10-00-00.ravendb-Shop-A-backup".

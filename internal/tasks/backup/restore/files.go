@@ -69,8 +69,8 @@ func (c Copy) Run(ctx context.Context, p plan.Path) (Result, error) {
 		run.addToTotal(e.Parts, e.Tail)
 	}
 	var notes []string
-	// Write the indexes first, so that the documents' data file is the last file to get its final
-	// name.
+	// Write the indexes first. The data file of the documents is then the last file to get its
+	// final name, so its presence means that the restore is complete.
 	for _, e := range p.Indexes {
 		dir := database.IndexDir(c.Dir, e.Name)
 		_, err := run.writeEnvironment(ctx, dir, e, e.TailLog(p.Last().Encrypted))

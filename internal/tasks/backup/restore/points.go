@@ -17,7 +17,7 @@ type Points struct {
 	Databases []*DatabasePoints
 	Problems  []string
 	NeedsKey  bool            // some files are encrypted with a key that was not given
-	List      []OfficialPoint // newest first
+	List      []OfficialPoint // the restorable backups in the form that official clients read, newest first
 }
 
 // DatabasePoints lists the restore points of one database, oldest first.

@@ -17,6 +17,7 @@ func parseSource(t *testing.T, text string) (s restore.Source) {
 	return s
 }
 
+// A successful result is formatted as "folder | file.", and an error as its text.
 func TestSource_Destination(t *testing.T) {
 	check := func(source, want string) {
 		t.Helper()
@@ -46,6 +47,8 @@ func TestSource_Destination(t *testing.T) {
 	check(`{"Type":"Tape"}`, "must be Local, S3, Azure or Sftp")
 }
 
+// A chain is formatted as the days of the month of its files, such as "days: 1 2.", and an error as
+// its text.
 func TestFindExports_SelectsChainOrReportsError(t *testing.T) {
 	folder := targettest.New()
 	for _, name := range []string{

@@ -6,10 +6,11 @@
 // (task.go). Two more goroutines run the backup.Runner's log shipping and periodic checks. The
 // backups themselves are taken by package backup.
 //
-// The Status (status.go) is stored as the task's position in the cluster state. From it, the next
-// owner knows which scheduled times have had their backup (due.go), and any node can report the
-// task's status and warnings (warning.go). The package does not deal with HTTP, other nodes, or the
-// encryption of secrets.
+// The Status (status.go) is saved as JSON in the cluster state, in the field where other tasks save
+// their position in the change feed. This package therefore calls that text the position too. From
+// the Status, the next owner knows which scheduled times have had their backup (due.go), and any
+// node can report the task's status and warnings (warning.go). The package does not deal with HTTP,
+// other nodes, or the encryption of secrets.
 //
 // Set.mu and task.mu are never held together.
 package schedule

@@ -13,8 +13,8 @@ const (
 	// clockSkewMax is how far in the future a time in a status may be before it is attributed to a
 	// wrong clock.
 	clockSkewMax = 24 * time.Hour
-	// saveInterval is how often a status is written to the Raft log when only its metrics have
-	// changed.
+	// saveInterval is how often a status is written to the Raft log when only the fields that
+	// Status.fingerprint omits have changed.
 	saveInterval = time.Minute
 	// staleAfter is the age of a saved status at which its owner is assumed to have stopped.
 	staleAfter = 3 * saveInterval

@@ -20,8 +20,8 @@ type Options struct {
 	Now               func() time.Time
 	Logger            *slog.Logger
 	Operations        Operations
-	// Open returns the Runner and the timetable of a schedule. onBackup is called for each backup
-	// that the Runner starts by itself.
+	// Open returns the Runner and the timetable of a task. confirm returns nil only if this node
+	// still owns the task. onBackup is called for each backup that the Runner starts by itself.
 	Open func(b state.Backup, confirm func(context.Context) error, onBackup func(backup.Result, error)) (Runner, backupdef.Timetable, error)
 	// Sweep releases the holds and state that tasks have left in the database, except for the tasks
 	// for which keep returns true.
@@ -30,6 +30,7 @@ type Options struct {
 
 // Operations is the node's registry of operations, restricted to one database.
 type Operations interface {
+	// Reserve returns the ID for an operation that will be run later.
 	Reserve() int64
 	// Run calls work as the operation with a reserved ID. It returns an error without calling work
 	// if the operation was already canceled, or if too many are running.
@@ -41,7 +42,8 @@ type Operations interface {
 	IsReserved(id int64) bool
 }
 
-// Ownership is this node's ownership of a task. *job.Task implements it.
+// Ownership is this node's ownership of a task. *job.Task implements it. The position is the
+// encoded Status.
 type Ownership interface {
 	Position() string
 	Advance(position string)
@@ -58,7 +60,8 @@ type Set struct {
 	cancel   context.CancelFunc
 	running  sync.WaitGroup // one-time backups and sweeps
 
-	mu       sync.Mutex // guards the fields below
+	mu sync.Mutex // guards the fields below
+	// owned has the tasks that this node is running, by ID.
 	owned    map[uint64]*task
 	changed  chan struct{} // closed and replaced when owned or sweeping changes
 	sweeping bool          // a sweep is running, and no task may start
@@ -127,9 +130,10 @@ func (s *Set) waitUntil(ctx context.Context, isDone func() bool) error {
 
 // Start requests an immediate run of a task, and returns the ID of its operation. If another run is
 // in progress the request is queued, and queued requests of the same kind share one operation.
-// Start waits until this node runs the task with the given etag or a later one, since the task may
-// have been defined a moment ago. It returns an error of kind fault.Unavailable, or the reason why
-// the task cannot be opened.
+//
+// The task may have been defined or changed a moment ago, so Start waits until this node runs a
+// version of its definition with at least the given etag. It returns an error of kind
+// fault.Unavailable if ctx ends first, or the reason why the task cannot be opened.
 func (s *Set) Start(ctx context.Context, id, etag uint64, kind Kind) (int64, error) {
 	var t *task
 	for previous := t; ; previous = t {

@@ -29,13 +29,15 @@ type fixture struct {
 	runs                    []string // the backups that have started
 	failures                int      // number of upcoming backups that fail
 	partialFailure, closing bool
-	fenced                  bool
-	openErr                 error
-	log                     backup.LogStatus
-	lastOperationID         int64
-	reserved                map[int64]bool
-	cancels                 map[int64]context.CancelFunc
-	sweepResults            []string
+	// fenced makes Confirm fail, as if another node had taken over the task.
+	fenced          bool
+	openErr         error
+	log             backup.LogStatus
+	lastOperationID int64
+	reserved        map[int64]bool
+	cancels         map[int64]context.CancelFunc
+	// sweepResults records for each sweep whether it kept the task's holds.
+	sweepResults []string
 }
 
 func withFixture(t *testing.T, frequencies string, test func(f *fixture)) {
@@ -193,7 +195,7 @@ func TestTask_RunsOnceForEachDueTime(t *testing.T) {
 		stop := f.startOwning()
 		f.sleepUntil("02:01:00")
 		stop()
-		stop = f.startOwning() // the next owner
+		stop = f.startOwning() // as if another node had taken over the task
 		f.sleepUntil("04:00:30")
 		f.wantRuns("incremental 01:00:00, full 02:00:00, incremental 03:00:00, full 04:00:00")
 		stop() // in the middle of the backup
@@ -312,7 +314,7 @@ func TestSet_ReleasesHoldsOfRemovedTasks(t *testing.T) {
 		stop := f.startOwning()
 		releaseExcept() // the task is still running
 		stop()
-		releaseExcept(f.def.ID) // as when the leader is lost for a moment
+		releaseExcept(f.def.ID) // the task has stopped but is still listed, as when the leader is lost for a moment
 		releaseExcept()
 		releaseExcept()
 		if got := strings.Join(f.sweepResults, " "); got != "true false" {

@@ -26,7 +26,7 @@ func (k Kind) isBackup() bool { return k == Full || k == Incremental }
 // Status is the status of a task, from which its next owner continues. It has no secrets. Its
 // slices are replaced rather than modified, so a copy is safe to retain.
 type Status struct {
-	ID, Etag uint64 // identify the schedule under which the task last ran
+	ID, Etag uint64 // ID and etag of the definition under which the task last ran
 	Node     string `json:",omitempty"` // the node that last ran the task
 
 	// All scheduled times up to FullUntil and IncrementalUntil have had their backup.
@@ -34,14 +34,15 @@ type Status struct {
 	// Owed is the kind of the backup that awaits a retry because it failed or was delayed; empty if
 	// there is none. The backup is retried at RetryAt, or at the next scheduled time if that is
 	// earlier.
-	Owed        Kind      `json:",omitempty"`
-	RetryAt     time.Time `json:",omitzero"`
-	Failures    int       `json:",omitempty"` // consecutive failures
-	DelayUntil  time.Time `json:",omitzero"`  // no scheduled backup starts before this time
+	Owed       Kind      `json:",omitempty"`
+	RetryAt    time.Time `json:",omitzero"`
+	Failures   int       `json:",omitempty"` // consecutive failures
+	DelayUntil time.Time `json:",omitzero"`  // no scheduled backup starts before this time
+	// DelayedFrom is the start time of the backup that a user delayed until DelayUntil.
 	DelayedFrom time.Time `json:",omitzero"`
 
-	// LastBackup is the time of the newest backup in any target. Package job shows it as the
-	// position.
+	// LastBackup is the time of the newest backup in any target. Package job displays it in place
+	// of the task's position.
 	LastBackup   time.Time     `json:",omitzero"`
 	Last         *Run          `json:",omitempty"` // the last backup that finished, successfully or not
 	Running      *Run          `json:",omitempty"`
@@ -77,26 +78,30 @@ type Failure struct {
 
 // Target is the saved status of one target.
 type Target struct {
+	// Target is the kind of the target, such as Local or S3.
 	Target, Location          string
 	LastFull, LastIncremental *backup.Summary `json:",omitempty"`
-	LastProven                time.Time       `json:",omitzero"`
-	LastDrill                 DrillResult     `json:",omitzero"`
-	RestorableUntil           time.Time       `json:",omitzero"`
-	Continuous                bool            `json:",omitempty"`
-	UnprotectedFor            time.Duration   `json:",omitempty"`
-	Gaps                      []backup.Gap    `json:",omitempty"`
-	Damaged                   []string        `json:",omitempty"`
-	LogFailsSince             time.Time       `json:",omitzero"`
-	VerifyError               string          `json:",omitempty"`
-	SentBytes                 int64           `json:",omitempty"`
-	Error                     string          `json:",omitempty"` // error of the last backup, or else of the log
+	// LastProven is when a restore drill last passed.
+	LastProven      time.Time     `json:",omitzero"`
+	LastDrill       DrillResult   `json:",omitzero"`
+	RestorableUntil time.Time     `json:",omitzero"`
+	Continuous      bool          `json:",omitempty"`
+	UnprotectedFor  time.Duration `json:",omitempty"`
+	Gaps            []backup.Gap  `json:",omitempty"`
+	Damaged         []string      `json:",omitempty"`
+	// LogFailsSince is when log shipping began to fail, or zero if it is not failing.
+	LogFailsSince time.Time `json:",omitzero"`
+	VerifyError   string    `json:",omitempty"`
+	SentBytes     int64     `json:",omitempty"`
+	Error         string    `json:",omitempty"` // error of the last backup, or else of the log
 
-	// UnprotectedSince is the time from which UnprotectedFor, the age of the oldest commit that may
-	// be missing from the target, is measured. It outlives the Runner, which knows only what its
-	// own node has shipped. It is zero unless the task is continuous.
+	// UnprotectedSince is the time after which commits may be missing from the target;
+	// UnprotectedFor is the time that has passed since then. It is saved so that it outlives the
+	// Runner, which knows only what its own node has shipped. It is zero unless the task is
+	// continuous.
 	UnprotectedSince time.Time `json:",omitzero"`
-	// runnerCaughtUp is set once the current Runner's knowledge is at least as recent as
-	// UnprotectedSince.
+	// runnerCaughtUp is set once the current Runner has shipped the log at least up to the
+	// UnprotectedSince that it inherited. From then on, the Runner's own figures are used.
 	runnerCaughtUp bool
 }
 
@@ -148,9 +153,10 @@ func (s Status) fingerprint() string {
 	return s.encode()
 }
 
-// Extrapolate returns a saved status as of now, for use where no Runner keeps it current. Unless
-// the owner is still saving the status, the log cannot be assumed to be shipped, even if it was up
-// to date when it was saved. isStopped is set if the task is known not to be running.
+// Extrapolate returns a saved status as of now, for use where no Runner keeps it current. If the
+// owner has stopped saving the status, the log is assumed not to be shipped any more, so
+// UnprotectedFor grows even if it was 0 when it was saved. isStopped is set if the task is known
+// not to be running.
 func (s Status) Extrapolate(now time.Time, isStopped bool) Status {
 	s.Targets = slices.Clone(s.Targets)
 	for i := range s.Targets {
@@ -168,7 +174,7 @@ func (s Status) Extrapolate(now time.Time, isStopped bool) Status {
 			t.UnprotectedFor = max(t.UnprotectedFor, age)
 			t.Error = cmp.Or(t.Error, "The task is not running, or its node cannot reach the cluster")
 		} else if t.UnprotectedFor >= unprotectedMax {
-			// the owner would have saved the status as soon as the log caught up
+			// The log is still lagging, or the owner would have saved the status again.
 			t.UnprotectedFor = max(t.UnprotectedFor, age)
 		}
 	}

@@ -20,8 +20,8 @@ type task struct {
 	options   *Options
 	def       state.Backup
 	ownership Ownership
-	opened    chan struct{} // closed after the first attempt to open the task
-	wake      chan struct{} // capacity 1
+	opened    chan struct{} // closed after the first attempt to open the task, whether or not it succeeded
+	wake      chan struct{} // signals a new request; capacity 1
 
 	mu               sync.Mutex // guards the fields below
 	runner           Runner     // nil until the task is open, and after it has ended
@@ -29,10 +29,12 @@ type task struct {
 	status           Status
 	savedFingerprint string // fingerprint of the status last passed to ownership.Advance
 	savedAt          time.Time
-	runnerIdleAt     time.Time // when the Runner was last seen without a running backup
-	requests         []request
-	lastDequeued     int64         // operation of the last request taken from the queue
-	delayBy          time.Duration // the delay for which the running backup was canceled
+	// when the Runner was last seen idle; approximates the start of a backup that it started by
+	// itself
+	runnerIdleAt time.Time
+	requests     []request
+	lastDequeued int64         // operation of the last request taken from the queue
+	delayBy      time.Duration // the delay for which the running backup was canceled
 }
 
 // request is a run that is waiting to start.
@@ -77,8 +79,8 @@ func (t *task) run(ctx context.Context) {
 	runner.Close()
 }
 
-// open opens the task, and retries until it succeeds, since only a key or a setting may be missing.
-// It returns a nil Runner if ctx is done first.
+// open opens the task, and retries until it succeeds, because the cause may be a key or a setting
+// that becomes available later. It returns a nil Runner if ctx is done first.
 func (t *task) open(ctx context.Context) (Runner, backupdef.Timetable) {
 	markOpened := sync.OnceFunc(func() { close(t.opened) })
 	defer markOpened()
@@ -154,7 +156,8 @@ func (t *task) execute(ownerCtx context.Context, runner Runner, r request) (star
 }
 
 // runOperation is the body of an operation. It returns after the outcome is saved in the cluster,
-// so that a client that waited for the operation sees the outcome on any node.
+// so that a client that waited for the operation sees the outcome on any node. ownerCtx ends when
+// this node stops running the task; ctx also ends when the operation is canceled.
 func (t *task) runOperation(ctx, ownerCtx context.Context, runner Runner, r request, report func(any)) (result any, err error) {
 	run := Run{Kind: r.kind, OperationID: r.operation, Node: t.options.NodeTag, Started: t.now()}
 	setProgress := func(p Progress) {
@@ -278,6 +281,8 @@ func (t *task) onRunnerBackup(backupResult backup.Result, err error) {
 	t.recordBackup(&t.status, request{kind: kind}, Run{Kind: kind, Node: t.options.NodeTag, Started: backupResult.Started}, backupResult, err)
 }
 
+// recordFailure sets s.Error. If the task repeatedly fails to open with the same error, it keeps
+// the first record, so that the status is not saved again on each attempt.
 func (t *task) recordFailure(s *Status, err error) {
 	if text := truncate(err.Error()); s.Error == nil || s.Error.Message != text || !s.Unopened {
 		s.Error = &Failure{At: t.now(), Node: t.options.NodeTag, Message: text}

@@ -15,7 +15,7 @@ import (
 )
 
 // BenchmarkDrill runs unthrottled drills of 40,000 in-memory documents of 1 KB. Together they
-// exceed the page limit that the benchmark sets for one transaction.
+// exceed TxPageBytesMax as the benchmark sets it, so a drill must not read them in one transaction.
 func BenchmarkDrill(b *testing.B) {
 	const documents = 40_000
 	for _, encrypted := range []bool{false, true} {

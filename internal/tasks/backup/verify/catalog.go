@@ -75,6 +75,9 @@ func (e Expect) checkCatalog(ctx context.Context, t objstore.Target, c *archive.
 	return found, nil
 }
 
+// checkLog returns the damage that a listing reveals in a log: files of the wrong size, a missing
+// timeline file, and transactions that no file has. A hole before a file marked AfterGap is not
+// damage, because those transactions were never shipped.
 func (e Expect) checkLog(c *archive.Catalog, log *archive.LogFolder) []finding {
 	var found []finding
 	for _, f := range log.Faults {
@@ -123,6 +126,8 @@ func (e Expect) checkLog(c *archive.Catalog, log *archive.LogFolder) []finding {
 	return found
 }
 
+// checkClusterFiles returns the files of cluster data that are missing from a log. If the first
+// listed file is a full one, retention may have deleted its predecessor.
 func (e Expect) checkClusterFiles(log *archive.LogFolder) []finding {
 	var found []finding
 	present := map[uint64]bool{0: true}

@@ -55,7 +55,9 @@ func (d *drill) verifyContent(ctx context.Context, tx *storage.ReadTx, hash blob
 	if err != nil {
 		return err
 	}
-	if !ok { // a revision from another replica can refer to content that never arrived
+	// A revision from another replica can refer to content that never arrived, so missing content
+	// is a mismatch only if the running database has it.
+	if !ok {
 		return d.DB.View(func(tx *storage.ReadTx) error {
 			if exists, err := d.DB.Store().HasContent(tx, hash); err != nil || !exists {
 				return err

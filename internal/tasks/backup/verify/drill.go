@@ -168,8 +168,9 @@ func (d *drill) findPath(ctx context.Context) error {
 	return nil
 }
 
-// chooseSample decides between a full copy and a sample. A sample of a snapshot needs disk space
-// only for its log.
+// decideSampling decides between a full copy and a sample, and returns a *NoSpaceError if the disk
+// cannot hold the choice. Only a snapshot can be sampled. A sample needs disk space only for the
+// log.
 func (d *drill) chooseSample(dir string) error {
 	free, known := vfs.FreeBytes(d.FS, dir)
 	withReserve := func(n int64) int64 { return n + n/10 + reserveBytes }
@@ -250,7 +251,9 @@ func (d *drill) checkAllPages() error {
 func checkPages(env *storage.Env) error {
 	return env.View(func(tx *storage.ReadTx) error {
 		for problem := range storage.Check(tx) {
-			if env.Identity().Encrypted { // the problem may quote a key
+			// Do not report the problem itself: it may quote a key of the tree, such as a document
+			// ID.
+			if env.Identity().Encrypted {
 				return mismatchf("the check of its pages fails in %q", problem.Name)
 			}
 			return mismatchf("%v", problem)

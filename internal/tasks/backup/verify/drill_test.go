@@ -134,6 +134,8 @@ func TestDrill_AcceptsSplitCounterGroup(t *testing.T) {
 }
 
 // The backup is taken of a twin database that has the same replica ID, and differs in one write.
+// Each case has the kind of backup, that write in the database and in the twin, and a part of the
+// expected error.
 func TestDrill_FindsDifferences(t *testing.T) {
 	increment := func(by int64) func(*fixture) {
 		return func(f *fixture) {
@@ -215,7 +217,7 @@ func TestDrill_FindsMissingPagesAndDamagedFiles(t *testing.T) {
 func TestDrill_ProvesOnlyWhatItCompared(t *testing.T) {
 	f := newFixture(t, 1, false)
 	f.takeSnapshot(true)
-	f.mustProve() // an empty database cannot differ
+	f.mustProve() // for an empty database, the drill passes although it compares nothing
 	f.putDocument("a", `{}`)
 	f.takeSnapshot(true)
 	other := backuptest.Open(t, f.temp, "other")

@@ -54,7 +54,8 @@ func iterations(variable string, short, normal int) int {
 	return normal
 }
 
-// fixture is a database with a minimal backup writer into which a test can inject errors.
+// fixture is a database with a minimal backup writer of its own, so that a test can produce faulty
+// backups.
 type fixture struct {
 	t             testing.TB
 	rng           *mathrand.Rand
@@ -68,7 +69,8 @@ type fixture struct {
 	mark          *clusterdata.Mark
 	clusterIndex  uint64
 	lastManifests map[archive.Kind]*archive.Manifest
-	expect        verify.Expect
+	// expect describes the files written so far, for verify.Files.
+	expect verify.Expect
 	// omitPage selects pages to omit from a snapshot.
 	omitPage func(storage.PageNo) bool
 }

@@ -120,9 +120,9 @@ func (d *drill) compareItem(it *item, backupEtag int64) error {
 	return mismatchf("the database's %s with etag %d is missing in it, or differs", kindNames[it.kind], it.etag)
 }
 
-// seriesChanged reports whether a time series has a segment that was written after the given etag.
-// In an incremental series, such a segment can have entries at the first or last timestamp of an
-// earlier segment.
+// seriesChanged reports whether a time series has a segment or a deleted range that was written
+// after the given etag. That can explain a difference in an unchanged segment: in an incremental
+// series, a later segment can have entries at the first or last timestamp of an earlier one.
 func (d *drill) seriesChanged(it *item, after int64) (changed bool, err error) {
 	upTo, err := lastEtag(d.DB)
 	for err == nil && !changed && after < upTo {
@@ -207,7 +207,7 @@ func hashDocument(kind bundle.Kind, d *docstore.Document) xxh3.Uint128 {
 	if len(d.Data) > 0 {
 		_, _ = h.Write(d.Data.Text()) // writing to a hash cannot fail
 	}
-	if kind != bundle.Conflicts { // the attachments of a conflicting version change without a new etag
+	if kind != bundle.Conflicts { // skip the attachments of a conflicting version, which change without a new etag
 		list, _ := attachment.ParseList(d.Extensions.Attachments) // verifyContents reports an invalid list
 		slices.SortFunc(list, func(a, b attachment.Attachment) int { return strings.Compare(a.Name, b.Name) })
 		for _, a := range list {

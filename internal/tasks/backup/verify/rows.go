@@ -89,7 +89,9 @@ func digestRow(h *xxh3.Hasher, c *bundle.Change) rowDigest {
 	return d
 }
 
-// matches reports whether d, a row of the running database, matches the row of the copy.
+// matches reports whether d, a row of the running database, matches the row of the copy. A counter
+// group can be split without getting a new etag, so the live group may have only a contiguous part
+// of the copy's counters, and further replicas at the end of its list.
 func (d rowDigest) matches(copied rowDigest) bool {
 	live, old := d.counters, copied.counters
 	if live == nil || old == nil {
@@ -99,7 +101,9 @@ func (d rowDigest) matches(copied rowDigest) bool {
 		slices.Equal(old.Replicas, live.Replicas[:len(old.Replicas)])
 }
 
-// compareRows compares the database with a restored snapshot that ends at backupEtag.
+// compareRows compares the database with a restored snapshot that ends at backupEtag. For a sample,
+// it divides the etags into windows, and compares every sampleFraction-th window, starting at the
+// one that Round selects.
 func (d *drill) compareRows(ctx context.Context, backupEtag int64) error {
 	if !d.Sampled {
 		return d.compareWindow(ctx, 0, backupEtag, backupEtag)

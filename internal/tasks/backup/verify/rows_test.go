@@ -9,8 +9,8 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// Only documents written by older versions get the Dated flag later, so this test builds the rows
-// by hand.
+// The database sets HasSchedule without a new etag only on documents that an older version wrote,
+// so this test builds the rows by hand.
 func TestDigest_IgnoresOnlyFlagsThatChangeWithoutAnEtag(t *testing.T) {
 	digest := func(kind bundle.Kind, flags docrow.Flags) rowDigest {
 		var fields [docrow.DocumentFields][]byte
@@ -32,7 +32,7 @@ func TestDigest_IgnoresOnlyFlagsThatChangeWithoutAnEtag(t *testing.T) {
 		{bundle.Conflicts, docrow.HasRevisions, true},
 	} {
 		if got := digest(c.kind, c.flags).matches(digest(c.kind, 0)); got != c.wantMatch {
-			t.Errorf("%+v: matches() = %t, want wantMatch", c, got)
+			t.Errorf("%+v: matches() = %t, want the opposite", c, got)
 		}
 	}
 }

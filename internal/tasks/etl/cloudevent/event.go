@@ -37,7 +37,8 @@ type Event struct {
 // Builder builds the events of one transform.
 type Builder struct {
 	source string
-	// distinguishes this transform's event IDs from the event IDs of the task's other transforms
+	// idSuffix distinguishes this transform's event IDs from those of the task's other transforms.
+	// It is empty for the first transform.
 	idSuffix     string
 	deleteQueues []etldef.Queue // the queues that receive deletes
 	noScript     bool           // there is no script, so a document goes to the queue named after its collection
@@ -55,7 +56,8 @@ func NewBuilder(o load.Options) (*Builder, error) {
 				i)
 		}
 		if target := slices.IndexFunc(o.Targets, func(name string) bool { return strings.EqualFold(name, q.Name) }); target >= 0 {
-			q.Name = o.Targets[target] // brokers are case-sensitive, but definitions are not
+			// use the script's spelling: brokers are case-sensitive, but definitions are not
+			q.Name = o.Targets[target]
 		} else if !o.AnyTarget {
 			continue
 		}
@@ -67,7 +69,8 @@ func NewBuilder(o load.Options) (*Builder, error) {
 }
 
 // Events returns the events of a batch in order. It is deterministic. check returns the reason why
-// the broker would reject an event. The error is a *load.RefusedError.
+// the broker would reject an event, or nil. If check rejects an event, or its attributes are too
+// large, Events returns a *load.RefusedError that lists the refused changes.
 func (b *Builder) Events(batch *load.Batch, check func(*Event) error) ([]Event, error) {
 	events, refused := make([]Event, 0, len(batch.Changes)), Refusals{}
 	for i := range batch.Changes {
@@ -109,7 +112,9 @@ func (b *Builder) appendDeletes(events []Event, c *load.Change) []Event {
 	return events
 }
 
-// fillDefaults fills in the attributes that the script has not set, for the nth event of a change.
+// fillDefaults fills in the attributes that the script has not set, for the nth event of a change,
+// counting from 0. The default ID is derived from the change vector, so a repeated batch has the
+// same IDs.
 func (b *Builder) fillDefaults(e *Event, c *load.Change, nth int) {
 	id := c.ChangeVector + b.idSuffix
 	if nth > 0 {

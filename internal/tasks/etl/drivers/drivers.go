@@ -3,7 +3,8 @@ package drivers
 import "github.com/rookerydb/rookery/internal/tasks/etl/load"
 
 // includedDrivers has one method for each included driver. Each method is in its own file, which a
-// build tag can exclude:
+// build tag can exclude. All and Consumers find out with type assertions which methods exist. For
+// example:
 //
 //	func (includedDrivers) kafka() load.Driver { return kafka.NewDestination }
 type includedDrivers struct{}

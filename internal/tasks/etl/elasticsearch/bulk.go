@@ -38,8 +38,9 @@ func (d *destination) Load(ctx context.Context, batch load.Rendered, _ load.Chec
 	return nil
 }
 
-// send writes entries in as few requests as their size allows, and adds the entries that the server
-// rejects to refused.
+// send writes or deletes entries, in as few requests as their size allows. If the server rejects an
+// entry, send adds the reason to refused, under the index of the entry's change. refused may be nil
+// if all entries are deletes.
 func (d *destination) send(ctx context.Context, idx index, entries []entry, refused map[int]error) error {
 	var body []byte
 	first := 0

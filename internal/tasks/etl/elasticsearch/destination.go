@@ -17,8 +17,9 @@ type destination struct {
 	client  *client
 	indexes map[string]index // the indexes that the script can name, by lower-case name
 
-	version  int64             // external version of the last batch
-	idFields map[string]string // for each index prepared since Begin, the field that identifies a document's entries
+	version int64 // external version of the last batch
+	// for each index prepared since Begin, the field that identifies a document's entries
+	idFields map[string]string
 }
 
 // New is the load.Driver for Elasticsearch.
@@ -59,7 +60,8 @@ func (d *destination) fetchProduct(ctx context.Context) (string, error) {
 		Version struct{ Number, Distribution string }
 	}
 	switch err := d.client.do(ctx, http.MethodGet, "/", nil, &root); {
-	case httpStatus(err) == http.StatusForbidden: // the task does not need the privilege to monitor the cluster
+	case httpStatus(err) == http.StatusForbidden:
+		// this request needs the privilege to monitor the cluster, which the task can do without
 		return "Elasticsearch", nil
 	case err != nil:
 		return "", err

@@ -1,11 +1,15 @@
 // Package elasticsearch is the ETL destination for Elasticsearch and OpenSearch. It uses a few HTTP
 // requests that both support.
 //
+// In this package, a document is a document of the source database, and an entry is a document in
+// an Elasticsearch index. One document can produce several entries.
+//
 // Start at New (destination.go). render.go gives entries deterministic IDs, so that a repeated
 // batch overwrites them. bulk.go sends them, and removes the entries that a document no longer
 // produces. index.go prepares an index, and client.go makes the requests.
 //
 // Every write has an external version, so a request that arrives late cannot undo a newer one. The
-// version is based on the time at which the owner began, not on its term: terms start over in
-// another cluster, whose writes would then be rejected forever.
+// version starts at the time of Begin, in microseconds, and increases by one with each batch. It is
+// not based on the owner's term, because terms start over in another cluster, whose writes would
+// then be rejected forever.
 package elasticsearch

@@ -43,8 +43,9 @@ func orderChange(id string, targets ...string) load.Change {
 	return c
 }
 
-// startServer starts a server that responds to each path that ends in a key of responses with that
-// entry's status and body.
+// startServer starts a fake server. responses maps the last element of a path, such as "/_bulk", to
+// a status and a body, separated by a space. Other paths get the version of the server. Every
+// request needs the API key of openDestination.
 func startServer(t *testing.T, responses map[string]string) string {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

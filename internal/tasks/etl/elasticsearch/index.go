@@ -21,8 +21,8 @@ type index struct {
 
 func (idx index) path(rest string) string { return "/" + url.PathEscape(idx.name) + rest }
 
-// newIndex rejects the names that the server would reject. In a URL path, some of them would
-// address several indexes, or another endpoint.
+// newIndex returns the settings of the named index. It rejects the names that the server would
+// reject, because in a URL path some of them would address several indexes, or another endpoint.
 func (d *destination) newIndex(name string) (index, error) {
 	idx := index{name: strings.ToLower(name), idProperty: defaultIDProperty}
 	if name == "" || len(idx.name) > 255 || strings.ContainsAny(name, `\/*?"<>|,#: `) || strings.ContainsAny(name[:1], "-_+.") {
@@ -80,7 +80,8 @@ func (d *destination) findField(ctx context.Context, idx index) (string, error) 
 	switch {
 	case len(response.Fields[idx.idProperty]) == 0:
 		return "", nil
-	case idx.insertOnly: // entries are never looked up
+	case idx.insertOnly:
+		// the type does not matter, because the entries of an insert-only index are never looked up
 		return idx.idProperty, nil
 	}
 	return "", fmt.Errorf("its field %s is not a keyword, so the entries of a document cannot be found: choose another DocumentIdProperty",

@@ -16,8 +16,9 @@ type rendered map[string]*indexOps
 
 type indexOps struct {
 	index
-	entries  []entry
-	replaced map[int]string // IDs of the documents whose other entries are deleted, by index in the batch
+	entries []entry
+	// IDs of the documents whose earlier entries must be deleted, by the index of their change
+	replaced map[int]string
 }
 
 // entry is one item of a bulk request.

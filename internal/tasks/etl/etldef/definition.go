@@ -52,7 +52,8 @@ type Transform struct {
 type Table struct {
 	TableName        string
 	DocumentIDColumn string `json:"DocumentIdColumn"`
-	InsertOnlyMode   bool
+	// InsertOnlyMode keeps the rows of a document's earlier versions, instead of deleting them.
+	InsertOnlyMode bool
 	// Columns declares the column types of Parquet files, which are otherwise inferred from the
 	// values of each batch.
 	Columns map[string]string `json:",omitempty"`
@@ -67,7 +68,8 @@ type Index struct {
 
 // Queue holds the options of a topic or an exchange.
 type Queue struct {
-	Name                     string
+	Name string
+	// DeleteProcessedDocuments deletes a document from the source database once it has been sent.
 	DeleteProcessedDocuments bool
 	// SendDeletes sends an event for each deleted document. In RabbitMQ the event has the routing
 	// key DeleteRoutingKey.

@@ -18,15 +18,18 @@ type consumer struct {
 	*settings
 	options consume.Options
 
-	reader      *kgo.Client
-	topics      map[string]*topic
-	markers     []consume.Message // start positions of partitions without a stored offset, not yet returned
+	reader *kgo.Client
+	topics map[string]*topic
+	// markers with the start offsets of partitions that had no stored offset; Receive returns them
+	// first
+	markers     []consume.Message
 	refreshedAt time.Time
 	warned      bool // a failed commit has been logged
 }
 
 // topic is the consumer's progress in one topic.
 type topic struct {
+	// logID distinguishes the topic from earlier topics of the same name; see topicLogID.
 	logID      string
 	partitions map[int32]*partition
 }
@@ -60,13 +63,14 @@ func (c *consumer) Open(ctx context.Context, stored map[string]consume.Offsets) 
 	if c.readsCommitted() {
 		isolation = kgo.ReadCommitted()
 	}
-	versions := kversion.Stable() // later versions of these two requests identify topics only by ID
+	// cap the next two requests at version 9: later versions identify topics only by ID
+	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9)
 	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 9)
 	c.reader, err = c.newClient(
 		kgo.FetchIsolationLevel(isolation), kgo.KeepControlRecords(),
-		// An offset that is out of range must fail, so that the next Open reports the missing
-		// records.
+		// An offset that is out of range must cause an error instead of a silent reset, so that the
+		// next Open reports the missing records.
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchMaxBytes(int32(c.intOption("fetch.max.bytes", fetchBytesDefault))),
 		kgo.FetchMaxPartitionBytes(int32(c.intOption("max.partition.fetch.bytes", 1<<20))),

@@ -169,7 +169,7 @@ func (d *destination) classifyFailures(results kgo.ProduceResults, changes map[*
 		switch topic := r.Record.Topic; {
 		case r.Err == nil:
 		case errors.Is(r.Err, kerr.MessageTooLarge), errors.Is(r.Err, kerr.RecordListTooLarge):
-			// this also fails the neighboring records, so the culprit is unknown
+			// This error also fails the neighboring records, so the task must bisect the batch.
 			return &load.RefusedError{
 				Err: fmt.Errorf("the message is too large for topic %q: send less, or raise max.message.bytes of the topic (%w)",
 					topic, r.Err),
@@ -185,14 +185,16 @@ func (d *destination) classifyFailures(results kgo.ProduceResults, changes map[*
 	return cmp.Or(refused.Err(false), other)
 }
 
-// isComputedTopic reports whether the name of a topic comes from a document. If a missing topic is
-// named in the definition instead, the task waits for the topic to be created.
+// isComputedTopic reports whether the script computed the name of a topic from a document. If such
+// a topic is missing, only that document is refused. If a missing topic is named literally in the
+// definition, the task waits for the topic to be created.
 func (d *destination) isComputedTopic(topic string) bool {
 	return !slices.Contains(d.options.Targets, topic) && !slices.Contains(d.options.Transform.Collections, topic)
 }
 
-// addHint adds advice to an error. A fenced producer is not reported as load.ErrFenced, because the
-// other producer may belong to a former owner, which the next Begin fences.
+// addHint adds advice to an error. A fenced producer is not reported as load.ErrFenced, because
+// Kafka fences by the order of connecting, not by term. The other producer may therefore belong to
+// a former owner, which the next Begin fences in turn.
 func (d *destination) addHint(err error) error {
 	switch {
 	case errors.Is(err, kerr.ProducerFenced), errors.Is(err, kerr.InvalidProducerEpoch):

@@ -75,8 +75,10 @@ func topicLogID(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) s
 	return "unknown"
 }
 
-// assign chooses the start offsets of partitions, and starts reading them. A partition that is
-// added to a topic later is read from its beginning.
+// assign chooses the start offsets of partitions, and starts reading them. It takes the first of
+// these that applies: the offset that the sink has stored; for a topic that is new to the sink, the
+// offset of the configured consumer group, or the end if the sink skips the backlog; and the
+// beginning. A partition that is added to a topic later is therefore read from its beginning.
 func (c *consumer) assign(
 	ctx context.Context, partitions []topicPartition, stored map[string]consume.Offsets, newTopics map[string]bool,
 ) error {
@@ -163,9 +165,9 @@ func (c *consumer) listOffsets(ctx context.Context, partitions []topicPartition,
 	return offsets, nil
 }
 
-// groupOffsets returns the committed offsets of the connection string's consumer group, so that a
-// sink can take over from another consumer. It never reads the default group, because a sink of the
-// same name in another cluster commits there too.
+// groupOffsets returns the committed offsets of the consumer group in the option group.id, so that
+// a sink can take over from another consumer. It never reads the default group, which is named
+// after the sink, because a sink of the same name in another cluster commits there too.
 func (c *consumer) groupOffsets(ctx context.Context, partitions []topicPartition) (map[topicPartition]int64, error) {
 	offsets := map[topicPartition]int64{}
 	if len(partitions) == 0 || c.parsedOptions["group.id"] == "" {

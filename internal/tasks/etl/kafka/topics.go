@@ -29,7 +29,7 @@ func describeTopics(ctx context.Context, client *kgo.Client, topics []string) (*
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	request := kmsg.NewPtrMetadataRequest()
-	// nil would request all topics
+	// Topics must not be nil, which would request all topics.
 	request.Topics, request.IncludeTopicAuthorizedOperations = []kmsg.MetadataRequestTopic{}, true
 	for _, name := range topics {
 		request.Topics = append(request.Topics, kmsg.MetadataRequestTopic{Topic: &name})

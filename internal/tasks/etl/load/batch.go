@@ -92,8 +92,9 @@ type Series struct {
 	Name    string
 	Deleted []Range
 	Entries []Entry
-	// Missed is for a destination that lacks the series. It returns all entries of the series,
-	// unless the feed will still deliver them as changes. It may be nil.
+	// Missed is for a destination that does not have the series yet, and so has missed its earlier
+	// entries. It returns all entries of the series, or none if the feed will still deliver them as
+	// changes. Missed may be nil.
 	Missed func() ([]Entry, error)
 }
 

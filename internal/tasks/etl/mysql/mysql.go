@@ -38,7 +38,8 @@ func New(o load.Options) (load.Destination, error) {
 		RowsMax: 1000, ParametersMax: 16384,
 		Begin: "START TRANSACTION", Commit: "COMMIT", Rollback: "ROLLBACK",
 		CreatePosition: createPosition,
-		// PREPARE checks the privileges. A CREATE could not be rolled back.
+		// PREPARE checks the privileges without creating the table. MySQL cannot roll back a CREATE
+		// TABLE.
 		TryCreatePosition: "PREPARE rookery_check FROM '" + createPosition + "'",
 		AddPosition: "INSERT INTO " + sql.PositionTable +
 			" (task, term, batch, position) VALUES (?, 0, 0, '') ON DUPLICATE KEY UPDATE term = term",
@@ -99,9 +100,11 @@ var columnKinds = map[string]sql.Kind{
 	"longblob": sql.Binary,
 }
 
+// readColumns returns the columns of t, or none if the table does not exist or the account may not
+// see it.
 func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
 	rows, err := s.Query(ctx, "SHOW COLUMNS FROM "+t.Quoted)
-	// no such table, no such database
+	// 1146: no such table; 1049: no such database.
 	if n := errorNumber(err); n == 1146 || n == 1049 || classifyError(err) == sql.Denied {
 		return nil, nil
 	}
@@ -126,6 +129,8 @@ func tableCondition(t *sql.Table) (string, []any) {
 	return "t.table_schema = ? AND t.table_name = ?", []any{t.Parts[0], t.Parts[1]}
 }
 
+// hasIDIndex reports whether an index of t begins with the ID column. It also returns true for a
+// view, whose indexes cannot be seen.
 func hasIDIndex(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
 	condition, args := tableCondition(t)
 	rows, err := s.Query(ctx,
@@ -163,14 +168,14 @@ func classifyError(err error) sql.Cause {
 	switch e.Number {
 	case 1044, 1142, 1143:
 		return sql.Denied
-	// In order: row too large, data truncated, not in the character set, no default, wrong value,
-	// check option, wrong value for a function.
+	// 1118: row too large; 1265: data truncated; 1300: not in the character set; 1364: no default
+	// value; 1366: wrong value; 1369: check option failed; 1411: wrong value for a function; 1526:
+	// no partition for the value; 1644: SIGNAL in a trigger; 1906, 3105: value for a generated
+	// column; 3819: check constraint violated; 3854, 3988: value not convertible.
 	case 1118, 1265, 1300, 1364, 1366, 1369, 1411,
 		1526, 1644, 1906, 3105, 3819, 3854, 3988:
-		// The second line, in order: no partition, SIGNAL in a trigger, generated column (two
-		// numbers), check constraint, not convertible (two numbers).
 		return sql.BadRow
-	case 1267, 1270, 1271: // an ID with characters that the column's character set lacks
+	case 1267, 1270, 1271: // illegal mix of collations: an ID has characters that the column's character set lacks
 		return sql.BadRow
 	}
 	if class := string(e.SQLState[:2]); class == "22" || class == "23" {

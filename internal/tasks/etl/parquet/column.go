@@ -79,9 +79,9 @@ func parseTimestamp(v jsondoc.Value) (time.Time, bool) {
 	return t, err == nil
 }
 
-// isExactDouble reports whether v is a number that a double holds without losing digits. A number
-// with a fraction or an exponent qualifies if it has at most 17 significant digits, the most with
-// which a double is printed.
+// isExactDouble reports whether v is a number that a double holds without losing digits. An integer
+// qualifies if it is below 2^53. A number with a fraction or an exponent qualifies if it has at
+// most 17 significant digits, which is the most that printing a double yields.
 func isExactDouble(v jsondoc.Value) bool {
 	f, ok := v.Float64()
 	if !ok || math.IsInf(f, 0) {

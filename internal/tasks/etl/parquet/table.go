@@ -16,12 +16,12 @@ import (
 // Every file has these columns in addition to the columns from the script.
 const (
 	defaultIDColumn = "_id"
-	secondsColumn   = "_lastModifiedTime" // Unix time, which readers of RavenDB's files expect
+	secondsColumn   = "_lastModifiedTime" // in Unix seconds, which readers of RavenDB's files expect
 	timeColumn      = "_lastModified"     // precise enough to decide which of two rows is newer
 )
 
-// deletesFolder contains a table of deleted documents for each table. Deletes cannot be stored with
-// the table's rows, because the partition of a deleted document is unknown.
+// deletesFolder has one subfolder for each table, whose files list the deleted documents. Deletes
+// cannot be stored with the table's rows, because the partition of a deleted document is unknown.
 const deletesFolder = "_deleted"
 
 // tableOptions holds the settings of one table from the task definition.

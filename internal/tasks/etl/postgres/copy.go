@@ -64,6 +64,7 @@ type copyEncoder struct {
 	buf, scratch []byte
 }
 
+// encodeRows writes the rows of s. The first column is the document ID.
 func (e *copyEncoder) encodeRows(s *sql.Statement, columns []sql.Column) error {
 	for row := range s.Rows {
 		e.buf = appendEscaped(e.buf, s.Rows[row].ID)

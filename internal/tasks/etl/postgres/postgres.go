@@ -20,8 +20,8 @@ const createPosition = "CREATE TABLE " + sql.PositionTable +
 //
 //   - enable_seqscan is off because a table that is being filled has no statistics yet, and the
 //     planner would scan all of it for each delete.
-//   - jit is off because, when no index can be used, the planner then rates the scan as so costly
-//     that it would compile it.
+//   - jit is off because of the previous setting: if no index can be used, the planner rates the
+//     scan as so costly that it would compile the statement.
 //   - synchronous_commit must not be off, because an unflushed commit could be lost after the
 //     cluster has recorded its position.
 const beginTransaction = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL enable_seqscan = off; SET LOCAL jit = off; SET LOCAL idle_in_transaction_session_timeout = '60s';
@@ -45,8 +45,9 @@ func New(o load.Options) (load.Destination, error) {
 		Begin:  beginTransaction, Commit: "COMMIT", Rollback: "ROLLBACK",
 		CreatePosition: createPosition, TryCreatePosition: createPosition,
 		AddPosition: "INSERT INTO " + sql.PositionTable + " (task, term, batch, position) VALUES ($1, 0, 0, '') ON CONFLICT DO NOTHING",
-		// No timeout ends a COPY whose client has gone silent. xmax identifies the transaction that
-		// is updating a row.
+		// A former owner that went silent during a COPY keeps its lock on the position row, because
+		// no timeout ends a COPY. This statement terminates its backend. xmax identifies the
+		// transaction that is updating the row.
 		Evict: "SELECT pg_terminate_backend(a.pid) FROM pg_stat_activity a, " + sql.PositionTable +
 			" p WHERE a.backend_xid = p.xmax AND p.task = $1 AND p.term <= $2",
 		NoRows:  "WHERE false",
@@ -84,6 +85,8 @@ WHERE a.attrelid = to_regclass($1) AND a.attnum > 0 AND NOT a.attisdropped ORDER
 	return all, err
 }
 
+// hasIDIndex reports whether a valid, non-partial index of t begins with the ID column. It also
+// returns true for a relation that is not a table, such as a view.
 func hasIDIndex(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) {
 	rows, err := s.Query(ctx,
 		`SELECT 1 FROM pg_catalog.pg_class c WHERE c.oid = to_regclass($1) AND (c.relkind NOT IN ('r', 'p') OR EXISTS (
@@ -99,12 +102,15 @@ func classifyError(err error) sql.Cause {
 		return sql.Unavailable
 	}
 	switch e.Code {
-	case "42501", "3F000": // 3F000 means that no schema on the search path may be used.
+	case "42501", "3F000":
+		// 42501 means insufficient privilege, and 3F000 that no schema on the search path may be
+		// used.
 		return sql.Denied
 	case "2200H": // a sequence is exhausted
 		return sql.Unavailable
 	case "54000", "54001", "42P10", "428C9":
-		// too large for an index, nested too deeply, value for a generated column
+		// 54000: too large for an index; 54001: nested too deeply; 42P10, 428C9: value for a
+		// generated column.
 		return sql.BadRow
 	case "42601": // Types such as tsvector and hstore report a bad value as a syntax error.
 		if copyLine.MatchString(e.Where) {

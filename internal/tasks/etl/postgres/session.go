@@ -61,8 +61,9 @@ func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address
 	return session{conn}, nil
 }
 
-// lastAttemptError returns the error of the last connection attempt. It omits the error that the
-// server has no TLS when a connection without TLS was tried as well.
+// lastAttemptError returns the error of the last connection attempt. With SSL Mode Prefer, pgconn
+// tries TLS first and then plain text. The first error then only says that the server has no TLS,
+// and is omitted.
 func lastAttemptError(err error) error {
 	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return e

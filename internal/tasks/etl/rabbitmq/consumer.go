@@ -118,8 +118,9 @@ func (c *consumer) subscribe(queue string) error {
 	if err := ch.Qos(prefetchMax, 0, false); err != nil {
 		return err
 	}
-	// AMQP has no way to query the type of a queue. Priority 0 is the default, so the argument
-	// changes nothing for classic and quorum queues, but a stream rejects it.
+	// A sink cannot read a stream, but AMQP has no way to query the type of a queue. So pass
+	// x-priority, which a stream rejects. Priority 0 is the default, so the argument changes
+	// nothing for classic and quorum queues.
 	deliveries, err := ch.Consume(queue, consumerTag, false, false, false, false, amqp.Table{"x-priority": int32(0)})
 	if err != nil {
 		return err
@@ -151,8 +152,8 @@ func (c *consumer) drain(ctx context.Context, failure error) {
 		return
 	}
 	c.failure = failure
-	// A cancellation fails only if the channel or the connection closes, which also ends the
-	// subscription.
+	// Ignore errors: a cancellation fails only if the channel or the connection closes, which also
+	// ends the subscription.
 	_ = c.session.withTimeout(ctx, requestTimeout, func() error {
 		for _, ch := range c.channels {
 			_ = ch.Cancel(consumerTag, false)
@@ -205,7 +206,8 @@ func (c *consumer) collect(ctx context.Context) (b consume.Batch, err error) {
 	return b, nil
 }
 
-// endSubscription handles the last event of a queue while b is being collected.
+// endSubscription handles the last event of a queue while b is being collected. If the queue's
+// channel has closed, its messages cannot be acknowledged any more, and are removed from b.
 func (c *consumer) endSubscription(ctx context.Context, last *queueEvent, b *consume.Batch) {
 	c.activeSubscriptions--
 	c.drain(ctx, last.err)

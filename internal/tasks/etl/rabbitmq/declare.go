@@ -56,8 +56,9 @@ func (s *session) declare(r route) error {
 			_, err = ch.QueueDeclare(r.queue, true, false, false, false, nil)
 			return err
 		}
-		// The binding is sent together with the declaration, so that a failure between them is
-		// unlikely.
+		// Send the binding without waiting for the declaration, so that a failure between the two
+		// is unlikely. Such a failure would leave an exchange without a queue, which declare never
+		// repairs.
 		const noWait = true
 		if err := ch.ExchangeDeclare(r.exchange, amqp.ExchangeFanout, true, false, false, noWait, nil); err != nil {
 			return err
@@ -146,7 +147,8 @@ func (d *destination) checkExchangeAccess(s *session, exchange string) (string, 
 	case !exists && d.options.Definition.SkipAutomaticQueueDeclaration:
 		return fmt.Sprintf("Exchange %q does not exist: declare it, or turn off SkipAutomaticQueueDeclaration.", exchange), nil
 	}
-	// The broker checks the permission at once, but routes only on commit, which is never sent.
+	// Publish inside a transaction that is rolled back. The broker checks the permission at once,
+	// but would route the message only on commit.
 	err = s.withTempChannel(func(ch *amqp.Channel) error {
 		closed := ch.NotifyClose(make(chan *amqp.Error, 1))
 		if err := ch.Tx(); err != nil {

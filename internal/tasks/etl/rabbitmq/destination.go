@@ -121,7 +121,7 @@ func (d *destination) publish(events rendered) (err error) {
 }
 
 // collectReturned adds the events that reached no queue to unroutable. The broker returns such a
-// message before it confirms it.
+// message before it confirms it, so once publish has returned, all of them are in d.returned.
 func (d *destination) collectReturned(events rendered, unroutable cloudevent.Refusals) {
 	if len(d.returned) == 0 {
 		return

@@ -66,7 +66,7 @@ var errNoResponse = errors.New("no answer from RabbitMQ")
 func (s *session) withTimeout(ctx context.Context, timeout time.Duration, work func() error) error {
 	timeoutCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	// the context's error is reported instead
+	// Ignore the error of Close: the context's error is reported instead.
 	stop := context.AfterFunc(timeoutCtx, func() { _ = s.socket.Close() })
 	if err := work(); stop() {
 		return err
@@ -86,7 +86,7 @@ func (s *session) withTempChannel(fn func(ch *amqp.Channel) error) error {
 }
 
 func (s *session) close() {
-	// the broker notices the disconnect either way
+	// Ignore errors: the broker notices the disconnect either way.
 	_ = s.withTimeout(context.Background(), closeTimeout, s.conn.Close)
 	_ = s.socket.Close()
 }

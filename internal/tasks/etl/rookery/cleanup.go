@@ -28,14 +28,17 @@ type existingDocument struct {
 
 type attachmentInfo struct{ hash, contentType string }
 
-// existingDocuments holds the documents that were looked up, by lower-case ID.
+// existingDocuments holds the documents that were looked up, by lower-case ID. The value is nil if
+// the state of a document is unknown.
 type existingDocuments map[string]*existingDocument
 
 func fold(name string) string { return string(docstore.Folded(name)) }
 
-// lookUpExisting looks up the documents on which the commands may depend. It returns nil if the
-// commands are correct as they are. If lookUpAll is true, it looks up the IDs in c.optionalLookups
-// regardless of the destination's statistics.
+// lookUpExisting looks up the documents on which the commands may depend. It returns nil if there
+// are none, so that the commands are correct as they are.
+//
+// It always looks up c.requiredLookups. It adds c.optionalLookups if lookUpAll is set, if they are
+// few, or if the destination's statistics show any attachments, counters or time series.
 func (d *destination) lookUpExisting(ctx context.Context, c *commands, lookUpAll bool) (existingDocuments, error) {
 	if lookUpAll = lookUpAll || len(c.optionalLookups) <= unconditionalLookupMax; !lookUpAll {
 		s, err := d.fetchStats(ctx, d.node)

@@ -117,7 +117,9 @@ func testScriptSelectsExtensions(to *testDatabase) {
 		function loadTimeSeriesOfOrdersBehavior(id, name) { return {from: new Date('2030-01-02T00:00:00Z')} }`))
 	from.put("o", "Orders", `"open":false`)
 	from.mustRequest(201, "PUT", "/attachments?id=o&name=a", "one")
-	for day := 1; day <= 2; day++ { // On day 1 the changes arrive before their document, on day 2 without it.
+	// On day 1 the changes arrive before their document, on day 2 without it. Neither may reach the
+	// destination, because the script filters the document out.
+	for day := 1; day <= 2; day++ {
 		from.changeCounter("o", "Increment", "likes")
 		from.changeCounter("o", "Increment", "secret")
 		from.changeSeries("o", "heat", "Appends", day)

@@ -136,7 +136,9 @@ func testLostAndErrorResponses(db *testDatabase) {
 	db.wantContents(`o Orders{}`)
 }
 
-// A large batch is sent without a lookup, and hits a document that is in another collection.
+// A large batch is sent without looking up its documents, and fails on o/7, which is in another
+// collection. Load must then look them up and try again. The document "other" belongs to another
+// writer, and must not be deleted.
 func testDocumentInOtherCollection(db *testDatabase) {
 	t := db.t
 	db.runCommands(`{"Type":"PUT","Id":"o/7","Document":{"@metadata":{"@collection":"Quotes"}}},{"Type":"PUT","Id":"other","Document":{"@metadata":{"@collection":"Quotes"}}}`)

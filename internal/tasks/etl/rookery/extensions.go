@@ -116,7 +116,8 @@ func (r *renderer) writeCounters(id, collection string, counters []load.Counter,
 }
 
 // writeSeries writes the command for a change to a time series. An incremental series only supports
-// increments, so the range of the entries is deleted first.
+// increments, so the time range of its entries is deleted first. Their values are then added to
+// zero, and a repeated batch gives the same result.
 func (r *renderer) writeSeries(id, collection string, s *load.Series) {
 	if len(s.Deleted)+len(s.Entries) == 0 {
 		return

@@ -112,7 +112,8 @@ func orderChange(id, body string, targets ...string) load.Change {
 }
 
 // wantContents checks all documents, with their attachments, counters and time series. Each element
-// of want describes one document.
+// of want describes one document, in the form `id Collection{body} attachment:content counter=value
+// series[entries]`.
 func (td *testDatabase) wantContents(want ...string) {
 	td.t.Helper()
 	if got, want := td.contents(), strings.Join(want, "\n"); got != want {

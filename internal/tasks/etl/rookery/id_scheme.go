@@ -17,7 +17,7 @@ const noCollection = docrow.EmptyCollection
 // idScheme describes the IDs that a transform can produce. A document that is loaded to its own
 // collection keeps its ID. Documents in other collections get IDs derived from it.
 type idScheme struct {
-	keepsAll        bool     // IDs may be kept in any collection
+	keepsAll        bool     // the script computes its targets or is empty, so IDs may be kept in any collection
 	keptCollections []string // otherwise, the collections in which IDs may be kept
 	// derivedInfixes has, for each collection, the text between the source ID and the number of a
 	// derived document, such as "/lines/".

@@ -39,7 +39,8 @@ func (d *destination) discover(ctx context.Context) error {
 }
 
 // fetchTopology returns the nodes of the database, members first. Every owner of a task uses the
-// first node that responds, so that all owners read and write the same copy of the position.
+// first node that responds, so that all owners read and write the same copy of the position. If
+// address uses HTTPS, nodes that do not are omitted.
 func (d *destination) fetchTopology(ctx context.Context, address string) (nodes []string, err error) {
 	var response struct {
 		Nodes []struct{ URL, ServerRole string }

@@ -25,7 +25,8 @@ type commands struct {
 	optionalLookups []string
 }
 
-// command locates one command in commands.text.
+// command locates one command in commands.text. start is its offset there, and change is the index
+// of its change in the batch.
 type command struct {
 	kind, target string
 	start        int
@@ -52,7 +53,8 @@ type renderer struct {
 	// existing is the known state of the destination, updated as commands are written. It is nil if
 	// nothing was looked up.
 	existing existingDocuments
-	change   int
+	// change is the index of the change that is being rendered.
+	change int
 }
 
 // Render builds the commands of b without contacting the destination. Load renders them again if
@@ -123,7 +125,8 @@ func (r *renderer) add(c *load.Change) error {
 	}
 	r.requiredLookups = append(r.requiredLookups, id)
 	existing := r.findExisting(id)
-	// The script has filtered the document out.
+	// Skip the counters and time series if the destination does not have their document in this
+	// collection: the script has filtered it out.
 	if existing != nil && !(existing.exists && strings.EqualFold(existing.collection, c.Collection)) {
 		return nil
 	}

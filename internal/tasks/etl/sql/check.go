@@ -105,6 +105,7 @@ func (c *checker) checkTable(ctx context.Context, t *Table) error {
 	return err
 }
 
+// privilege is the name of an SQL privilege, and a statement that needs it but changes no row.
 type privilege struct{ name, statement string }
 
 func (c *checker) checkPrivileges(ctx context.Context, t *Table, privileges []privilege) error {
@@ -121,6 +122,7 @@ func (c *checker) checkPrivileges(ctx context.Context, t *Table, privileges []pr
 	return nil
 }
 
+// errRollBack makes transact roll back a statement that succeeded.
 var errRollBack = errors.New("tried")
 
 // isAllowed reports whether the account may run statement. It runs the statement and rolls it back.

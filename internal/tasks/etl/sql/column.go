@@ -63,8 +63,8 @@ func (c Column) appendDate(dst []byte, text string) []byte {
 	case at.UTC().Year() > 9999:
 		return append(dst, text...)
 	}
-	// Truncate instead of rounding: the last instant of the year 9999 is commonly used to mean
-	// "never".
+	// Truncate instead of rounding. The last instant of the year 9999 is commonly used to mean
+	// "never", and rounding it up would be out of range.
 	end := len(dst) + len("2006-01-02T15:04:05")
 	if c.Digits > 0 {
 		end += 1 + min(c.Digits, 7)
@@ -89,7 +89,7 @@ func (c Column) appendNumber(dst, number []byte) ([]byte, error) {
 	digits = strings.Repeat("0", max(0, -point)) + digits + strings.Repeat("0", max(0, point-len(digits)))
 	point = max(point, 0)
 	integerPart, fraction = strings.TrimLeft(digits[:point], "0"), strings.TrimRight(digits[point:], "0")
-	if fraction != "" && c.Kind == Integer { // MySQL would round it
+	if fraction != "" && c.Kind == Integer { // reject a fraction, which MySQL would silently round
 		return nil, fmt.Errorf("column %q takes integers, not %.40s", c.Name, number)
 	}
 	if negative {

@@ -16,7 +16,7 @@ type destination struct {
 	task     string
 	settings *Settings
 
-	// Render does not use the following fields.
+	// Render, which may run concurrently with Load, does not use the following fields.
 	session          Session // nil if not connected
 	hasPositionTable bool    // Begin has found or created PositionTable
 	position         string  // the position that PositionTable is expected to have

@@ -47,8 +47,8 @@ func (s *DriverSession) DialContext(ctx context.Context, network, address string
 	return socket, nil
 }
 
-// closeSockets interrupts any call that is waiting for the server. Some drivers ignore the context
-// in some steps.
+// closeSockets interrupts any call that is waiting for the server. It is called when a context
+// ends, because some drivers ignore the context in some steps.
 func (s *DriverSession) closeSockets() {
 	s.socketsMu.Lock()
 	defer s.socketsMu.Unlock()

@@ -56,7 +56,8 @@ func (d *destination) reconnectIfDropped(ctx context.Context) error {
 		return err
 	}
 	position, err := d.readPositionColumn(ctx, "position")
-	// For example, the new server is a standby that lacks the last commits.
+	// The position can differ if the new connection reached a standby that lacks the last commits.
+	// The task must then resume through Begin.
 	if err == nil && position != d.position {
 		err = fmt.Errorf("the position in %s has changed since the last batch", PositionTable)
 	}

@@ -116,7 +116,8 @@ type catalog struct {
 func newCatalog(d *Dialect, o *load.Options) (*catalog, error) {
 	c := &catalog{byTarget: map[string]*Table{}}
 	for _, declared := range o.Definition.Tables {
-		declared.InsertOnlyMode = declared.InsertOnlyMode || o.Transform.Revisions // each revision has its own rows
+		// keep the rows of every revision
+		declared.InsertOnlyMode = declared.InsertOnlyMode || o.Transform.Revisions
 		t, err := d.parseTable(declared, o.Definition.QuoteTables)
 		if err != nil {
 			return nil, err

@@ -164,7 +164,7 @@ func (e *bookkeepingError) Unwrap() error { return e.error }
 // tables. The note explains how to strengthen it.
 func (d *destination) guarantee(ctx context.Context, hasPositionTable bool) (_ load.Guarantee, note string, _ error) {
 	var notes []string
-	var unprotected []*Table // tables that keep the rows of a batch that is sent again
+	var unprotected []*Table // tables in which the rows of a batch may remain although the batch is sent again
 	if !hasPositionTable {
 		unprotected = slices.Clone(d.catalog.used)
 		notes = append(notes, "The account may not create the table "+PositionTable+

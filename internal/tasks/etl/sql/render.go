@@ -60,7 +60,9 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 type renderer struct {
 	dest   *destination
 	tables map[*Table]*tableInserts
-	shape  []byte // concatenated property names of the current row
+	// shape is the concatenated property names of the current row. Rows with the same shape have
+	// the same columns, and can share a statement.
+	shape []byte
 
 	target string // target of the previous row; table caches its lookup
 	table  *Table
@@ -135,7 +137,8 @@ func (r *renderer) validateRow(row *load.Row) (int64, error) {
 		return 0, fmt.Errorf("the row has %d columns, and the limit is %d", body.Len()+1, ColumnsMax)
 	}
 	r.shape = r.shape[:0]
-	// A document stores both NUL and lone surrogates as escapes.
+	// JSON text can contain NUL and lone surrogates only as \u escapes, so a row without such
+	// escapes needs no check of its values.
 	hasEscapes := bytes.Contains(row.Body.Text(), []byte(`\u`))
 	for i := range body.Len() {
 		name, v := body.Entry(i)

@@ -142,7 +142,8 @@ func (syn *Syntax) parsePairs(text string) ([]connection.Pair, error) {
 	}
 	errBadURL := connection.Invalidf("ConnectionString is not a URL such as %s://user:password@host:%d/database: percent-encode special characters",
 		syn.Schemes[0], syn.Port)
-	// The host part may be a list, which package url cannot parse.
+	// The host part may be a list, which package url cannot parse, so replace it with a
+	// placeholder.
 	end := strings.IndexAny(rest+"/", "/?#")
 	start := strings.LastIndexByte(rest[:end], '@') + 1
 	u, err := url.Parse(scheme + "://" + rest[:start] + "host" + rest[end:])
@@ -235,7 +236,7 @@ func (s *Settings) parseTimeouts() error {
 			return connection.Invalidf("%s must be a number of seconds, 65535 at most", key)
 		case key == CommandTimeout:
 			s.CommandTimeout = time.Duration(seconds) * time.Second
-		case seconds > 0: // 0 keeps the default; the task retries anyway.
+		case seconds > 0: // 0, which means no timeout to other clients, keeps the default; the task retries anyway
 			s.ConnectTimeout = time.Duration(seconds) * time.Second
 		}
 	}

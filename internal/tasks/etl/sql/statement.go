@@ -24,7 +24,8 @@ type Statement struct {
 
 // Row is a row to insert, with the document that produced it.
 type Row struct {
-	ID     string
+	ID string
+	// change is the index of the row's change in the batch.
 	change int
 	row    *load.Row
 }

@@ -11,6 +11,7 @@ import (
 
 // reply is the fake server's response to a statement.
 type reply struct {
+	// count is the number of affected rows.
 	count       uint64
 	rows        [][]string
 	errorNumber int32 // 0 for success
@@ -53,6 +54,9 @@ func serve(conn net.Conn, respond func(statement string) reply) {
 	}
 }
 
+// decodeParameters decodes the parameters of an RPC as text. The first value is the statement;
+// later strings are quoted, and binary values are in hex. The TDS types are 0x26 (integer) and 0xe7
+// (nvarchar); a size of 0xffff means that the value comes in chunks.
 func decodeParameters(b []byte) (values []string) {
 	take := func(n int) []byte {
 		taken := b[:n]
@@ -91,6 +95,8 @@ func decodeParameters(b []byte) (values []string) {
 	return values
 }
 
+// appendTo appends the reply as TDS tokens: 0x81 (column metadata), 0xd1 (row), 0xaa (error) and
+// 0xfd (done).
 func (r reply) appendTo(out []byte) []byte {
 	if len(r.rows) > 0 {
 		out = le.AppendUint16(append(out, 0x81), uint16(len(r.rows[0])))

@@ -65,7 +65,8 @@ func deleteRows(t *sql.Table, ids []string, recompile bool) (string, []any) {
 	return text, args
 }
 
-// dialer has a HostName method, which makes the driver leave name resolution to the dialer.
+// dialer dials through the session. It has a HostName method, because the driver then leaves name
+// resolution to the dialer, and so to the egress policy.
 type dialer struct {
 	*sql.DriverSession
 	host string

@@ -27,6 +27,7 @@ func TestRender_MatchesGolden(t *testing.T) {
 	sqltest.WantGolden(t, New, sqltest.Options(baseConnectionString), *update)
 }
 
+// The three cases exceed the limits on rows, parameters and bytes of a statement, in that order.
 func TestRender_RespectsServerLimits(t *testing.T) {
 	check := func(row string, count, want int) {
 		t.Helper()

@@ -138,7 +138,7 @@ func (r *run) applyDelete() (err error) {
 
 func (r *run) applyDocument() (err error) {
 	change := &r.out.Change
-	// Queue and OLAP destinations only append.
+	// Queue and OLAP destinations only append, so a new version replaces nothing there.
 	if kind := r.transformer.def.EtlType; r.transformer.sendsDeletes() && kind != connection.Queue && kind != connection.Olap {
 		if change.Replaces, err = r.wantsDelete(); err != nil {
 			return err

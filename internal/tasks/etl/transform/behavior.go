@@ -99,7 +99,7 @@ var trueDoc, _ = jsondoc.Parse([]byte("true"))
 
 // callBehavior calls a behavior function. The arguments are the document ID, the collection if the
 // function is for all collections, and lastArg, which is JSON. If the script has no such function,
-// it returns true if defaultResult is set, and null otherwise.
+// callBehavior returns JSON true if defaultResult is set, and null otherwise.
 func (r *run) callBehavior(kind string, lastArg []byte, defaultResult bool) (jsondoc.Value, error) {
 	index := r.transformer.findBehavior(kind, r.row.Collection)
 	if index < 0 && defaultResult {
@@ -130,6 +130,8 @@ func isTruthy(v jsondoc.Value) bool {
 	return !v.IsNull() && string(v.Raw()) != "false" && string(v.Raw()) != `""` && (!isNumber || f != 0)
 }
 
+// wantsDelete reports whether the earlier output of the document is to be deleted at the
+// destination. It is, unless the script's delete behavior function says otherwise.
 func (r *run) wantsDelete() (bool, error) {
 	if len(r.transformer.behaviors) == 0 {
 		return true, nil

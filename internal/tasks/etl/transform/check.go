@@ -36,7 +36,7 @@ var (
 		"of instanceof do else case await yield async super import with default extends")
 )
 
-// errorAt returns a *script.ParseError for a token of the script.
+// errorAt returns a *script.ParseError at the position of a token of the script.
 func (t *Transformer) errorAt(token javascript.Token, format string, args ...any) error {
 	before := t.transform.Script[:token.Off]
 	column := utf8.RuneCountInString(before[strings.LastIndexByte(before, '\n')+1:]) + 1

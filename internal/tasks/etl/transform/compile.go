@@ -29,7 +29,7 @@ type Transformer struct {
 	targets    []string
 	anyTarget  bool
 	behaviors  []behavior
-	hasMarkers bool // rows may contain marker objects
+	hasMarkers bool // rows may contain marker objects; see marker
 
 	runs sync.Pool // pool of *run
 }
@@ -100,7 +100,8 @@ func (t *Transformer) sendsDeletes() bool {
 	case connection.Queue:
 		return slices.ContainsFunc(t.def.Queues, func(q etldef.Queue) bool { return q.SendDeletes })
 	default:
-		return t.isRaven() || !t.transform.Revisions // A table of revisions keeps the history.
+		// Other destinations keep the rows of revisions as a history, even of deleted documents.
+		return t.isRaven() || !t.transform.Revisions
 	}
 }
 

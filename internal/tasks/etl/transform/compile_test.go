@@ -41,13 +41,15 @@ func TestCompile_RejectsInvalidScripts(t *testing.T) {
 	wantError(etldef.Definition{EtlType: sqlDef.EtlType}, " ", `without a script, documents go to the target with the name of their collection: SqlTables has no "Orders"`)
 }
 
+// Each expected string lists the targets that the script names, followed by whether the script may
+// compute other targets at run time.
 func TestCompile_FindsTargets(t *testing.T) {
 	wantTargets := func(def etldef.Definition, source, want string) {
 		t.Helper()
 		compiled, err := transform.Compile(engine, def, ordersTransform(source))
 		must(t, err)
 		if got := fmt.Sprint(compiled.Targets()); got != want {
-			t.Errorf("%s: got %s, want %s", source, got, want)
+			t.Errorf("%s: Targets() (names, may compute others) = %s, want %s", source, got, want)
 		}
 	}
 	wantTargets(sqlDef, "", "[Orders] false")

@@ -13,8 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// functions.js emits these numbers to set properties of the previous row. All other numbers
-// identify targets.
+// functions.js passes these numbers to Emit to set properties of the previous row. All other
+// numbers identify targets.
 const (
 	emitPartitions = -1
 	emitRoutingKey = -2

@@ -64,8 +64,9 @@ func (r *run) addCounters(row *load.Row) error {
 	return nil
 }
 
-// addSeries adds the names of the wanted series, so that a destination that lacks a series can
-// fetch its entries. A series is sent whole only when the row replaces a change that failed.
+// addSeries adds the wanted series without their entries, which the feed delivers as separate
+// changes. A destination that lacks a series can fetch them through Series.Missed. The exception is
+// a row that was read again, for a retry or a dry run: its series are sent whole.
 func (r *run) addSeries(row *load.Row) error {
 	for record, err := range r.db.Store().SeriesRecords(r.tx, r.row.ID) {
 		if err != nil {
@@ -169,7 +170,8 @@ func backfillFunc(db *database.DB, id, name string, wanted timeRange, etag int64
 func (r timeRange) toRange() load.Range { return load.Range{From: r.from.Time(), To: r.to.Time()} }
 
 // counter returns the row's counter with the given name, or nil if there is none. For a revision it
-// returns the value stored in the revision.
+// returns the value stored in the revision, whose metadata has an object of values instead of an
+// array of names.
 func (r *run) counter(name string) (*load.Counter, error) {
 	if stored := r.row.Extensions.Counters; len(stored) == 0 {
 		return nil, nil

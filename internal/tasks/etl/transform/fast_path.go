@@ -96,7 +96,8 @@ func (ts *tokenStream) parseColumn() (c fastColumn, ok bool) {
 	if !ok {
 		name, _ = ts.acceptText(javascript.String)
 	}
-	// JavaScript orders numeric keys first.
+	// A name that starts with a digit disqualifies the script, because JavaScript orders numeric
+	// keys first.
 	if name == "" || name[0]-'0' <= 9 || slices.Contains(inheritedProperties, name) || !ts.accept(":") {
 		return c, false
 	}
@@ -135,7 +136,8 @@ func (r *run) project(columns []fastColumn) (_ jsondoc.Doc, ok bool) {
 		c := &columns[i]
 		v, exists := root, true
 		for _, name := range c.path {
-			// Other kinds have built-in properties, such as length.
+			// Leave other kinds of values to the engine: they have built-in properties, such as
+			// length.
 			if kind := v.Kind(); kind != jsondoc.Object && kind != jsondoc.Null {
 				return nil, false
 			}

@@ -9,6 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 )
 
+// Each script also runs with a suffix that has no effect but rules out the fast path, so that the
+// engine runs it.
 func TestApply_FastPathMatchesEngine(t *testing.T) {
 	if strconv.IntSize < 64 {
 		t.Skip("the engine reformats short numbers on 32-bit platforms")

@@ -140,7 +140,7 @@ func metadataValue(doc *docstore.Document) (script.Value, error) {
 }
 
 // callExtensionFunction implements the functions that take the name of an attachment, a counter or
-// a time series.
+// a time series. hasTimeSeries reads an empty time range, because it needs no entries.
 func (r *run) callExtensionFunction(c hostCall) (script.Value, error) {
 	name, err := c.stringArg(0)
 	if err != nil {

@@ -57,8 +57,10 @@ func stringLiteral(text string) string {
 	return strings.NewReplacer("\u2028", `\u2028`, "\u2029", `\u2029`).Replace(string(jsondoc.AppendString(nil, text)))
 }
 
-// wrap compiles the script together with the ETL functions. As in patches, reading a property of a
-// missing value yields undefined.
+// wrap compiles the script together with the ETL functions. As in patches, it rewrites property
+// accesses to optional chains, so that reading a property of a missing value yields undefined. If
+// the rewritten script does not compile, it uses the original. The prologue takes one line, which
+// is subtracted from the positions in errors.
 func (t *Transformer) wrap(info *scriptInfo) (err error) {
 	prologue := t.prologue(info) + "\n"
 	t.rewritten = script.RewrittenSource{Original: t.transform.Script, Insertions: script.OptionalChains(t.transform.Script)}

@@ -34,7 +34,8 @@ func (c *Container) convertError(action, name string, err error) error {
 		(code == "BlobAlreadyExists" || code == "ConditionNotMet" || code == "UnauthorizedBlobOverwrite" ||
 			code == "BlobImmutableDueToPolicy"):
 		return errNameTaken
-	case code == "InvalidBlockList": // a concurrent writer's commit has dropped our blocks
+	case code == "InvalidBlockList":
+		// a concurrent writer has committed the blob, which discards our uncommitted blocks
 		return errNameTaken
 	case respErr.StatusCode == http.StatusRequestedRangeNotSatisfiable:
 		return errBeyondEnd

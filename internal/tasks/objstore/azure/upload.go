@@ -23,8 +23,8 @@ func (c *Container) Put(ctx context.Context, name string, content objstore.Conte
 	}
 	_, err := c.stat(ctx, "write", name)
 	_, missing := errors.AsType[*objstore.MissingError](err)
-	// If the check was refused, the upload may still be allowed. If it is not, its response gives
-	// the reason.
+	// Credentials that may not check for the name may still be allowed to upload. If the upload is
+	// refused too, its response gives the reason.
 	_, refused := errors.AsType[*objstore.RefusedError](err)
 	options := blockblob.CommitBlockListOptions{
 		AccessConditions: &blob.AccessConditions{

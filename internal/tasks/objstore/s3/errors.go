@@ -35,7 +35,8 @@ func (b *Bucket) convertError(action, name string, err error) error {
 			return &objstore.MissingError{Location: b.Location(), Name: name}
 		}
 	case "PreconditionFailed", "NoSuchUpload":
-		// NoSuchUpload also occurs after a completion whose response was lost
+		// NoSuchUpload also occurs when an earlier attempt completed the multipart upload, but its
+		// response was lost.
 		return errNameTaken
 	case "InvalidRange":
 		return errBeyondEnd

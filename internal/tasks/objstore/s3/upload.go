@@ -26,8 +26,8 @@ func (b *Bucket) Put(ctx context.Context, name string, c objstore.Content, keepU
 	}
 	_, err := b.stat(ctx, "write", name)
 	_, missing := errors.AsType[*objstore.MissingError](err)
-	// If the check was refused, the upload may still be allowed. If it is not, its response gives
-	// the reason.
+	// Credentials that may not check for the name may still be allowed to upload. If the upload is
+	// refused too, its response gives the reason.
 	_, refused := errors.AsType[*objstore.RefusedError](err)
 	options := minio.PutObjectOptions{DisableContentSha256: true}
 	if time.Until(keepUntil) > 0 {
@@ -116,6 +116,8 @@ func (b *Bucket) putParts(ctx context.Context, name string, parts []objstore.Par
 	return err
 }
 
+// abort cancels the multipart upload with the given ID. An upload that no longer exists, which
+// convertError reports as errNameTaken, is not an error.
 func (b *Bucket) abort(ctx context.Context, name, id string) error {
 	err := b.do(ctx, "clean up", name, func(c *minio.Core) error { return c.AbortMultipartUpload(ctx, b.name, b.prefix+name, id) })
 	if errors.Is(err, errNameTaken) {
@@ -133,7 +135,7 @@ func (b *Bucket) Sweep(ctx context.Context, before time.Time) error {
 			page, err = c.ListMultipartUploads(ctx, b.name, b.prefix, key, id, "", 1000)
 			return err
 		})
-		if errors.Is(err, errNameTaken) { // some servers report an empty list this way
+		if errors.Is(err, errNameTaken) { // some servers return NoSuchUpload instead of an empty list
 			return nil
 		} else if err != nil {
 			return err

@@ -78,6 +78,7 @@ func (c *connection) withClient(ctx context.Context, requests func(*sftp.Client)
 	return c.run(ctx, requests)
 }
 
+// run is like withClient, but starts the requests even if ctx is already canceled.
 func (c *connection) run(ctx context.Context, requests func(*sftp.Client) error) error {
 	done := make(chan struct{})
 	defer close(done)
@@ -114,8 +115,9 @@ func (c *connection) addWaiting(delta int) {
 	}
 }
 
+// fail closes the network connection, and records cause unless the connection has already ended.
 func (c *connection) fail(cause error) {
-	// must not be mistaken for the end of a file
+	// Replace EOF, which a caller would mistake for the end of a file.
 	if errors.Is(cause, io.EOF) || errors.Is(cause, io.ErrUnexpectedEOF) {
 		cause = errConnectionLost
 	}

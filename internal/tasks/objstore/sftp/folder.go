@@ -231,7 +231,7 @@ func (f *Folder) convertError(ctx context.Context, action, name string, err erro
 			Location: f.Location(), Action: action, Name: name,
 			Reason: "permission denied. Give the user access to RemoteFolderName on that server",
 		}
-	case status != nil && action == "write": // SFTP has a single status code for all other failures
+	case status != nil && action == "write": // SFTP reports a full disk only as a generic failure
 		return fmt.Errorf("write %q: %w. The disk or the quota there may be full", name, err)
 	}
 	return err

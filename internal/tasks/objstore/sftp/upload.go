@@ -120,8 +120,9 @@ func syncFile(c *sftp.Client, file *sftp.File) error {
 	return file.Sync()
 }
 
-// publish renames temp to name, unless the name is taken, either by a concurrent writer or by an
-// earlier attempt whose response was lost.
+// publish renames temp to name and syncs the directory. If name already exists, it skips the rename
+// and returns taken as true. The file then comes from a concurrent writer, or from an earlier
+// attempt whose response was lost.
 func (f *Folder) publish(ctx context.Context, temp, name string) (taken bool, err error) {
 	if taken, err = f.rename(ctx, temp, name); err != nil {
 		return false, err

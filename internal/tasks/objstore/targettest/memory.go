@@ -177,6 +177,8 @@ func (m *Memory) file(name string) (file, bool) {
 	return f, ok
 }
 
+// beginCall records a call and returns the fault to inject into it. If it returns an error, the
+// call must fail without any effect. argsErr is the result of validating the call's arguments.
 func (m *Memory) beginCall(ctx context.Context, v Verb, name string, argsErr error) (Fault, error) {
 	if err := errors.Join(argsErr, ctx.Err()); err != nil {
 		return None, err

@@ -69,8 +69,9 @@ type exchange struct {
 	timer        *time.Timer
 	cancel       context.CancelCauseFunc
 
-	// sendMu is held while the request body is read. After an early response, net/http may keep
-	// sending, although the body belongs to the caller again.
+	// sendMu guards responded, and is held while the request body is read. After an early response,
+	// net/http may keep reading the body, although it belongs to the caller again. send therefore
+	// returns io.EOF once responded is set.
 	sendMu    sync.Mutex
 	responded bool
 }
@@ -137,7 +138,7 @@ func IsRetryableStatus(status int) bool {
 // header, so that a proxy that ignores ranges does not make an intact file look damaged.
 func RangeReader(body io.ReadCloser, contentRange string, from, length int64) (io.ReadCloser, error) {
 	if from > 0 && !strings.HasPrefix(contentRange, fmt.Sprintf("bytes %d-", from)) {
-		_ = body.Close() // nothing was written
+		_ = body.Close() // closing a response body cannot lose data
 		return nil, objstore.Invalidf("the backup target ignored a request for a range of a file: check the proxies in front of it")
 	}
 	if length < 0 {

@@ -77,7 +77,7 @@ type Position struct {
 type Offsets struct {
 	Log   string          // as in Position; offsets of a different log are meaningless
 	Next  map[int32]int64 // by partition, the first offset that is not stored yet
-	Start Start           // used if Log is empty
+	Start Start           // where to begin if no offsets are stored, that is, if Log is empty
 }
 
 // Start selects where to begin reading a topic that has no stored offsets.

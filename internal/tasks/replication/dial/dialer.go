@@ -28,6 +28,8 @@ type Topology struct {
 
 // Dialer connects to one database. It is not safe for concurrent use.
 type Dialer struct {
+	// Known is what the Dialer has learned about the other cluster. The caller may restore a saved
+	// value before Connect, which updates it.
 	Known Topology
 
 	settings  connection.RavenSettings

@@ -68,7 +68,7 @@ var (
 )
 
 // explainRefusal asks a server that has refused the connection for its product and version. If they
-// are the cause, it returns an error that says so, and otherwise fallback.
+// are the cause, it returns an error that says so. Otherwise it returns fallback.
 func (d *Dialer) explainRefusal(ctx context.Context, address string, refusal *remote.RefusedError, fallback error) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address+"/build/version", nil)
 	if err != nil {

@@ -22,8 +22,9 @@ type group struct {
 }
 
 // RunReduce passes the items of a case to reducer as map results, and returns the keys and reduce
-// results as text. The text also reports if a result changes when the group is first reduced in two
-// halves, or when the result is reduced again on its own.
+// results as text. The text has an extra line if a result changes when the group is first reduced
+// in two halves or when the result is reduced again on its own, and if the result has a different
+// key than its group.
 func RunReduce(t testing.TB, reducer Reducer, c Case) string {
 	t.Helper()
 	var groups []*group

@@ -16,7 +16,7 @@ type Case struct {
 	Definition string
 	Loadable   [][2]string // ID and JSON of the documents that the map can load
 	Items      [][2]string // ID and JSON of the items to map
-	input      string      // the fields above, as written in the file
+	input      string      // the text above "----", as written in the file
 	want       string
 }
 

@@ -57,8 +57,9 @@ type Delivery struct {
 // Store is the system behind any number of destinations. The zero value accepts everything, and
 // keeps no positions.
 type Store struct {
-	mu         sync.Mutex // guards the fields below
-	behavior   Behavior
+	mu       sync.Mutex // guards the fields below
+	behavior Behavior
+	// tasks has the last checkpoint of each transform, by load.Options.Task.
 	tasks      map[string]load.Checkpoint
 	deliveries []Delivery
 	sizes      []int
