@@ -132,7 +132,7 @@ func (s *Session) useSharedInclude(id string) {
 		return
 	}
 	s.batchIncludes.consumed[key] = true
-	if _, known := s.included[key]; known {
+	if _, known := s.undecoded[key]; known {
 		return
 	}
 	// Skip an invalid or conflicted include. Loading it then goes to the server, which reports the

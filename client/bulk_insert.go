@@ -28,11 +28,11 @@ import (
 //
 // A BulkInsert must not be used by more than one goroutine at a time.
 type BulkInsert struct {
-	store *Store
-	out   *bufio.Writer
-	pipe  *io.PipeWriter
-	count int // number of commands written
-	err   error
+	store        *Store
+	out          *bufio.Writer
+	pipe         *io.PipeWriter
+	commandCount int // number of commands written
+	err          error
 
 	done       chan struct{} // closed when the request has finished
 	requestErr error         // result of the request; valid once done is closed
@@ -222,7 +222,7 @@ func (b *BulkInsert) Close() error {
 		return b.err
 	}
 	end := "]"
-	if b.count == 0 {
+	if b.commandCount == 0 {
 		end = "[]"
 	}
 	_, _ = b.out.WriteString(end) // Flush reports the error
@@ -255,10 +255,10 @@ func (b *BulkInsert) write(text []byte) error {
 		return b.err
 	}
 	separator := byte(',')
-	if b.count == 0 {
+	if b.commandCount == 0 {
 		separator = '['
 	}
-	b.count++
+	b.commandCount++
 	_ = b.out.WriteByte(separator) // errors are sticky; Write reports them
 	if _, err := b.out.Write(text); err != nil {
 		return b.fail(err)

@@ -110,18 +110,18 @@ func (s *Store) Changes(ctx context.Context, watches ...Watch) iter.Seq2[Change,
 // followChanges passes changes to emit, reconnecting as needed. It returns errStopped when emit
 // returns false.
 func (s *Store) followChanges(ctx context.Context, watches []Watch, emit func(Change) bool) error {
-	delay, everWatched := reconnectDelayMin, false
+	delay, everConfirmed := reconnectDelayMin, false
 	for {
-		watched, err := s.listen(ctx, watches, emit)
-		if watched {
-			delay, everWatched = reconnectDelayMin, true
+		allConfirmed, err := s.listen(ctx, watches, emit)
+		if allConfirmed {
+			delay, everConfirmed = reconnectDelayMin, true
 		}
 		switch {
 		case errors.Is(err, errStopped):
 			return err
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case !everWatched || !isTransient(err):
+		case !everConfirmed || !isTransient(err):
 			return err
 		}
 		if err := sleep(ctx, delay); err != nil {
@@ -141,7 +141,7 @@ func isTransient(err error) bool {
 
 // listen opens one connection and passes changes to emit until the connection ends. allConfirmed
 // reports whether the server confirmed all watches.
-func (s *Store) listen(ctx context.Context, watches []Watch, emit func(Change) bool) (watched bool, err error) {
+func (s *Store) listen(ctx context.Context, watches []Watch, emit func(Change) bool) (allConfirmed bool, err error) {
 	conn, url, err := s.dialSocket(ctx, "/changes")
 	if err != nil {
 		return false, err
@@ -156,22 +156,22 @@ func (s *Store) listen(ctx context.Context, watches []Watch, emit func(Change) b
 	for confirmed := 0; ; {
 		text, err := conn.Read(ctx)
 		if err != nil {
-			return watched, err
+			return allConfirmed, err
 		}
 		var notifications []notification
 		if err := json.Unmarshal(text, &notifications); err != nil {
-			return watched, &AnswerError{url, err}
+			return allConfirmed, &AnswerError{url, err}
 		}
 		for _, n := range notifications {
 			c, ok := n.change()
 			if n.Type == "Confirm" {
 				confirmed++
 				c, ok = Change{Type: Watching}, confirmed == len(watches)
-				watched = watched || ok
+				allConfirmed = allConfirmed || ok
 			}
 			// Changes that arrive before the last confirmation are dropped. A caller that reloads
 			// its data on Watching sees their effect anyway.
-			if ok && watched && !emit(c) {
+			if ok && allConfirmed && !emit(c) {
 				return true, errStopped
 			}
 		}

@@ -44,7 +44,7 @@ func TestValues_ChangeOnlyWithCurrentIndex(t *testing.T) {
 // If two cluster-wide sessions change the same document, one of them fails and writes nothing. A
 // cluster-wide session cannot save counters, and an ordinary session cannot save compare-exchange
 // values.
-func TestSession_ClusterWide(t *testing.T) {
+func TestSession_ClusterWideConflictWritesNothing(t *testing.T) {
 	store := rookerytest.New(t)
 	begin := func() *client.Session { return store.SessionWith(client.SessionOptions{ClusterWide: true}) }
 	s := begin()

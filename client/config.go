@@ -83,7 +83,7 @@ func (c Config) withDefaults() (Config, error) {
 		c.FailoverTimeout = failoverTimeoutDefault
 	}
 	if c.MaxRequests == 0 {
-		c.MaxRequests = requestsPerSessionMax
+		c.MaxRequests = maxRequestsDefault
 	}
 	if c.CacheBytes == 0 {
 		c.CacheBytes = cacheBytesDefault
@@ -94,7 +94,7 @@ func (c Config) withDefaults() (Config, error) {
 
 // requiresTLS reports whether all configured URLs use HTTPS. If so, the store must not contact any
 // node without TLS.
-func (c Config) onlyTLS() bool {
+func (c Config) requiresTLS() bool {
 	return !slices.ContainsFunc(c.URLs, func(u string) bool { return !isTLS(u) })
 }
 

@@ -58,9 +58,9 @@ func lastDeferred[T any](s *Session, id string) *T {
 
 // deferredCommands encodes the deferred commands. puts holds the document puts of the same batch.
 func (s *Session) deferredCommands(puts []command) ([]command, error) {
-	checked := map[*entity]bool{}
+	safeToAdopt := map[*entity]bool{}
 	for _, p := range puts {
-		checked[p.entity] = true
+		safeToAdopt[p.entity] = true
 	}
 	lastPatch := map[*entity]*patchCommand{} // each document's last patch, whose result updates the tracked value
 	for _, cmd := range s.deferred {
@@ -69,7 +69,7 @@ func (s *Session) deferredCommands(puts []command) ([]command, error) {
 			lastPatch[e] = p
 		}
 		if cmd.writesDocument || lastPatch[e] != nil {
-			checked[e] = true // versionChecks or the patch's result rules out a lost update
+			safeToAdopt[e] = true // versionChecks or the patch's result rules out a lost update
 		}
 	}
 	commands := make([]command, 0, len(s.deferred))
@@ -82,7 +82,7 @@ func (s *Session) deferredCommands(puts []command) ([]command, error) {
 		if err != nil {
 			return nil, &UsageError{"document " + cmd.id, err.Error()}
 		}
-		commands = append(commands, command{json: text, entity: e, deferred: cmd, checked: checked[e]})
+		commands = append(commands, command{json: text, entity: e, deferred: cmd, canAdoptVersion: safeToAdopt[e]})
 	}
 	return commands, nil
 }
@@ -126,14 +126,14 @@ func (s *Session) applyDeferredResult(c command, result batchResult) error {
 		return nil
 	}
 	if len(result.ModifiedDocument) > 0 && string(result.ModifiedDocument) != "null" {
-		return s.reloadFromJSON(e, result.ModifiedDocument, result.PatchedVector)
+		return s.reloadFromJSON(e, result.ModifiedDocument, result.PatchChangeVector)
 	}
 	// A counter or time series command writes the document only when it creates or removes a
 	// counter or series. The session may adopt the new change vector only if no other client has
 	// written the document, which is the case if the batch checked the version or the command found
 	// the session's version. Otherwise the session keeps the old change vector, so that a later
 	// save fails instead of overwriting the other write.
-	if result.DocumentChangeVector != "" && (c.checked || result.PreviousDocumentChangeVector == e.changeVector) {
+	if result.DocumentChangeVector != "" && (c.canAdoptVersion || result.PreviousDocumentChangeVector == e.changeVector) {
 		e.setChangeVector(result.DocumentChangeVector)
 	}
 	return nil

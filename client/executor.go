@@ -34,7 +34,7 @@ func (s *Store) do(ctx context.Context, c *call) (*response, error) {
 			return nil, err
 		}
 	}
-	var tried []string
+	var triedURLs []string
 	var diskFullErr error // error from the first node whose disk was full
 	downErr := &NodesDownError{}
 	for {
@@ -44,9 +44,9 @@ func (s *Store) do(ctx context.Context, c *call) (*response, error) {
 		if c.write != nil && c.write.expired() {
 			return nil, c.write.uncertain
 		}
-		n, ok := s.nodes.next(c.route, tried)
+		n, ok := s.nodes.next(c.route, triedURLs)
 		if c.node != "" {
-			n, ok = node{url: c.node, database: s.config.Database}, len(tried) == 0
+			n, ok = node{url: c.node, database: s.config.Database}, len(triedURLs) == 0
 		}
 		if !ok && diskFullErr != nil {
 			return nil, diskFullErr
@@ -54,7 +54,7 @@ func (s *Store) do(ctx context.Context, c *call) (*response, error) {
 		if !ok {
 			return nil, downErr
 		}
-		tried = append(tried, n.url)
+		triedURLs = append(triedURLs, n.url)
 		resp, err := s.watchedAttempt(ctx, n, c)
 		if err == nil {
 			s.nodes.markHealthy(n.url)

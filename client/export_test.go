@@ -13,4 +13,4 @@ func ExpireSnapshot(ctx context.Context, s *Session) error {
 }
 
 // SetKeyClock replaces the clock that s uses to renew its tokens. The store must be idle.
-func SetKeyClock(s *Store, now func() time.Time) { s.keys.now = now }
+func SetKeyClock(s *Store, now func() time.Time) { s.keyTransport.now = now }

@@ -140,18 +140,18 @@ func saveUser(ctx context.Context, store *client.Store) error {
 // the behavior of that node, and the expected outcomes of the read and of the write: the request
 // succeeds on the second node, it returns an *UncertainError, or it returns another error.
 func TestFailover_RetriesOnlyWhenSafe(t *testing.T) {
-	const next, uncertain, fails = "next", "uncertain", "fails"
+	const failsOver, uncertain, fails = "next", "uncertain", "fails"
 	for name, c := range map[string]struct {
 		handler     func(*http.Request) outcome
 		read, write string
 	}{
-		"connection refused": {refuseConnection, next, next},
-		"connection broken":  {resetConnection, next, uncertain},
-		"408":                {failWithStatus(408, "TimeoutException"), next, next},
-		"502":                {failWithStatus(502, ""), next, uncertain},
-		"503":                {failWithStatus(503, "Database.DatabaseDisabledException"), next, next},
-		"504":                {failWithStatus(504, ""), next, uncertain},
-		"425":                {failWithStatus(425, ""), next, next},
+		"connection refused": {refuseConnection, failsOver, failsOver},
+		"connection broken":  {resetConnection, failsOver, uncertain},
+		"408":                {failWithStatus(408, "TimeoutException"), failsOver, failsOver},
+		"502":                {failWithStatus(502, ""), failsOver, uncertain},
+		"503":                {failWithStatus(503, "Database.DatabaseDisabledException"), failsOver, failsOver},
+		"504":                {failWithStatus(504, ""), failsOver, uncertain},
+		"425":                {failWithStatus(425, ""), failsOver, failsOver},
 		"500":                {failWithStatus(500, "RavenException"), fails, fails},
 		"409":                {failWithStatus(409, "ConcurrencyException"), fails, fails},
 		"403":                {failWithStatus(403, "Security.AuthorizationException"), fails, fails},
@@ -171,10 +171,10 @@ func TestFailover_RetriesOnlyWhenSafe(t *testing.T) {
 					case ok:
 						got = uncertain
 					case err == nil:
-						got = next
+						got = failsOver
 					}
 					requestsToB := len(slices.DeleteFunc(f.takeLog(), func(s string) bool { return !strings.HasPrefix(s, "b ") }))
-					if got != want || (requestsToB == 1) != (want == next) {
+					if got != want || (requestsToB == 1) != (want == failsOver) {
 						t.Errorf("%s: %s (%v), %d requests to b, want %s", opName, got, err, requestsToB, want)
 					}
 					must(t, store.Close(t.Context()))

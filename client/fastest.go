@@ -8,11 +8,11 @@ import (
 
 // speedTest holds the result of the last latency test of the member nodes.
 type speedTest struct {
-	mu         sync.Mutex // guards the fields below
-	fastest    string     // URL of the fastest node; empty before the first test or if none responded
-	finishedAt time.Time
-	version    int // nodeSelector.version when the test started
-	running    bool
+	mu              sync.Mutex // guards the fields below
+	fastestURL      string     // URL of the fastest node; empty before the first test or if none responded
+	finishedAt      time.Time
+	selectorVersion int // nodeSelector.version when the test started
+	running         bool
 }
 
 // fastestNode returns the URL of the member that was fastest in the last test. It starts a new test
@@ -21,15 +21,15 @@ func (s *Store) fastestNode() string {
 	version, t := s.nodes.version(), &s.speed
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !t.running && (t.version != version || time.Since(t.finishedAt) >= speedTestInterval) {
+	if !t.running && (t.selectorVersion != version || time.Since(t.finishedAt) >= speedTestInterval) {
 		t.running = s.goroutines.Start(func(ctx context.Context) {
 			fastest := s.runSpeedTest(ctx)
 			t.mu.Lock()
 			defer t.mu.Unlock()
-			t.fastest, t.finishedAt, t.version, t.running = fastest, time.Now(), version, false
+			t.fastestURL, t.finishedAt, t.selectorVersion, t.running = fastest, time.Now(), version, false
 		})
 	}
-	return t.fastest
+	return t.fastestURL
 }
 
 // runSpeedTest returns the URL of the member with the fastest health check. It takes the best of

@@ -19,7 +19,7 @@ type hilo struct {
 	// to the server.
 	sem chan struct{}
 	hiloRange
-	last int64 // last number used; equal to High when the range is exhausted
+	lastUsed int64 // last number used; equal to High when the range is exhausted
 }
 
 // hiloRange is the response to GET /hilo/next.
@@ -40,13 +40,13 @@ func (s *Store) nextID(ctx context.Context, collection string) (string, error) {
 		return "", ctx.Err()
 	}
 	defer func() { <-h.sem }()
-	if h.last >= h.High {
+	if h.lastUsed >= h.High {
 		if err := s.nextRange(ctx, s.config.Conventions.IDPrefix(collection), h); err != nil {
 			return "", err
 		}
 	}
-	h.last++
-	return h.Prefix + strconv.FormatInt(h.last, 10) + "-" + h.ServerTag, nil
+	h.lastUsed++
+	return h.Prefix + strconv.FormatInt(h.lastUsed, 10) + "-" + h.ServerTag, nil
 }
 
 func (s *Store) hiloGenerator(prefix string) *hilo {
@@ -80,7 +80,7 @@ func (s *Store) nextRange(ctx context.Context, prefix string, h *hilo) error {
 	if next.Low < 1 || next.High < next.Low || next.Prefix == "" {
 		return &AnswerError{resp.url, errors.New("a range of ids that is empty")}
 	}
-	h.hiloRange, h.last = next, next.Low-1
+	h.hiloRange, h.lastUsed = next, next.Low-1
 	return nil
 }
 
@@ -98,13 +98,13 @@ func (s *Store) releaseRanges(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		if h.last < h.High {
+		if h.lastUsed < h.High {
 			_, err := s.do(ctx, &call{
 				method: http.MethodPut, path: "/hilo/return", effect: idempotent,
-				query: url.Values{"tag": {prefix}, "end": {strconv.FormatInt(h.High, 10)}, "last": {strconv.FormatInt(h.last, 10)}},
+				query: url.Values{"tag": {prefix}, "end": {strconv.FormatInt(h.High, 10)}, "last": {strconv.FormatInt(h.lastUsed, 10)}},
 			})
 			errs = append(errs, err)
-			h.last = h.High
+			h.lastUsed = h.High
 		}
 		<-h.sem
 	}

@@ -82,7 +82,7 @@ func (p *RevisionPair[T]) setIDs(c Conventions, id string) error {
 // server waits for it, so a large batch is decoded on all CPUs.
 func decodeItems[T any](s *Store, raw []batchstream.Item) []*Item[T] {
 	items, pointers := make([]Item[T], len(raw)), make([]*Item[T], len(raw))
-	parts := max(1, min(runtime.GOMAXPROCS(0), len(raw)/decodeCountMin))
+	parts := max(1, min(runtime.GOMAXPROCS(0), len(raw)/itemsPerDecoderMin))
 	decodePart := func(part int) {
 		var scratch []byte
 		for i := len(raw) * part / parts; i < len(raw)*(part+1)/parts; i++ {

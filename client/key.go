@@ -20,9 +20,9 @@ import (
 // It logs in to each server before its first request to that server, and renews its tokens
 // automatically. A KeyTransport is safe for concurrent use by multiple goroutines.
 type KeyTransport struct {
-	do     sender
-	now    func() time.Time
-	tokens atomic.Pointer[login.TokenCache] // tokens for the current key
+	sendRequest sender
+	now         func() time.Time
+	tokens      atomic.Pointer[login.TokenCache] // tokens for the current key
 }
 
 type sender func(*http.Request) (*http.Response, error)
@@ -40,7 +40,7 @@ func NewKeyTransport(key string, base http.RoundTripper) (*KeyTransport, error) 
 func newKeyTransport(key string, do sender) (*KeyTransport, error) {
 	// Round(0) strips the monotonic reading. Unlike the monotonic clock, the wall clock advances
 	// while the machine is suspended.
-	t := &KeyTransport{do: do, now: func() time.Time { return time.Now().Round(0) }}
+	t := &KeyTransport{sendRequest: do, now: func() time.Time { return time.Now().Round(0) }}
 	if err := t.UseKey(key); err != nil {
 		return nil, err
 	}
@@ -61,10 +61,10 @@ func (t *KeyTransport) UseKey(apiKey string) error {
 // UseKey replaces the API key given in [Config.Key] while the store is in use. To rotate keys
 // without any request being rejected, call UseKey first and revoke the old key afterwards.
 func (s *Store) UseKey(key string) error {
-	if s.keys == nil {
+	if s.keyTransport == nil {
 		return &UsageError{"the store has no API key to replace", "open it with Config.Key"}
 	}
-	return s.keys.UseKey(key)
+	return s.keyTransport.UseKey(key)
 }
 
 // Token returns a token from the server at address, logging in if necessary. The token is meant for
@@ -80,7 +80,7 @@ func (t *KeyTransport) Token(ctx context.Context, address string) (string, error
 // RoundTrip sends req with a token. If the server rejects the token, RoundTrip logs in again and
 // repeats the request, provided that its body is empty or can be recreated with GetBody.
 func (t *KeyTransport) RoundTrip(req *http.Request) (*http.Response, error) {
-	resp, err := t.send(req, t.do, req.Body == nil || req.Body == http.NoBody || req.GetBody != nil)
+	resp, err := t.send(req, t.sendRequest, req.Body == nil || req.Body == http.NoBody || req.GetBody != nil)
 	if is[*loginError](err) && req.Body != nil {
 		_ = req.Body.Close() // RoundTrip must always close the body
 	}
@@ -114,7 +114,7 @@ func (t *KeyTransport) sendLogin(ctx context.Context, method, address string, me
 	if message != nil {
 		req.Header.Set("Content-Type", "application/octet-stream")
 	}
-	resp, err := t.do(req)
+	resp, err := t.sendRequest(req)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -178,9 +178,9 @@ func (e *loginError) Unwrap() error { return e.err }
 // send sends req, the request for c, with a token if the store has an API key. Probes are sent
 // without one: they need no token, and must not wait for a login.
 func (s *Store) send(req *http.Request, c *call) (*http.Response, error) {
-	if s.keys == nil || c.probe {
+	if s.keyTransport == nil || c.probe {
 		return s.roundTrip(req, c)
 	}
-	return s.keys.send(req, func(req *http.Request) (*http.Response, error) { return s.roundTrip(req, c) },
+	return s.keyTransport.send(req, func(req *http.Request) (*http.Response, error) { return s.roundTrip(req, c) },
 		c.upload == nil || c.upload.rewindable)
 }

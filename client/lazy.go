@@ -17,24 +17,24 @@ type LazyBatch struct {
 
 // A lazyCall is one request of a LazyBatch, with the function that handles its response.
 type lazyCall struct {
-	call   *call                 // nil if the session already has all the documents
-	handle func(*response) error // called with nil if request is nil
-	done   bool
-	err    error
+	request *call                 // nil if the session already has all the documents
+	handle  func(*response) error // called with nil if request is nil
+	done    bool
+	err     error
 }
 
 // A Lazy is a result that becomes available when its [LazyBatch] has been sent.
 type Lazy[T any] struct {
-	call  *lazyCall
+	entry *lazyCall
 	value T
 }
 
 // Value returns the result. It returns a [*UsageError] if it is called before [LazyBatch.Send].
 func (l *Lazy[T]) Value() (T, error) {
-	if !l.call.done {
+	if !l.entry.done {
 		return l.value, &UsageError{"a lazy value", "Send its batch first"}
 	}
-	return l.value, l.call.err
+	return l.value, l.entry.err
 }
 
 // Lazily returns a new, empty [LazyBatch] for the session.
@@ -44,16 +44,16 @@ func (s *Session) Lazily() *LazyBatch { return &LazyBatch{session: s} }
 func LazyLoad[T any](b *LazyBatch, ids []string, options ...LoadOption) *Lazy[map[string]*T] {
 	s := b.session
 	settings := s.loadSettings(options)
-	l := &Lazy[map[string]*T]{call: &lazyCall{}}
-	b.pending = append(b.pending, l.call)
+	l := &Lazy[map[string]*T]{entry: &lazyCall{}}
+	b.pending = append(b.pending, l.entry)
 	toFetch := s.idsToFetch(ids)
 	if settings.untracked {
 		toFetch = distinct(ids)
 	}
 	if len(toFetch) > 0 {
-		l.call.call = s.loadCall(toFetch, settings.include)
+		l.entry.request = s.loadCall(toFetch, settings.include)
 	}
-	l.call.handle = func(resp *response) error {
+	l.entry.handle = func(resp *response) error {
 		fetched := fetchResult{}
 		if resp != nil {
 			var err error
@@ -74,7 +74,7 @@ func LazyQuery[T any](b *LazyBatch, rql string, options ...QueryOption) *Lazy[[]
 	settings := s.querySettings(rql, options)
 	l := &Lazy[[]*T]{}
 	c, err := queryCall(settings)
-	l.call = &lazyCall{call: c, err: err, done: err != nil, handle: func(resp *response) error {
+	l.entry = &lazyCall{request: c, err: err, done: err != nil, handle: func(resp *response) error {
 		results, err := s.parseQueryResponse(settings, resp)
 		if err != nil {
 			return err
@@ -91,7 +91,7 @@ func LazyQuery[T any](b *LazyBatch, rql string, options ...QueryOption) *Lazy[[]
 		return nil
 	}}
 	if err == nil {
-		b.pending = append(b.pending, l.call)
+		b.pending = append(b.pending, l.entry)
 	}
 	return l
 }
@@ -112,7 +112,7 @@ type lazyRequest struct {
 func (b *LazyBatch) Send(ctx context.Context) error {
 	var sent []*lazyCall
 	for _, l := range b.pending {
-		if l.call != nil {
+		if l.request != nil {
 			sent = append(sent, l)
 		}
 	}
@@ -162,8 +162,8 @@ func (s *Session) multiGet(ctx context.Context, calls []*lazyCall) ([]lazyRespon
 	requests := make([]lazyRequest, len(calls))
 	for i, l := range calls {
 		requests[i] = lazyRequest{
-			URL:   "/databases/" + s.store.config.Database + l.call.path,
-			Query: "?" + l.call.query.Encode(), Method: l.call.method, Headers: map[string]string{}, Content: l.call.body,
+			URL:   "/databases/" + s.store.config.Database + l.request.path,
+			Query: "?" + l.request.query.Encode(), Method: l.request.method, Headers: map[string]string{}, Content: l.request.body,
 		}
 	}
 	body, err := json.Marshal(struct{ Requests []lazyRequest }{requests})

@@ -5,7 +5,7 @@ import "time"
 const (
 	// maxRequestsDefault is the default for Config.MaxRequests. A session that needs more is nearly
 	// always loading documents in a loop, which LoadMany or Include would do in one request.
-	requestsPerSessionMax = 30
+	maxRequestsDefault = 30
 
 	// responseBytesMax limits a response that is read into memory. The server accepts bodies of up
 	// to 512 MiB. Larger results must be streamed.
@@ -124,7 +124,7 @@ const (
 	closeReasonTimeout = 200 * time.Millisecond
 
 	// itemsPerDecoderMin is the fewest items for which a decoding goroutine is worthwhile.
-	decodeCountMin = 64
+	itemsPerDecoderMin = 64
 	// failureBytesMax limits the error message that is sent for a failed item.
 	failureBytesMax = 4 << 10
 	// subscriptionsPerPage is the page size that Subscriptions.List requests.

@@ -141,7 +141,7 @@ func (s *Session) idsToFetch(ids []string) []string {
 		s.useSharedInclude(id)
 		key := idKey(id)
 		_, tracked := s.byID[key]
-		_, included := s.included[key]
+		_, included := s.undecoded[key]
 		if !tracked && !included && !seen[key] && id != "" {
 			list = append(list, id)
 		}
@@ -199,14 +199,14 @@ func (s *Session) loadCall(ids, include []string) *call {
 // parseLoad parses the response to loadCall, and adds the documents to the read set of a snapshot
 // session.
 func (s *Session) parseLoad(ids []string, resp *response) (fetchResult, error) {
-	fetched, err := parseLoad(ids, resp)
+	fetched, err := decodeLoadResponse(ids, resp)
 	if err == nil {
 		s.recordLoad(fetched)
 	}
 	return fetched, err
 }
 
-func parseLoad(ids []string, resp *response) (fetchResult, error) {
+func decodeLoadResponse(ids []string, resp *response) (fetchResult, error) {
 	fetched := fetchResult{ids: ids, results: make([]*rawDocument, len(ids))}
 	if !resp.found() {
 		return fetched, nil
@@ -240,7 +240,7 @@ func (s *Session) cacheIncludes(includes []*rawDocument) {
 // changes.
 func (s *Session) cacheDocument(id string, d *rawDocument) {
 	if _, tracked := s.byID[idKey(id)]; !tracked {
-		s.included[idKey(id)] = d
+		s.undecoded[idKey(id)] = d
 	}
 }
 
@@ -251,7 +251,7 @@ func loadFromSession[T any](s *Session, id string) (*T, error) {
 	if e, ok := s.byID[key]; ok {
 		return trackedValue[T](e)
 	}
-	d := s.included[key]
+	d := s.undecoded[key]
 	if d == nil {
 		return nil, nil
 	}

@@ -41,9 +41,9 @@ type Lock struct {
 	sem   chan struct{} // semaphore held while the value is being changed; guards index
 	index int64         // last known index of the compare-exchange value
 
-	mu      sync.Mutex // guards the fields below
-	expires time.Time  // on the monotonic clock
-	expiry  *time.Timer
+	mu          sync.Mutex // guards the fields below
+	expires     time.Time  // on the monotonic clock
+	expiryTimer *time.Timer
 }
 
 // lockValue is the compare-exchange value that represents a lock. docs/guides/locks.md documents
@@ -131,7 +131,7 @@ func (s *Store) newLock(name string, stored Value[lockValue], sentAt time.Time) 
 	l.ctx, l.cancel = context.WithCancelCause(context.Background())
 	l.extend(sentAt)
 	if !s.goroutines.Start(l.renewLoop) {
-		l.expiry.Stop()
+		l.expiryTimer.Stop()
 		return nil, ErrClosed
 	}
 	return l, nil
@@ -169,10 +169,10 @@ func (l *Lock) extend(sentAt time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.expires = sentAt.Add(l.value.lease() * 9 / 10)
-	if l.expiry != nil {
-		l.expiry.Stop()
+	if l.expiryTimer != nil {
+		l.expiryTimer.Stop()
 	}
-	l.expiry = time.AfterFunc(time.Until(l.expires), l.expire)
+	l.expiryTimer = time.AfterFunc(time.Until(l.expires), l.expire)
 }
 
 // renewLoop renews the lock until it is released or lost, or the store is closed.
@@ -246,12 +246,12 @@ func (l *Lock) SaveChanges(ctx context.Context, s *Session) error {
 // still has l.index. It does not extend the lease, because the response may belong to an earlier
 // attempt.
 func (l *Lock) saveFenced(ctx context.Context, s *Session) error {
-	before := s.deferred
+	previousDeferred := s.deferred
 	if err := s.PutValue(lockPrefix+l.name, l.value, l.index); err != nil {
 		return err
 	}
 	if err := s.SaveChanges(ctx); err != nil {
-		s.deferred = before
+		s.deferred = previousDeferred
 		return err
 	}
 	l.index = s.transactionIndex

@@ -20,7 +20,7 @@ const lease = 3 * time.Second
 // A process is a store whose requests a test can delay, and whose responses it can drop.
 type process struct {
 	*client.Store
-	next http.RoundTripper
+	transport http.RoundTripper
 
 	frozen        atomic.Pointer[chan struct{}] // if set, requests block until the channel is closed
 	dropResponses atomic.Bool                   // writes reach the server, but their responses are lost
@@ -31,7 +31,7 @@ func (p *process) RoundTrip(r *http.Request) (*http.Response, error) {
 		<-*thawed
 		r = r.WithContext(context.WithoutCancel(r.Context()))
 	}
-	resp, err := p.next.RoundTrip(r)
+	resp, err := p.transport.RoundTrip(r)
 	if err == nil && r.Method != http.MethodGet && p.dropResponses.Load() {
 		return nil, errors.Join(errors.New("connection reset"), resp.Body.Close())
 	}
@@ -68,7 +68,7 @@ func startProcesses(t *testing.T) (p1, p2 *process) {
 	must(t, err)
 	t.Cleanup(func() { must(t, node.Close()) })
 	start := func() *process {
-		p := &process{next: node.HTTPClient().Transport}
+		p := &process{transport: node.HTTPClient().Transport}
 		p.Store, err = node.StoreWith(t.Context(), client.Config{
 			URLs: []string{"http://rookery.invalid"}, Database: "db", HTTPClient: &http.Client{Transport: p},
 		})

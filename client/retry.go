@@ -26,14 +26,14 @@ type writeID struct {
 	number  uint64
 	started time.Time
 
-	tried     []string        // tags of the nodes that may have applied the write
-	uncertain *UncertainError // error from the first of those nodes; nil if there is none
+	uncertainTags []string        // tags of the nodes that may have applied the write
+	uncertain     *UncertainError // error from the first of those nodes; nil if there is none
 }
 
 func (w *writeID) setHeaders(h http.Header) {
 	h.Set(writeIDHeader, w.writer+"/"+strconv.FormatUint(w.number, 10))
-	if len(w.tried) > 0 {
-		h.Set(triedHeader, strings.Join(w.tried, ","))
+	if len(w.uncertainTags) > 0 {
+		h.Set(triedHeader, strings.Join(w.uncertainTags, ","))
 	}
 }
 
@@ -42,8 +42,8 @@ func (w *writeID) recordUncertain(n node, err error) {
 	if w.uncertain == nil {
 		w.uncertain = &UncertainError{URL: n.url, Err: err}
 	}
-	if !slices.Contains(w.tried, n.tag) {
-		w.tried = append(w.tried, n.tag)
+	if !slices.Contains(w.uncertainTags, n.tag) {
+		w.uncertainTags = append(w.uncertainTags, n.tag)
 	}
 }
 
@@ -56,7 +56,7 @@ func (w *writeID) recordFinalError(n node, err error) {
 	case is[*ConcurrencyError](err), is[*ScriptError](err):
 		// The node evaluated the write instead of replaying a receipt, so no earlier attempt was
 		// applied there.
-		if w.tried = slices.DeleteFunc(w.tried, func(tag string) bool { return tag == n.tag }); len(w.tried) == 0 {
+		if w.uncertainTags = slices.DeleteFunc(w.uncertainTags, func(tag string) bool { return tag == n.tag }); len(w.uncertainTags) == 0 {
 			w.uncertain = nil
 		}
 	}
@@ -123,7 +123,7 @@ func (p *writerPool) put(w *writeID) {
 // A pendingSave records a SaveChanges that failed but may have been applied. If the session saves
 // the same batch again, it uses the same ID.
 type pendingSave struct {
-	sum       [sha256.Size]byte
+	bodyHash  [sha256.Size]byte
 	write     *writeID
 	requestID string // used instead of write for a cluster-wide save
 }

@@ -23,8 +23,8 @@ type command struct {
 	text    []byte  // the document as sent, without @metadata; nil for a deletion
 	deleted bool
 
-	deferred *deferredCommand // set unless the command puts or deletes a document
-	checked  bool             // for a deferred command; see applyDeferredResult
+	deferred        *deferredCommand // set unless the command puts or deletes a document
+	canAdoptVersion bool             // for a deferred command; see applyDeferredResult
 }
 
 // batchResult is the server's result for one command.
@@ -38,7 +38,7 @@ type batchResult struct {
 	DocumentChangeVector         string
 	PreviousDocumentChangeVector string // version before the command; empty if it did not write the document
 	ModifiedDocument             json.RawMessage
-	PatchedVector                string          `json:"ChangeVector"` // meaningful only for a patch
+	PatchChangeVector            string          `json:"ChangeVector"` // meaningful only for a patch
 	CountersDetail               json.RawMessage // set for a counters command
 }
 
@@ -88,31 +88,31 @@ func (s *Session) SaveChanges(ctx context.Context) error {
 // sendBatch reuses the write ID or request ID of that save.
 func (s *Session) sendBatch(ctx context.Context, commands []command) (*response, error) {
 	body := batchBody(commands, s.readSet(s.versionChecks(commands)))
-	last := s.pending
-	if last != (pendingSave{}) && last.sum != sha256.Sum256(body) {
-		last = pendingSave{}
+	previous := s.pending
+	if previous != (pendingSave{}) && previous.bodyHash != sha256.Sum256(body) {
+		previous = pendingSave{}
 	}
-	c, err := s.batchCall(commands, body, last)
+	c, err := s.batchCall(commands, body, previous)
 	if err != nil {
 		return nil, err
 	}
 	resp, err := s.write(ctx, c)
 	s.pending = pendingSave{}
 	if rejected := is[*ServerError](err) && !is[*NodesDownError](err) && !is[*TimeoutError](err); c.write != nil || err != nil && !rejected {
-		s.pending = pendingSave{sum: sha256.Sum256(body), write: c.write, requestID: c.query.Get("raft-request-id")}
+		s.pending = pendingSave{bodyHash: sha256.Sum256(body), write: c.write, requestID: c.query.Get("raft-request-id")}
 	}
 	return resp, err
 }
 
 // batchCall returns the request that executes commands.
-func (s *Session) batchCall(commands []command, body []byte, last pendingSave) (c *call, err error) {
+func (s *Session) batchCall(commands []command, body []byte, previous pendingSave) (c *call, err error) {
 	c = &call{
-		method: http.MethodPost, path: "/bulk_docs", query: s.options.waitParams(), body: body, effect: nonIdempotent, write: last.write,
+		method: http.MethodPost, path: "/bulk_docs", query: s.options.waitParams(), body: body, effect: nonIdempotent, write: previous.write,
 	}
 	if s.options.ClusterWide {
 		c.body = append(slices.Clip(body[:len(body)-1]), `,"TransactionMode":"`+clusterWide+`"}`...)
 		c.effect = idempotent
-		c.query.Set("raft-request-id", cmp.Or(last.requestID, newRequestID()))
+		c.query.Set("raft-request-id", cmp.Or(previous.requestID, newRequestID()))
 		return c, nil
 	}
 	var contents []*attachmentContent
@@ -270,7 +270,7 @@ func (s *Session) applyResults(commands []command, results []batchResult) error 
 			}
 		case c.deleted && c.entity != nil:
 			s.untrack(c.entity)
-			s.included[idKey(c.entity.id)] = nil
+			s.undecoded[idKey(c.entity.id)] = nil
 		case !c.deleted:
 			if err := s.applyPutResult(c, results[i]); err != nil {
 				return err

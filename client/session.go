@@ -16,9 +16,9 @@ import (
 //
 // A Session must not be used by more than one goroutine at a time. It does not need to be closed.
 type Session struct {
-	store    *Store
-	options  SessionOptions
-	requests int
+	store        *Store
+	options      SessionOptions
+	requestCount int
 
 	readRoute  route  // selects the node for reads while pinnedNode is empty
 	pinnedNode string // URL of the node that accepted the last write or holds the snapshot
@@ -30,7 +30,7 @@ type Session struct {
 	entities      []*entity               // tracked documents, in the order in which they were added
 	byID          map[string]*entity      // by idKey; omits documents whose ID the server will complete
 	byDoc         map[any]*entity         // by pointer
-	included      map[string]*rawDocument // fetched but not yet decoded, by idKey; nil if known to be missing
+	undecoded     map[string]*rawDocument // fetched but not yet decoded, by idKey; nil if known to be missing
 	batchIncludes sharedIncludes          // set if the session was opened on a subscription batch
 	deletes       []deletion              // deletions of untracked documents
 	deferred      []*deferredCommand      // in the order in which they were queued
@@ -63,19 +63,19 @@ func (s *Session) Clear() {
 	s.entities, s.deletes, s.deferred = nil, nil, nil
 	s.pending, s.batchIncludes = pendingSave{}, sharedIncludes{}
 	s.byID, s.byDoc = map[string]*entity{}, map[any]*entity{}
-	s.included = map[string]*rawDocument{}
+	s.undecoded = map[string]*rawDocument{}
 }
 
 // Requests returns the number of requests that the session has made.
-func (s *Session) Requests() int { return s.requests }
+func (s *Session) Requests() int { return s.requestCount }
 
 // countRequest counts a request, or returns a *RequestLimitError if the session has reached its
 // limit.
 func (s *Session) countRequest() error {
-	if limit := s.options.MaxRequests; limit >= 0 && s.requests >= limit {
+	if limit := s.options.MaxRequests; limit >= 0 && s.requestCount >= limit {
 		return &RequestLimitError{Max: limit}
 	}
-	s.requests++
+	s.requestCount++
 	return nil
 }
 
@@ -160,7 +160,7 @@ func (s *Session) track(e *entity) {
 	s.byDoc[e.doc] = e
 	if !s.completedByServer(e.id) {
 		s.byID[idKey(e.id)] = e
-		delete(s.included, idKey(e.id))
+		delete(s.undecoded, idKey(e.id))
 	}
 }
 

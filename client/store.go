@@ -15,11 +15,11 @@ import (
 // A Store is a client for one database of a cluster. It is safe for concurrent use by multiple
 // goroutines. A program should open one Store for each database and reuse it.
 type Store struct {
-	config     Config
-	nodes      *nodeSelector
-	cache      *httpcache.Cache
-	goroutines *background.Group
-	keys       *KeyTransport // nil if Config.Key is empty
+	config       Config
+	nodes        *nodeSelector
+	cache        *httpcache.Cache
+	goroutines   *background.Group
+	keyTransport *KeyTransport // nil if Config.Key is empty
 
 	writers writerPool
 	probes  probeState
@@ -50,7 +50,7 @@ func Open(ctx context.Context, c Config) (*Store, error) {
 		}
 	}
 	s := &Store{
-		config: c, keys: keys, nodes: newNodeSelector(seedTopology(c)), cache: httpcache.New(c.CacheBytes),
+		config: c, keyTransport: keys, nodes: newNodeSelector(seedTopology(c)), cache: httpcache.New(c.CacheBytes),
 		goroutines: background.NewGroup(), hilo: map[string]*hilo{},
 	}
 	s.probes.lastResponse, s.probes.lastProbe = map[string]time.Time{}, map[string]*probeResult{}

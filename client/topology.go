@@ -91,7 +91,7 @@ func (s *Store) fetchTopology(ctx context.Context, n node) (topology, error) {
 	}
 	t := topology{etag: body.Etag, retryableWrites: body.RetryableWrites}
 	for _, n := range body.Nodes {
-		if s.config.onlyTLS() && !isTLS(n.URL) {
+		if s.config.requiresTLS() && !isTLS(n.URL) {
 			continue // never downgrade a client that was configured for TLS to plain text
 		}
 		t.nodes = append(t.nodes, node{url: strings.TrimRight(n.URL, "/"), tag: n.ClusterTag, database: n.Database, role: n.ServerRole})

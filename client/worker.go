@@ -106,11 +106,11 @@ type worker struct {
 	options WorkerOptions
 	handle  func(context.Context, *connection, *batchstream.Batch) (acknowledgement []byte, err error)
 
-	owner       string               // URL of the node to try first
-	lastNode    string               // URL of the previous connection's node, until that is tried again
-	lostAt      time.Time            // when the previous connection was lost; zero if there was none
-	confirmedAt time.Time            // when the last acknowledgement was confirmed
-	silentSince map[string]time.Time // when each node was last found to be silent, by URL
+	presumedOwner string               // URL of the node to try first
+	lastNode      string               // URL of the previous connection's node, until that is tried again
+	lostAt        time.Time            // when the previous connection was lost; zero if there was none
+	confirmedAt   time.Time            // when the last acknowledgement was confirmed
+	silentSince   map[string]time.Time // when each node was last found to be silent, by URL
 }
 
 // handlerError marks an error as returned by the handler. The handler's error may wrap any error of

@@ -19,10 +19,10 @@ var errNoHeartbeat = errors.New("the node has stopped sending heartbeats")
 // A connection is one worker's stream from one node. The stream is read even while the handler
 // runs, so that a disconnection is noticed immediately.
 type connection struct {
-	store *Store
-	name  string
-	node  node
-	url   string
+	store        *Store
+	subscription string
+	node         node
+	url          string
 
 	// batches holds the newest batch. One slot is enough, because the server sends another batch
 	// only when the previous one has been acknowledged or has expired.
@@ -97,24 +97,24 @@ func (c *connection) read(lines *batchstream.LineReader) error {
 // watchHeartbeats cancels the stream when heartbeats stop arriving. It does so quickly if other
 // nodes respond while this one does not, and after silenceMax in any case.
 func (c *connection) watchHeartbeats(ctx context.Context) {
-	const checks = 5
-	ticker := time.NewTicker(heartbeatTimeout / checks)
+	const ticksPerTimeout = 5
+	ticker := time.NewTicker(heartbeatTimeout / ticksPerTimeout)
 	defer ticker.Stop()
 	// Count ticks rather than elapsed time: a process that resumes from a pause has unread
 	// heartbeats waiting.
-	for reads, missed := int64(0), 0; ; {
+	for reads, silentTicks := int64(0), 0; ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-ticker.C:
 		}
-		if missed++; c.reads.Load() != reads {
-			reads, missed = c.reads.Load(), 0
+		if silentTicks++; c.reads.Load() != reads {
+			reads, silentTicks = c.reads.Load(), 0
 		}
 		switch {
-		case missed >= checks && c.store.failoverEnabled() && c.store.isSilent(ctx, c.node) && c.reads.Load() == reads:
+		case silentTicks >= ticksPerTimeout && c.store.failoverEnabled() && c.store.isSilent(ctx, c.node) && c.reads.Load() == reads:
 			c.cancel(errSilent)
-		case missed >= int(checks*silenceMax/heartbeatTimeout):
+		case silentTicks >= int(ticksPerTimeout*silenceMax/heartbeatTimeout):
 			c.cancel(errNoHeartbeat)
 		}
 	}
@@ -169,8 +169,8 @@ func (c *connection) acknowledge(ctx context.Context, batchID string, body []byt
 func (c *connection) post(ctx context.Context, path string, query url.Values, body []byte) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	defer c.store.watchOwner(c.node, 0, cancel)()
-	query.Set("name", c.name)
+	defer c.store.watchSilenceIfFailover(c.node, 0, cancel)()
+	query.Set("name", c.subscription)
 	_, err := c.store.attempt(ctx, c.node, &call{
 		method: http.MethodPost, path: path, query: query, body: body, effect: idempotent, noRedirect: true,
 		header: http.Header{"Idempotency-Key": nil}, // lets net/http retry if a reused connection was closed

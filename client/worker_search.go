@@ -52,19 +52,19 @@ func (w *worker) tryNodes(ctx context.Context) (*connection, error) {
 		}
 	}
 	for ctx.Err() == nil {
-		n, ok := w.store.nodes.next(route{prefer: w.owner}, tried)
+		n, ok := w.store.nodes.next(route{prefer: w.presumedOwner}, tried)
 		if !ok {
 			break
 		}
 		tried = append(tried, n.url)
 		c, err := w.connect(ctx, n)
 		if err == nil {
-			w.owner = n.url
+			w.presumedOwner = n.url
 			w.store.nodes.markHealthy(n.url)
 			return c, nil
 		}
-		ownStaleConnection := is[*SubscriptionInUseError](err) && !w.lostAt.IsZero() && time.Since(w.lostAt) < staleConnectionMax
-		if ctx.Err() != nil || isFatal(err) && !ownStaleConnection {
+		mayBeOwnStaleConnection := is[*SubscriptionInUseError](err) && !w.lostAt.IsZero() && time.Since(w.lostAt) < staleConnectionMax
+		if ctx.Err() != nil || isFatal(err) && !mayBeOwnStaleConnection {
 			return nil, err
 		}
 		w.recordFailure(n, err)
@@ -99,7 +99,7 @@ func (w *worker) followRedirect(address string) {
 	}
 	for _, n := range w.store.nodes.topology().nodes {
 		if strings.HasPrefix(strings.ToLower(address)+"/", strings.ToLower(n.url)+"/") {
-			w.owner = n.url
+			w.presumedOwner = n.url
 			return
 		}
 	}
@@ -121,7 +121,7 @@ func (w *worker) connect(ctx context.Context, n node) (*connection, error) {
 		w.lastNode, timeout = "", w.store.config.FailoverTimeout
 	}
 	defer time.AfterFunc(timeout, func() { cancel(errConnectTimeout) }).Stop()
-	defer w.store.watchOwner(n, silenceMin, cancel)()
+	defer w.store.watchSilenceIfFailover(n, silenceMin, cancel)()
 	resp, err := w.store.attempt(streamCtx, n, &call{
 		method: http.MethodPost, path: "/subscriptions/stream", query: w.query(), effect: idempotent, stream: true, noRedirect: true,
 		header: http.Header{"Accept-Encoding": {"identity"}},
@@ -133,7 +133,7 @@ func (w *worker) connect(ctx context.Context, n node) (*connection, error) {
 		cancel(nil)
 		return nil, err
 	}
-	c := &connection{store: w.store, name: w.name, node: n, url: resp.url, cancel: cancel}
+	c := &connection{store: w.store, subscription: w.name, node: n, url: resp.url, cancel: cancel}
 	c.start(streamCtx, resp.stream)
 	return c, nil
 }
@@ -154,7 +154,7 @@ func (w *worker) query() url.Values {
 }
 
 // watchSilenceIfFailover is like watchSilence but does nothing if failover is disabled.
-func (s *Store) watchOwner(n node, silenceMin time.Duration, cancel context.CancelCauseFunc) (stop func()) {
+func (s *Store) watchSilenceIfFailover(n node, silenceMin time.Duration, cancel context.CancelCauseFunc) (stop func()) {
 	if !s.failoverEnabled() {
 		return func() {}
 	}

@@ -12,16 +12,16 @@ import (
 
 var (
 	//go:embed systemd/rookery.service
-	service []byte
+	serviceUnit []byte
 	//go:embed systemd/rookery.sysusers
 	sysusers []byte
 	//go:embed systemd/rookery.env
-	environment []byte
+	environmentFile []byte
 )
 
 // systemdUnit returns the systemd unit for a binary that is installed in prefix/bin.
 func systemdUnit(prefix string) []byte {
-	return bytes.Replace(service, []byte("ExecStart=/usr/"), []byte("ExecStart="+prefix+"/"), 1)
+	return bytes.Replace(serviceUnit, []byte("ExecStart=/usr/"), []byte("ExecStart="+prefix+"/"), 1)
 }
 
 // programFiles returns the binary and the licenses that must ship with it. Their names are relative
@@ -55,7 +55,7 @@ func (b build) installedFiles(prefix, zshDir string) ([]file, error) {
 	if b.os == "linux" {
 		files = append(files, file{"lib/systemd/system/rookery.service", 0o644, systemdUnit(prefix)},
 			file{"lib/sysusers.d/rookery.conf", 0o644, sysusers},
-			file{"share/doc/rookery/rookery.env", 0o644, environment})
+			file{"share/doc/rookery/rookery.env", 0o644, environmentFile})
 	}
 	pages, err := b.manPages()
 	return append(files, pages...), err

@@ -12,13 +12,13 @@ import (
 )
 
 //go:embed debian
-var scripts embed.FS
+var maintainerScripts embed.FS
 
 const settingsFile = "etc/rookery/rookery.env"
 
 var debianArchitectures = map[string]string{"amd64": "amd64", "arm64": "arm64", "386": "i386", "arm": "armhf"}
 
-const control = `Package: rookery
+const controlTemplate = `Package: rookery
 Version: %s
 Architecture: %s
 Maintainer: %s
@@ -66,15 +66,15 @@ func debianPackage(b build) (file, error) {
 	slices.Sort(sums)
 	// Only root may read the settings file, because an operator may add a join token or a password
 	// to it.
-	files = append(files, file{settingsFile, 0o600, environment})
+	files = append(files, file{settingsFile, 0o600, environmentFile})
 
 	meta := []file{
-		{"control", 0o644, fmt.Appendf(nil, control, version, arch, b.maintainer, kib)},
+		{"control", 0o644, fmt.Appendf(nil, controlTemplate, version, arch, b.maintainer, kib)},
 		{"conffiles", 0o644, []byte("/" + settingsFile + "\n")},
 		{"md5sums", 0o644, []byte(strings.Join(sums, ""))},
 	}
 	for _, name := range []string{"postinst", "prerm", "postrm"} {
-		script, err := scripts.ReadFile("debian/" + name)
+		script, err := maintainerScripts.ReadFile("debian/" + name)
 		must(err)
 		meta = append(meta, file{name, 0o755, script})
 	}

@@ -55,7 +55,7 @@ func main() {
 func run(b build, format, out string) error {
 	if format == "systemd" {
 		return writeFiles(out, file{"rookery.service", 0o644, systemdUnit("/usr/local")},
-			file{"rookery.conf", 0o644, sysusers}, file{"rookery.env", 0o600, environment})
+			file{"rookery.conf", 0o644, sysusers}, file{"rookery.env", 0o600, environmentFile})
 	}
 	pack, ok := formats[format]
 	if !ok {

@@ -196,13 +196,13 @@ func sharedMemory(pid int) (total int64, err error) {
 	}
 	defer f.Close()
 	// columns: key shmid perms size cpid lpid nattch uid gid cuid cgid atime dtime ctime rss swap
-	const creator, resident = 4, 14
+	const creatorPIDColumn, rssColumn = 4, 14
 	for lines := bufio.NewScanner(f); lines.Scan(); {
 		fields := strings.Fields(lines.Text())
-		if len(fields) <= resident || fields[creator] != strconv.Itoa(pid) {
+		if len(fields) <= rssColumn || fields[creatorPIDColumn] != strconv.Itoa(pid) {
 			continue
 		}
-		bytes, err := strconv.ParseInt(fields[resident], 10, 64)
+		bytes, err := strconv.ParseInt(fields[rssColumn], 10, 64)
 		if err != nil {
 			return 0, err
 		}

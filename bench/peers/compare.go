@@ -74,7 +74,7 @@ func compare(args []string) error {
 		return err
 	}
 	workload.PrintMachine(os.Stderr, config.Dir)
-	raft, puts := []string{workload.Raft32, workload.Raft256}, []string{workload.PutLocal, workload.PutMajority}
+	raftWorkloads, putWorkloads := []string{workload.Raft32, workload.Raft256}, []string{workload.PutLocal, workload.PutMajority}
 	subjects := slices.DeleteFunc([]subject{
 		{"engine", "rookery", []string{*bench, "engine"}, nil},
 		{"engine", "bbolt", []string{self, "engine", "-subject", "bbolt"}, nil},
@@ -90,9 +90,9 @@ func compare(args []string) error {
 		{"text", "rookery", []string{*bench, "text", "-bin", *server}, nil},
 		{"text", "bleve", []string{self, "bleve"}, nil},
 		{"cluster", "rookery", []string{*bench, "cluster", "-bin", *server}, nil},
-		{"cluster", "go-client", []string{*bench, "cluster", "-subject", "go-client", "-bin", *server}, slices.Concat(raft, puts)},
-		{"cluster", "etcd", []string{self, "etcd"}, raft},
-		{"cluster", "mongodb", []string{self, "mongodb"}, puts},
+		{"cluster", "go-client", []string{*bench, "cluster", "-subject", "go-client", "-bin", *server}, slices.Concat(raftWorkloads, putWorkloads)},
+		{"cluster", "etcd", []string{self, "etcd"}, raftWorkloads},
+		{"cluster", "mongodb", []string{self, "mongodb"}, putWorkloads},
 		{"subscriptions", "rookery", []string{*bench, "subscriptions", "-bin", *server}, nil},
 		{"subscriptions", "mongodb", []string{self, "change-stream"}, []string{workload.ReadRaw, workload.ReadDecoded}},
 		{"backups", "rookery", []string{*bench, "backups", "-bin", *server}, nil},
@@ -119,11 +119,11 @@ func compare(args []string) error {
 			measurements = append(measurements, measured...)
 		}
 	}
-	results, verdicts := medians(measurements), evaluateGoals(measurements)
-	if err := errors.Join(report(results, verdicts, config.JSON), errs); err != nil || *history == "" {
+	results, goalResults := medians(measurements), evaluateGoals(measurements)
+	if err := errors.Join(report(results, goalResults, config.JSON), errs); err != nil || *history == "" {
 		return err
 	}
-	return compareWithHistory(os.Stderr, *history, *tolerance, *record, results, verdicts)
+	return compareWithHistory(os.Stderr, *history, *tolerance, *record, results, goalResults)
 }
 
 // runRound runs the subject's command for one round and parses the results that it prints.
@@ -212,13 +212,13 @@ func medians(measurements []measurement) (results []workload.Result) {
 }
 
 // report prints the results of all subjects, and how Rookery's ratios compare with the goals.
-func report(results []workload.Result, verdicts []goalResult, asJSON bool) error {
+func report(results []workload.Result, goalResults []goalResult, asJSON bool) error {
 	if asJSON {
-		return errors.Join(workload.Print(os.Stdout, results, true), printGoalResultsJSON(os.Stdout, verdicts))
+		return errors.Join(workload.Print(os.Stdout, results, true), printGoalResultsJSON(os.Stdout, goalResults))
 	}
 	results = slices.SortedStableFunc(slices.Values(results), func(a, b workload.Result) int { return strings.Compare(a.Kind+a.Name, b.Kind+b.Name) })
 	if err := workload.Print(os.Stdout, results, false); err != nil {
 		return err
 	}
-	return printGoalResults(os.Stdout, verdicts)
+	return printGoalResults(os.Stdout, goalResults)
 }

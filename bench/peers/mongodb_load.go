@@ -40,13 +40,13 @@ func openStandalone(dir string, orders workload.OrderGenerator) (workload.Databa
 	return standalone{s}, nil
 }
 
-func (s standalone) Connect() (workload.Conn, error) { return &loader{set: s.replicaSet}, nil }
+func (s standalone) Connect() (workload.Conn, error) { return &loader{server: s.replicaSet}, nil }
 
 // loader is a workload.Conn that supports only loadWorkloads. Methods other than Load and Close
 // panic.
 type loader struct {
 	workload.Conn
-	set *replicaSet
+	server *replicaSet
 }
 
 func (l *loader) Close() {}
@@ -55,11 +55,11 @@ func (l *loader) Close() {}
 func (l *loader) Load(first, count uint64) error {
 	var batch []any
 	for i := first; i < first+count; i++ {
-		batch = append(batch, withID(l.set.orders[i%uint64(len(l.set.orders))], i))
+		batch = append(batch, withID(l.server.orders[i%uint64(len(l.server.orders))], i))
 		if len(batch) < copyRows && i+1 < first+count {
 			continue
 		}
-		if _, err := l.set.collection(1).InsertMany(context.Background(), batch, options.InsertMany().SetOrdered(false)); err != nil {
+		if _, err := l.server.collection(1).InsertMany(context.Background(), batch, options.InsertMany().SetOrdered(false)); err != nil {
 			return err
 		}
 		batch = batch[:0]

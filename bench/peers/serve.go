@@ -66,9 +66,9 @@ func (s *baselineServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	buffer := s.buffers.Get().(*[bodyBufferBytes]byte)
 	defer s.buffers.Put(buffer)
 	n, err := io.ReadFull(r.Body, buffer[:])
-	complete := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
+	fitsInBuffer := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 	if s.journal != nil && r.Method == http.MethodPut {
-		if !complete {
+		if !fitsInBuffer {
 			w.WriteHeader(http.StatusRequestEntityTooLarge)
 			return
 		}

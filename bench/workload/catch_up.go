@@ -12,11 +12,11 @@ import (
 const (
 	// p99 latency in microseconds on the mentor before and after the catch-up, at 1,000 requests
 	// per second, a fifth of them puts
-	CatchUpP99Before = "p99/without"
-	CatchUpP99During = "p99/with"      // the same, while the mentor fills a new replica
-	CatchUpP99Ratio  = "p99/ratio"     // p99/with divided by p99/without
-	CatchUpBusy      = "catch-up/busy" // seconds until the new replica has all orders, under this client load
-	CatchUpIdle      = "catch-up/idle" // the same, without clients
+	CatchUpP99Baseline = "p99/without"
+	CatchUpP99During   = "p99/with"      // the same, while the mentor fills a new replica
+	CatchUpP99Ratio    = "p99/ratio"     // p99/with divided by p99/without
+	CatchUpBusy        = "catch-up/busy" // seconds until the new replica has all orders, under this client load
+	CatchUpIdle        = "catch-up/idle" // the same, without clients
 )
 
 const catchUpDatabase = "fed"
@@ -27,7 +27,7 @@ func RunCatchUp(c *Config, subject string, s Server) ([]Result, error) {
 	if s.Bin == "" {
 		return nil, errors.New("give -bin of the program to start")
 	}
-	dir, err := c.prepare([]string{CatchUpP99Before, CatchUpP99During, CatchUpP99Ratio, CatchUpBusy, CatchUpIdle})
+	dir, err := c.prepare([]string{CatchUpP99Baseline, CatchUpP99During, CatchUpP99Ratio, CatchUpBusy, CatchUpIdle})
 	if err != nil {
 		return nil, err
 	}
@@ -64,22 +64,22 @@ func (r *catchUpRound) run(collected *results) error {
 	if err := errors.Join(r.generateLoad(r.config.duration(), &latencies{}), r.generateLoad(2*r.config.duration(), &baseline)); err != nil {
 		return err
 	}
-	busy, err := r.addReplica(func() error { return r.generateLoad(r.config.duration()/12, &duringCatchUp) })
+	busyDuration, err := r.addReplica(func() error { return r.generateLoad(r.config.duration()/12, &duringCatchUp) })
 	if err := errors.Join(err, r.removeReplica()); err != nil {
 		return err
 	}
 	if err := r.generateLoad(2*r.config.duration(), &baseline); err != nil {
 		return err
 	}
-	idle, err := r.addReplica(func() error { <-time.After(20 * time.Millisecond); return nil })
+	idleDuration, err := r.addReplica(func() error { <-time.After(20 * time.Millisecond); return nil })
 	if err != nil {
 		return err
 	}
-	collected.add(CatchUpP99Before, "µs", float64(baseline.percentile(99).Microseconds()))
+	collected.add(CatchUpP99Baseline, "µs", float64(baseline.percentile(99).Microseconds()))
 	collected.add(CatchUpP99During, "µs", float64(duringCatchUp.percentile(99).Microseconds()))
 	collected.add(CatchUpP99Ratio, "times", duringCatchUp.percentile(99).Seconds()/baseline.percentile(99).Seconds())
-	collected.add(CatchUpBusy, "s", busy.Seconds())
-	collected.add(CatchUpIdle, "s", idle.Seconds())
+	collected.add(CatchUpBusy, "s", busyDuration.Seconds())
+	collected.add(CatchUpIdle, "s", idleDuration.Seconds())
 	return nil
 }
 

@@ -73,7 +73,7 @@ func (r *clusterRound) measureLag(cluster *httpCluster) error {
 	var lags, baselines []time.Duration
 	for began := time.Now(); time.Since(began) < 2*r.config.duration(); <-time.After(idle) {
 		order := r.lastNumber.Add(1)
-		err := source.save(order, "")
+		err := source.putRetryable(order, "")
 		start := time.Now()
 		replica.extraHeader = append([]byte("Rookery-After: "), source.position...)
 		err = errors.Join(err, replica.Get(order))

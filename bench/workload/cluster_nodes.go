@@ -114,9 +114,9 @@ func (h *httpCluster) Writer(workload string) (func(uint64) error, error) {
 	case err != nil:
 		return nil, err
 	case workload == PutLocal:
-		return func(order uint64) error { return c.save(order, "") }, nil
+		return func(order uint64) error { return c.putRetryable(order, "") }, nil
 	case workload == PutMajority:
-		return func(order uint64) error { return c.save(order, "?numberOfReplicasToWaitFor=majority") }, nil
+		return func(order uint64) error { return c.putRetryable(order, "?numberOfReplicasToWaitFor=majority") }, nil
 	}
 	value := []byte(`{"Object":"` + RaftValue + `"}`)
 	return func(key uint64) error {
@@ -127,7 +127,7 @@ func (h *httpCluster) Writer(workload string) (func(uint64) error, error) {
 // putRetryable stores an order with a retryable write. query is the URL's query string with its
 // "?", or empty. The write ID consists of the connection's address in memory and the order number,
 // so order numbers must increase on each connection.
-func (c *httpConn) save(order uint64, query string) error {
+func (c *httpConn) putRetryable(order uint64, query string) error {
 	c.extraHeader = fmt.Appendf(c.extraHeader[:0], "Rookery-Write-Id: %p/%d", c, order)
 	c.body = append(c.appendPut(append(c.body[:0], `{"Commands":[`...), order, false), `]}`...)
 	defer func() { c.extraHeader = c.extraHeader[:0] }()
@@ -137,10 +137,10 @@ func (c *httpConn) save(order uint64, query string) error {
 func (h *httpCluster) Settle() error { return h.awaitSameCount(0, 1, 2) }
 
 // awaitSameCount waits until the given nodes have the same number of orders.
-func (h *httpCluster) awaitSameCount(indexes ...int) error {
+func (h *httpCluster) awaitSameCount(nodes ...int) error {
 	return WaitUntil("the nodes have the same orders", func() bool {
-		counts := make([]struct{ CountOfDocuments int }, len(indexes))
-		for i, node := range indexes {
+		counts := make([]struct{ CountOfDocuments int }, len(nodes))
+		for i, node := range nodes {
 			if h.database(node, replicatedName).doJSON("GET", "/collections/stats", "", &counts[i]) != nil {
 				return false
 			}

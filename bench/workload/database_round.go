@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	batchCount  = 100 // orders per transaction in batch/100 and patch/100
-	cachedCount = 64  // orders that each client of get/304 has cached
+	ordersPerBatch = 100 // orders per transaction in batch/100 and patch/100
+	cachedCount    = 64  // orders that each client of get/304 has cached
 )
 
 // databaseRound is one pass over the workloads on one database.
@@ -21,7 +21,7 @@ type databaseRound struct {
 	db              Database
 	local           LocalDatabase // db if the benchmark started its server, otherwise nil
 	loaded          uint64        // the workloads read the stored orders 0 to loaded-1
-	next            atomic.Uint64 // number of the next new order
+	nextOrder       atomic.Uint64 // number of the next new order
 	peakPutRate     float64       // highest rate of puts measured so far
 	peakMemoryBytes int64
 }
@@ -94,7 +94,7 @@ func (r *databaseRound) measureBulk() error {
 // second.
 func (r *databaseRound) load(clients int, count uint64) (float64, error) {
 	perClient := count / uint64(clients)
-	first := r.next.Load()
+	first := r.nextOrder.Load()
 	var took time.Duration
 	err := r.withConns(clients, func(conns []Conn) error {
 		var wg sync.WaitGroup
@@ -109,7 +109,7 @@ func (r *databaseRound) load(clients int, count uint64) (float64, error) {
 		return err
 	})
 	r.loaded = first + perClient*uint64(clients)
-	r.next.Store(r.loaded)
+	r.nextOrder.Store(r.loaded)
 	return float64(r.loaded-first) / took.Seconds(), err
 }
 
@@ -140,8 +140,8 @@ func (r *databaseRound) measureRequests() error {
 		{HTTPPut1, 1, 1, r.newPutStep},
 		{HTTPPut32, 32, 1, r.newPutStep},
 		{HTTPPut128, 128, 1, r.newPutStep},
-		{HTTPBatch100, 1, batchCount, r.newBatchStep},
-		{HTTPPatch100, 1, batchCount, r.newPatchStep},
+		{HTTPBatch100, 1, ordersPerBatch, r.newBatchStep},
+		{HTTPPatch100, 1, ordersPerBatch, r.newPatchStep},
 	} {
 		if !r.config.wants(w.name) {
 			continue
@@ -161,9 +161,9 @@ func (r *databaseRound) measureRequests() error {
 // measureRate returns the throughput in orders per second of the given number of clients, each with
 // its own connection. newStep returns the step of client number g: a function that sends one
 // request, which handles ordersPerStep orders.
-func (r *databaseRound) measureRate(clients, ops int, newStep func(c Conn, g int) func() error) (rate float64, err error) {
+func (r *databaseRound) measureRate(clients, ordersPerStep int, newStep func(c Conn, g int) func() error) (rate float64, err error) {
 	err = r.withConns(clients, func(conns []Conn) (err error) {
-		rate, err = measure(r.config, clients, func(g int) (func() error, int) { return newStep(conns[g], g), ops }, nil)
+		rate, err = measure(r.config, clients, func(g int) (func() error, int) { return newStep(conns[g], g), ordersPerStep }, nil)
 		return err
 	})
 	return rate, err
@@ -237,22 +237,22 @@ func (r *databaseRound) newGetIfChangedStep(c Conn, g int) func() error {
 
 // newPutStep returns a step that stores one new order.
 func (r *databaseRound) newPutStep(c Conn, _ int) func() error {
-	return func() error { return c.Put(r.next.Add(1) - 1) }
+	return func() error { return c.Put(r.nextOrder.Add(1) - 1) }
 }
 
 // newBatchStep returns a step that stores ordersPerBatch new orders in one transaction.
 func (r *databaseRound) newBatchStep(c Conn, _ int) func() error {
-	return func() error { return c.Batch(r.next.Add(batchCount)-batchCount, batchCount) }
+	return func() error { return c.Batch(r.nextOrder.Add(ordersPerBatch)-ordersPerBatch, ordersPerBatch) }
 }
 
 // newPatchStep returns a step that patches ordersPerBatch stored orders in one transaction.
 func (r *databaseRound) newPatchStep(c Conn, g int) func() error {
 	rng := rand.New(rand.NewPCG(seed, uint64(g)))
-	orders := make([]uint64, batchCount)
+	orders := make([]uint64, ordersPerBatch)
 	return func() error {
 		from := rng.Uint64N(r.loaded)
 		for i := range orders { // evenly spaced, without duplicates
-			orders[i] = (from + uint64(i)*(r.loaded/batchCount)) % r.loaded
+			orders[i] = (from + uint64(i)*(r.loaded/ordersPerBatch)) % r.loaded
 		}
 		return c.Patch(orders)
 	}

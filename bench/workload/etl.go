@@ -213,16 +213,16 @@ func (r *etlRound) measureRookeryETL() error {
 // measureClientLatency measures the latency of puts in four phases: without a task, while a task
 // catches up, while it is up to date, and while its destination is down.
 func (r *etlRound) measureClientLatency(destination *process) error {
-	destinationDB, err := newHTTPDatabase(destination.url, nil)
+	destinationDB, err := createHTTPDatabase(destination.url, nil)
 	if err != nil {
 		return err
 	}
 	clients, duration := &steadyClients{orderCount: r.count, onlyPuts: true}, r.config.duration()
-	period := duration
+	phaseDuration := duration
 	if !r.config.Short {
 		// The data file is synced every 30 seconds. Make each phase that long, because a phase
 		// without a sync would look better than the others.
-		period *= 10
+		phaseDuration *= 10
 	}
 	for range steadyConns {
 		conn, err := r.source.Connect()
@@ -235,22 +235,22 @@ func (r *etlRound) measureClientLatency(destination *process) error {
 	syncDisks()
 	var baseline, catchUp, running, outage latencies
 	var remove func() error
-	send := func() (err error) {
+	runCatchUp := func() (err error) {
 		remove, err = r.startTaskAndWait(destinationDB, etlScript)
 		return err
 	}
 	prefix := ""
 	if r.isControl {
 		prefix, remove = ETLControl, func() error { return nil }
-		send = func() error { <-time.After(duration * 5 / 3); return nil } // about as long as a catch-up
+		runCatchUp = func() error { <-time.After(duration * 5 / 3); return nil } // about as long as a catch-up
 	}
 	for _, step := range []func() error{
 		func() error { return clients.generateLoad(duration/2, &latencies{}) },
-		func() error { return clients.generateLoad(period, &baseline) },
-		func() error { return clients.runDuring(send, &catchUp) },
+		func() error { return clients.generateLoad(phaseDuration, &baseline) },
+		func() error { return clients.runDuring(runCatchUp, &catchUp) },
 		func() error { syncDisks(); return clients.generateLoad(duration/2, &latencies{}) },
-		func() error { return clients.generateLoad(period, &running) },
-		func() error { destination.kill(); syncDisks(); return clients.generateLoad(period, &outage) },
+		func() error { return clients.generateLoad(phaseDuration, &running) },
+		func() error { destination.kill(); syncDisks(); return clients.generateLoad(phaseDuration, &outage) },
 		func() error { return remove() },
 	} {
 		if err := step(); err != nil {

@@ -57,14 +57,14 @@ func RunFeed(c *Config, subject string, open func(dir string, orders OrderGenera
 		if err != nil {
 			return nil, err
 		}
-		if err := errors.Join(measureReads(c, feed, &collected), feed.Close()); err != nil {
+		if err := errors.Join(measureFeedReads(c, feed, &collected), feed.Close()); err != nil {
 			return nil, err
 		}
 	}
 	return collected.list, nil
 }
 
-func measureReads(c *Config, feed Feed, collected *results) error {
+func measureFeedReads(c *Config, feed Feed, collected *results) error {
 	count := c.bulkCount() / 5
 	if err := feed.Load(count); err != nil {
 		return fmt.Errorf("load orders: %w", err)

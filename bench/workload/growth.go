@@ -96,16 +96,16 @@ func (r *databaseRound) grow(sizes []uint64) error {
 
 // loadToSize stores orders until the database has size of them.
 func (r *databaseRound) loadToSize(size uint64) error {
-	for r.next.Load() < size {
+	for r.nextOrder.Load() < size {
 		began := time.Now()
-		rate, err := r.load(1, min(size-r.next.Load(), growthBatchOrders))
+		rate, err := r.load(1, min(size-r.nextOrder.Load(), growthBatchOrders))
 		if err != nil {
 			return err
 		}
 		fmt.Fprintf(os.Stderr, "%d orders, the last ones at %s a second, in %s\n", r.loaded, FormatNumber(rate),
 			time.Since(began).Round(time.Second))
 	}
-	r.loaded = r.next.Load()
+	r.loaded = r.nextOrder.Load()
 	return nil
 }
 

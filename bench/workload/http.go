@@ -60,7 +60,7 @@ func (s Server) validate() error {
 func (s Server) open(dir string, orders OrderGenerator) (Database, error) {
 	switch {
 	case s.URL != "":
-		return newHTTPDatabase(s.URL, orders)
+		return createHTTPDatabase(s.URL, orders)
 	case s.Followers:
 		return startWithFollowers(s, dir, orders)
 	}
@@ -80,13 +80,13 @@ type httpDatabase struct {
 }
 
 // createHTTPDatabase creates a database with a generated name on the running server at address.
-func newHTTPDatabase(address string, orders OrderGenerator) (*httpDatabase, error) {
-	return createDatabase(address, nil, orders)
+func createHTTPDatabase(address string, orders OrderGenerator) (*httpDatabase, error) {
+	return createHTTPDatabaseWithTLS(address, nil, orders)
 }
 
 // createHTTPDatabaseWithTLS is like createHTTPDatabase, but takes credentials for a secured server.
 // They may be nil.
-func createDatabase(address string, credentials *tls.Config, orders OrderGenerator) (*httpDatabase, error) {
+func createHTTPDatabaseWithTLS(address string, credentials *tls.Config, orders OrderGenerator) (*httpDatabase, error) {
 	host, err := parseServerHost(address, credentials)
 	if err != nil {
 		return nil, err
@@ -265,7 +265,7 @@ func startHTTPDatabase(s Server, dir string, orders OrderGenerator) (*localHTTPD
 		credentials, err = loadAdminCredentials(dir)
 	}
 	if err == nil {
-		d.httpDatabase, err = createDatabase(p.url, credentials, orders)
+		d.httpDatabase, err = createHTTPDatabaseWithTLS(p.url, credentials, orders)
 	}
 	if err != nil {
 		p.stop()

@@ -10,7 +10,7 @@ import (
 
 // groupQueryRuns is the number of times that the group query is timed. The fastest run counts,
 // because the others include unrelated delays.
-const groupRounds = 9
+const groupQueryRuns = 9
 
 // ExtractCompany returns the value of the field Company in the JSON of an order, without quotes.
 func ExtractCompany(order []byte) []byte {
@@ -83,7 +83,7 @@ func (r *databaseRound) timeAllOrders(name string, work func() error) error {
 	if err := cmp.Or(work(), r.settle()); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	r.add(name, "1/s", float64(r.next.Load())/time.Since(began).Seconds())
+	r.add(name, "1/s", float64(r.nextOrder.Load())/time.Since(began).Seconds())
 	return nil
 }
 
@@ -123,7 +123,7 @@ func (r *databaseRound) measureGroupQuery(name string) error {
 	}
 	return r.withConns(1, func(conns []Conn) error {
 		best := time.Duration(0)
-		for i := range groupRounds + 1 {
+		for i := range groupQueryRuns + 1 {
 			began := time.Now()
 			if err := conns[0].Group(); err != nil {
 				return fmt.Errorf("%s: %w", name, err)

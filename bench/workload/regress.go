@@ -37,7 +37,7 @@ func (c Change) Slower() bool { return c.High < 1 && c.Ratio < 1-slowdownMin }
 // RunRegress measures the new build s and the base build alternately, for a total time of about
 // budget. A pair is one measurement of each build; the build that goes first changes from one pair
 // to the next.
-func RunRegress(c *Config, s, base Server, length time.Duration) ([]Change, error) {
+func RunRegress(c *Config, s, base Server, budget time.Duration) ([]Change, error) {
 	singleRound := *c
 	singleRound.Rounds, singleRound.quiet = 1, true
 	if len(singleRound.Only) == 0 {
@@ -46,7 +46,7 @@ func RunRegress(c *Config, s, base Server, length time.Duration) ([]Change, erro
 	if singleRound.durationOverride == 0 {
 		singleRound.durationOverride = time.Second
 	}
-	return comparePairs(length, time.Now, func(isBase bool) ([]Result, error) {
+	return comparePairs(budget, time.Now, func(isBase bool) ([]Result, error) {
 		if isBase {
 			return RunHTTP(&singleRound, "base", base)
 		}
@@ -57,10 +57,10 @@ func RunRegress(c *Config, s, base Server, length time.Duration) ([]Change, erro
 // comparePairs calls run for the new build and for the base, pair after pair, and returns the
 // change of each workload. It runs at least pairsMin pairs. After that, it stops as soon as one
 // more pair of average duration would exceed budget.
-func comparePairs(length time.Duration, now func() time.Time, run func(isBase bool) ([]Result, error)) ([]Change, error) {
+func comparePairs(budget time.Duration, now func() time.Time, run func(isBase bool) ([]Result, error)) ([]Change, error) {
 	var ratios results
 	began := now()
-	for pair := 0; pair < pairsMin || now().Sub(began)*time.Duration(pair+1)/time.Duration(pair) <= length; pair++ {
+	for pair := 0; pair < pairsMin || now().Sub(began)*time.Duration(pair+1)/time.Duration(pair) <= budget; pair++ {
 		var pairResults [2][]Result // the results of the new build and of the base
 		for _, side := range []int{pair % 2, 1 - pair%2} {
 			var err error
@@ -86,16 +86,16 @@ func comparePairs(length time.Duration, now func() time.Time, run func(isBase bo
 // pairsMin.
 func estimateChange(name string, ratios []float64) Change {
 	n := float64(len(ratios))
-	var mean, squares float64
+	var mean, sumOfSquares float64
 	for _, r := range ratios {
 		mean += math.Log(r) / n
 	}
 	for _, r := range ratios {
-		squares += (math.Log(r) - mean) * (math.Log(r) - mean)
+		sumOfSquares += (math.Log(r) - mean) * (math.Log(r) - mean)
 	}
 	// 0.995 quantiles of Student's t, for 3 to 12 degrees of freedom
 	quantiles := [...]float64{5.84, 4.60, 4.03, 3.71, 3.50, 3.36, 3.25, 3.17, 3.11, 3.05}
-	margin := quantiles[min(len(ratios)-pairsMin, len(quantiles)-1)] * math.Sqrt(squares/(n-1)/n)
+	margin := quantiles[min(len(ratios)-pairsMin, len(quantiles)-1)] * math.Sqrt(sumOfSquares/(n-1)/n)
 	return Change{Name: name, Ratio: math.Exp(mean), Low: math.Exp(mean - margin), High: math.Exp(mean + margin), Pairs: len(ratios)}
 }
 

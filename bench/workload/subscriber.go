@@ -108,7 +108,7 @@ func readAll[T any](store *goclient.Store, name string, each func(*goclient.Item
 type workers struct {
 	running sync.WaitGroup
 	stop    context.CancelCauseFunc
-	failed  <-chan struct{} // closed when a worker has failed, or by finish
+	done    <-chan struct{} // closed when a worker has failed, or by finish
 	cause   func() error
 }
 
@@ -117,7 +117,7 @@ type workers struct {
 // subscription with the concurrent strategy.
 func (s *subscriber) startWorkers(names []string, handle func([]rawOrder)) (*workers, error) {
 	ctx, stop := context.WithCancelCause(context.Background())
-	w := &workers{stop: stop, failed: ctx.Done(), cause: func() error { return context.Cause(ctx) }}
+	w := &workers{stop: stop, done: ctx.Done(), cause: func() error { return context.Cause(ctx) }}
 	var connected atomic.Uint64
 	o := goclient.WorkerOptions{
 		MaxDocs:   FeedBatch,
@@ -148,7 +148,7 @@ func (w *workers) await(count *atomic.Uint64, want uint64) error {
 	for count.Load() < want {
 		select {
 		case <-tick.C:
-		case <-w.failed:
+		case <-w.done:
 			return fmt.Errorf("a worker failed: %w", w.cause())
 		case <-timeout:
 			return fmt.Errorf("waited in vain for the workers, at %d of %d", count.Load(), want)

@@ -43,7 +43,7 @@ type subscriptionGroup struct {
 
 var subscriptionGroups = []subscriptionGroup{
 	{[]string{CommitMedian, CommitP99, WriteMedian, WriteP99}, (*subscriber).measureLatency},
-	{[]string{ReadRaw, ReadDecoded}, func(s *subscriber) error { return measureReads(s.config, s, s.results) }},
+	{[]string{ReadRaw, ReadDecoded}, func(s *subscriber) error { return measureFeedReads(s.config, s, s.results) }},
 	{[]string{Workers1, Workers4}, (*subscriber).measureConcurrentWorkers},
 	{[]string{PutBaseline, MemoryBaseline, MemoryBaselineBusy}, (*subscriber).measureBaseline},
 	{[]string{PutMany, MemoryMany}, (*subscriber).measureManyWithoutWorkers},
@@ -53,8 +53,8 @@ var subscriptionGroups = []subscriptionGroup{
 }
 
 func subscriptionWorkloads() (names []string) {
-	for _, part := range subscriptionGroups {
-		names = append(names, part.names...)
+	for _, group := range subscriptionGroups {
+		names = append(names, group.names...)
 	}
 	return names
 }
@@ -72,16 +72,16 @@ func RunSubscriptions(c *Config, subject string, s Server) ([]Result, error) {
 	defer os.RemoveAll(dir)
 	collected := results{subject: subject}
 	for range c.Rounds {
-		for _, part := range subscriptionGroups {
-			if !c.wants(part.names...) {
+		for _, group := range subscriptionGroups {
+			if !c.wants(group.names...) {
 				continue
 			}
 			sub, err := startSubscriber(c, s, dir+"/data", &collected)
 			if err == nil {
-				err = errors.Join(part.run(sub), sub.Close())
+				err = errors.Join(group.run(sub), sub.Close())
 			}
 			if err != nil {
-				return nil, fmt.Errorf("%s: %w", part.names[0], err)
+				return nil, fmt.Errorf("%s: %w", group.names[0], err)
 			}
 		}
 	}

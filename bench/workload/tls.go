@@ -47,7 +47,7 @@ func RunTLS(c *Config, subject string, s Server) (list []Result, err error) {
 	}
 	defer p.stop()
 	r := &tlsRound{config: c, results: results{subject: subject}, host: p.url[len("https://"):]}
-	if r.db, err = newHTTPDatabase(plain, newDocumentGenerator(orderBytes).appendTo); err != nil {
+	if r.db, err = createHTTPDatabase(plain, newDocumentGenerator(orderBytes).appendTo); err != nil {
 		return nil, err
 	}
 	if r.tls, err = loadAdminCredentials(dir); err == nil {
@@ -64,12 +64,12 @@ func RunTLS(c *Config, subject string, s Server) (list []Result, err error) {
 }
 
 type tlsRound struct {
-	config  *Config
-	results results
-	db      *httpDatabase // accessed through the http port
-	host    string        // host:port of the https port
-	tls     *tls.Config
-	next    atomic.Uint64
+	config       *Config
+	results      results
+	db           *httpDatabase // accessed through the http port
+	host         string        // host:port of the https port
+	tls          *tls.Config
+	requestCount atomic.Uint64
 }
 
 func (r *tlsRound) load() error {
@@ -81,9 +81,9 @@ func (r *tlsRound) load() error {
 	return c.Load(0, tlsOrders)
 }
 
-func (r *tlsRound) get(c Conn) error { return c.Get(mix(r.next.Add(1)) % tlsOrders) }
+func (r *tlsRound) get(c Conn) error { return c.Get(mix(r.requestCount.Add(1)) % tlsOrders) }
 
-func (r *tlsRound) put(c Conn) error { return c.Put(tlsOrders + r.next.Add(1)) }
+func (r *tlsRound) put(c Conn) error { return c.Put(tlsOrders + r.requestCount.Add(1)) }
 
 // connect returns a TLS connection whose handshake happens with the first request.
 func (r *tlsRound) connect(config *tls.Config) (Conn, error) {

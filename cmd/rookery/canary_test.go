@@ -93,7 +93,7 @@ func (s *securedFixture) start() {
 }
 
 // run runs a command, and fails the test unless its output or error contains want.
-func (s *securedFixture) run(stdin, want string, args ...string) {
+func (s *securedFixture) run(stdin, wantOutput string, args ...string) {
 	s.t.Helper()
 	var out bytes.Buffer
 	root := newRootCommand()
@@ -102,8 +102,8 @@ func (s *securedFixture) run(stdin, want string, args ...string) {
 	root.SetErr(&out)
 	root.SetArgs(args)
 	err := root.ExecuteContext(s.t.Context())
-	if fmt.Fprint(&out, "error: ", err); !strings.Contains(out.String(), want) {
-		s.t.Errorf("rookery %v printed %q, want it to contain %q", args[:2], out.String(), want)
+	if fmt.Fprint(&out, "error: ", err); !strings.Contains(out.String(), wantOutput) {
+		s.t.Errorf("rookery %v printed %q, want it to contain %q", args[:2], out.String(), wantOutput)
 	}
 	s.assertNoCanary(fmt.Sprint("the output of ", args[:2]), out.Bytes())
 }

@@ -51,7 +51,7 @@ func validateInvocation(args []string) (*cobra.Command, error) {
 	case err != nil:
 		return cmd, err
 	case cmd.Name() == "serve":
-		_, _, err = config.Parse(expandShortFlags(rest), nil, nil)
+		_, _, err = config.Parse(expandFlagAliases(rest), nil, nil)
 		return cmd, err
 	case cmd.DisableFlagParsing:
 		return cmd, nil

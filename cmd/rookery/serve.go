@@ -49,7 +49,7 @@ override earlier ones. See docs/settings.md for all settings. The most common:
 
 // serve runs a node until a stop is requested (see [launch.Stopper]).
 func serve(cmd *cobra.Command, args []string) error {
-	args = expandShortFlags(args)
+	args = expandFlagAliases(args)
 	if err := readToken(args, cmd.InOrStdin()); err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func serve(cmd *cobra.Command, args []string) error {
 
 // expandFlagAliases rewrites the flags "--secure", "--join URL" and "--token TOKEN" as the
 // equivalent settings.
-func expandShortFlags(args []string) []string {
+func expandFlagAliases(args []string) []string {
 	settings := map[string]string{"--join": "--Cluster.Join=", "--token": launch.TokenSetting}
 	var out []string
 	for i := 0; i < len(args); i++ {

@@ -143,16 +143,16 @@ func TestStorage_DetectsDeterminismViolations(t *testing.T) {
 			t.Errorf("%s (-got +want):\n%s", name, diff)
 		}
 	}
-	const sources = "package storage\nimport (\n\"math/rand/v2\"\n\"os\"\nclock \"time\"\n)\nvar a = clock.Now()\nvar b = rand.IntN(3)\n" +
+	const violatingSource = "package storage\nimport (\n\"math/rand/v2\"\n\"os\"\nclock \"time\"\n)\nvar a = clock.Now()\nvar b = rand.IntN(3)\n" +
 		"var c = rand.New(rand.NewPCG(1, 2))\nvar d = os.Args\nvar e clock.Duration = clock.Second\n"
-	wantViolations("internal/storage/journal/j.go", sources,
+	wantViolations("internal/storage/journal/j.go", violatingSource,
 		"internal/storage/journal/j.go imports os: go through vfs, so that a test can simulate a power cut",
 		"internal/storage/journal/j.go:7: clock.Now: take the time from the clock in Options",
 		"internal/storage/journal/j.go:8: rand.IntN: draw from a *rand.Rand that the caller seeded")
 	// Tests, test helpers and the real file system are exempt.
-	wantViolations("internal/storage/journal/j_test.go", sources)
-	wantViolations("internal/storage/storagetest/s.go", sources)
-	wantViolations("internal/base/vfs/real.go", sources)
+	wantViolations("internal/storage/journal/j_test.go", violatingSource)
+	wantViolations("internal/storage/storagetest/s.go", violatingSource)
+	wantViolations("internal/base/vfs/real.go", violatingSource)
 	// Using a function as a value counts like calling it.
 	wantViolations("internal/documents/docstore/d.go", "package docstore\nimport \"time\"\nvar now = time.Now\n",
 		"internal/documents/docstore/d.go:3: time.Now: take the time from the clock in Options")

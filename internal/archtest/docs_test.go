@@ -10,14 +10,14 @@ import (
 )
 
 var (
-	pageLink    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
-	pageHeading = regexp.MustCompile(`(?m)^#+ +(.+)$`)
-	pageTest    = regexp.MustCompile("`(Test[A-Z]\\w*)`")
-	pagePath    = regexp.MustCompile("`((?:bench|client|cmd|docs|examples|internal|rookerytest|studio|test|tools)/[\\w./-]+)`")
-	codeBlock   = regexp.MustCompile("(?ms)^```.*?^```")
-	codeSpan    = regexp.MustCompile("`[^`\n]*`")
-	codeTest    = regexp.MustCompile(`(?m)^func (Test\w+)\(`)
-	notInAnchor = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
+	pageLink     = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	pageHeading  = regexp.MustCompile(`(?m)^#+ +(.+)$`)
+	citedTest    = regexp.MustCompile("`(Test[A-Z]\\w*)`")
+	citedPath    = regexp.MustCompile("`((?:bench|client|cmd|docs|examples|internal|rookerytest|studio|test|tools)/[\\w./-]+)`")
+	codeBlock    = regexp.MustCompile("(?ms)^```.*?^```")
+	codeSpan     = regexp.MustCompile("`[^`\n]*`")
+	testFuncDecl = regexp.MustCompile(`(?m)^func (Test\w+)\(`)
+	notInAnchor  = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
 // anchor returns the URL fragment that links to a Markdown heading.
@@ -49,12 +49,12 @@ func brokenReferences(pages map[string]string, exists func(name string) bool, te
 				problems = append(problems, fmt.Sprintf("%s links to %s, which does not exist", name, link[1]))
 			}
 		}
-		for _, named := range pagePath.FindAllStringSubmatch(text, -1) {
+		for _, named := range citedPath.FindAllStringSubmatch(text, -1) {
 			if !exists(named[1]) {
 				problems = append(problems, fmt.Sprintf("%s names %s, which does not exist", name, named[1]))
 			}
 		}
-		for _, test := range pageTest.FindAllStringSubmatch(text, -1) {
+		for _, test := range citedTest.FindAllStringSubmatch(text, -1) {
 			if !tests[test[1]] {
 				problems = append(problems, fmt.Sprintf("%s names %s, and there is no such test", name, test[1]))
 			}
@@ -81,7 +81,7 @@ func TestDocs_HaveNoBrokenReferences(t *testing.T) {
 		if isPage {
 			pages[name] = string(text)
 		}
-		for _, test := range codeTest.FindAllSubmatch(text, -1) {
+		for _, test := range testFuncDecl.FindAllSubmatch(text, -1) {
 			tests[string(test[1])] = true
 		}
 	}

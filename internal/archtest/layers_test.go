@@ -34,8 +34,8 @@ var layerOrder = []string{"server", "tasks", "cluster", "database", "query", "do
 // layerIndex returns the index of pkg's layer in layerOrder, or -1 if pkg is in no layer. Packages
 // outside internal therefore rank above all layers.
 func layerIndex(pkg string) int {
-	below, internal := strings.CutPrefix(pkg, "internal/")
-	if !internal {
+	below, isInternal := strings.CutPrefix(pkg, "internal/")
+	if !isInternal {
 		return -1
 	}
 	folder, _, _ := strings.Cut(below, "/")
@@ -149,8 +149,8 @@ func transitiveImports(imports map[string][]string, from string) map[string][]st
 
 // allows reports whether package from may import package to. If fromTestFile is set, the import is
 // in a test file, which may import more; see allowsTest.
-func (r importRules) allows(from, to string, test bool) bool {
-	if slices.Contains(alwaysAllowed, to) || from == to || test && allowsTest(from, to) {
+func (r importRules) allows(from, to string, fromTestFile bool) bool {
+	if slices.Contains(alwaysAllowed, to) || from == to || fromTestFile && allowsTest(from, to) {
 		return true
 	}
 	for _, allowed := range r[from] {

@@ -63,7 +63,7 @@ func decisiveRefusal(refusals *raftstore.Refusals, st *state.State, self uint64)
 	if refusals.RaftID != self || refusals.Recoveries != len(st.Recoveries) {
 		return raftstore.Refusal{}, false
 	}
-	voters := 0
+	refusingVoters := 0
 	for _, r := range refusals.Peers {
 		peer, isMember := st.NodeByID(r.RaftID)
 		switch {
@@ -73,7 +73,7 @@ func decisiveRefusal(refusals *raftstore.Refusals, st *state.State, self uint64)
 		case r.Cause != raftstore.RefusedOther:
 			return r, true
 		case peer.Role == state.Member:
-			if voters++; voters > st.Voters()/2 {
+			if refusingVoters++; refusingVoters > st.Voters()/2 {
 				return r, true
 			}
 		}

@@ -96,7 +96,7 @@ func TestExcluded_RemovedAfterItsLogHasFailed(t *testing.T) {
 		n := tc.nodes[2]
 		tc.mustPropose(n, state.CreateDatabase{Name: "db"})
 		n.FailLog(tc.t.Context())
-		<-n.served
+		<-n.portClosed
 		port := tc.network.Join(n.address) // a real server keeps listening
 		defer func() { _ = port.Close() }()
 		go func() { _ = n.Serve(port) }()

@@ -56,13 +56,13 @@ func TestOpen_AddsIdentityToOldData(t *testing.T) {
 	o.NodeTag = "BC"
 	c := mustOpen(t, o)
 	propose(t, c, state.CreateDatabase{Name: "db"})
-	const identity = `{"Tag":"BC","RaftID":55,"Instance":"`
+	const wantPrefix = `{"Tag":"BC","RaftID":55,"Instance":"`
 	for range 2 {
 		if err := c.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if got := deleteIdentity(t, disk); !strings.HasPrefix(got, identity) {
-			t.Errorf("identity %s, want one that begins with %s", got, identity)
+		if got := deleteIdentity(t, disk); !strings.HasPrefix(got, wantPrefix) {
+			t.Errorf("identity %s, want one that begins with %s", got, wantPrefix)
 		}
 		c = mustOpen(t, testOptions(disk))
 		if c.Tag() != "BC" {

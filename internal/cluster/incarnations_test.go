@@ -113,13 +113,13 @@ func TestCluster_DetectsLostLogTail(t *testing.T) {
 // reports an invalid journal.
 func corruptJournal(t *testing.T, image *memfs.FS) *memfs.FS {
 	t.Helper()
-	for part := range 10 {
+	for tenth := range 10 {
 		disk := image.AfterCrash(memfs.SyncedOnly, 1)
 		for _, name := range disk.Files() {
 			if strings.Contains(name, "journals/") {
 				disk.Corrupt(name, func(b []byte) []byte {
 					if used := len(bytes.TrimRight(b, "\x00")); used > 0 {
-						b[used*part/10] ^= 1
+						b[used*tenth/10] ^= 1
 					}
 					return b
 				})

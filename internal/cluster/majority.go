@@ -35,7 +35,7 @@ func (c *Cluster) missingMajority() *NoMajorityError {
 // if majorityTimeout has passed and this node has neither a leader nor connections to a majority.
 // If ctx has no deadline, it is returned unchanged, so that background work keeps waiting.
 func (c *Cluster) withMajorityCheck(ctx context.Context) (_ context.Context, stop func()) {
-	if _, bounded := ctx.Deadline(); !bounded || c.endpoint == nil || c.IsAlone() {
+	if _, hasDeadline := ctx.Deadline(); !hasDeadline || c.endpoint == nil || c.IsAlone() {
 		return ctx, func() {}
 	}
 	child, cancel := context.WithCancelCause(ctx)

@@ -133,12 +133,12 @@ func TestHandOver_ElectsSuccessorWithoutTimeout(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	// Start the transfer after each number of ticks up to two election timeouts. Some of those
 	// times fall right after Raft's periodic quorum check, when no follower counts as active.
-	for phase := range time.Duration(20) {
+	for delayTicks := range time.Duration(20) {
 		runThreeNodes(t, func(tc *testCluster) {
 			t := tc.t
 			tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
 			oldLeader := tc.waitForLeader(tc.nodes...)
-			<-time.After(phase * tick) // virtual time
+			<-time.After(delayTicks * tick) // virtual time
 			start := time.Now()
 			if err := oldLeader.HandOver(t.Context()); err != nil {
 				t.Fatal(err)

@@ -39,8 +39,8 @@ type node struct {
 	disk                 *memfs.FS
 	ticks                *time.Ticker
 	port                 clustertest.Port
-	// served is closed when the node's Raft loop has exited and its port has been closed.
-	served chan struct{}
+	// portClosed is closed when the node's Raft loop has exited and its port has been closed.
+	portClosed chan struct{}
 }
 
 // tick is the Raft tick interval. Ten ticks without a message from the leader start an election.
@@ -94,10 +94,10 @@ func (tc *testCluster) start(n *node) {
 		tc.t.Fatal(err)
 	}
 	n.SetListenAddress(n.address)
-	n.served = make(chan struct{})
+	n.portClosed = make(chan struct{})
 	go func() {
 		<-n.closeWhenDone(port)
-		close(n.served)
+		close(n.portClosed)
 	}()
 	go func() { _ = n.Serve(port) }()
 }
@@ -119,7 +119,7 @@ func (tc *testCluster) stop(n *node) {
 		tc.t.Error(err)
 	}
 	n.ticks.Stop()
-	<-n.served
+	<-n.portClosed
 }
 
 // mustPropose proposes cmd on n, and fails the test on an error.

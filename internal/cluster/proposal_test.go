@@ -48,7 +48,7 @@ var fullOngoingTask = state.OngoingTask{
 
 // exampleCommands has examples of many commands, with most fields set to nonzero values.
 // TestProposal_EncodingIsStable refers to one of them by its index.
-var allCommands = []state.Command{
+var exampleCommands = []state.Command{
 	state.CreateDatabase{
 		Name: "a", Record: json.RawMessage(`{"x":"<"}`), ReplicationFactor: 1, Encrypted: true, DatabaseID: id1, TopologyID: id2, ClusterTransactionID: id3,
 	},
@@ -113,7 +113,7 @@ func TestProposal_RaiseVersionStopsOlderBuilds(t *testing.T) {
 }
 
 func TestProposal_RoundTrip(t *testing.T) {
-	for _, cmd := range allCommands {
+	for _, cmd := range exampleCommands {
 		want := cluster.Proposal{Command: cmd, RequestID: "r", At: noon, Ticket: 1<<64 - 1, SealedFor: id1}
 		text, err := cluster.AppendProposal(nil, want)
 		if err != nil {
@@ -131,7 +131,7 @@ func TestProposal_RoundTrip(t *testing.T) {
 
 // The encoding in the log is a stored format, and must not change.
 func TestProposal_EncodingIsStable(t *testing.T) {
-	text, err := cluster.AppendProposal(nil, cluster.Proposal{Command: allCommands[4], RequestID: "r", At: noon, Ticket: 5})
+	text, err := cluster.AppendProposal(nil, cluster.Proposal{Command: exampleCommands[4], RequestID: "r", At: noon, Ticket: 5})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -270,7 +270,7 @@ func wantSameRecords(t *rapid.T, a, b *state.State) {
 }
 
 func FuzzDecodeProposal(f *testing.F) {
-	for _, cmd := range allCommands {
+	for _, cmd := range exampleCommands {
 		text, err := cluster.AppendProposal(nil, cluster.Proposal{Command: cmd, At: noon})
 		if err != nil {
 			f.Fatal(err)

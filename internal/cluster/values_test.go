@@ -238,8 +238,8 @@ func TestValues_RetriedRequestAppliesOnce(t *testing.T) {
 		return r
 	}
 	next := values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}
-	store, conflicting := newPut(t, "k", 0, `1`, ""), newPut(t, "k", 0, `2`, "")
-	nextResult, putResult, conflictResult := submit("next", next), submit("put", store), submit("clash", conflicting)
+	firstPut, conflictingPut := newPut(t, "k", 0, `1`, ""), newPut(t, "k", 0, `2`, "")
+	nextResult, putResult, conflictResult := submit("next", next), submit("put", firstPut), submit("clash", conflictingPut)
 	remove := values.DeleteCompareExchange{Name: "db", Key: "k", Index: putResult.Index}
 	deleteResult := submit("delete", remove)
 	for _, restart := range []bool{false, true} {
@@ -256,9 +256,9 @@ func TestValues_RetriedRequestAppliesOnce(t *testing.T) {
 			}
 		}
 		wantSameResult("next", next, nextResult)
-		wantSameResult("put", store, putResult)
+		wantSameResult("put", firstPut, putResult)
 		conflictResult.Exchange.Value = nil // the value has been deleted since
-		wantSameResult("clash", conflicting, conflictResult)
+		wantSameResult("clash", conflictingPut, conflictResult)
 		deleteResult.Exchange.Value = nil // the deleted value is not stored with the result
 		wantSameResult("delete", remove, deleteResult)
 		if got := formatValues(t, c, "db"); got != "users| 1\n" {

@@ -147,7 +147,7 @@ func (m *attachmentMachine) put(t *rapid.T) {
 	modelDoc.addRevision()
 }
 
-func (m *attachmentMachine) abort(t *rapid.T) {
+func (m *attachmentMachine) abortUpload(t *rapid.T) {
 	uploads := m.db.NewUploads()
 	defer uploads.Close()
 	errDisconnected := errors.New("client disconnected")
@@ -305,7 +305,7 @@ func TestAttachments_MatchModel(t *testing.T) {
 		m := newAttachmentMachine(t)
 		defer func() { mustRapid(t, m.db.Close()) }()
 		t.Repeat(map[string]func(*rapid.T){
-			"put document": m.putDocument, "delete document": m.deleteDocument, "put": m.put, "put again": m.put, "put once more": m.put, "abort": m.abort,
+			"put document": m.putDocument, "delete document": m.deleteDocument, "put": m.put, "put again": m.put, "put once more": m.put, "abort": m.abortUpload,
 			"delete": m.delete, "copy": m.copy, "move": m.move, "reopen": m.reopen, "": m.check,
 		})
 		m.wantNothingLeft(t)

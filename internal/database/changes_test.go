@@ -57,11 +57,11 @@ func wantEvents(t testing.TB, sub *changes.Subscription, want ...string) {
 // A command that fails after writing rolls back its batch. The other commands run again, and their
 // changes are published only once.
 func TestChanges_OmitRejectedCommands(t *testing.T) {
-	for _, failing := range []int{1, 12} { // twelve exceed the rollback limit, so the commands run one by one
+	for _, failingCount := range []int{1, 12} { // twelve exceed the rollback limit, so the commands run one by one
 		db := openDB(t, memfs.New())
 		sub := watchAll(t, db)
 		cmds := []database.Command{newPut("a", `{}`)}
-		for i := range failing {
+		for i := range failingCount {
 			cmds = append(cmds, &writeThenFail{id: fmt.Sprint("bad", i), fail: func() error { return errors.New("injected command failure") }})
 		}
 		cmds = append(cmds, &writeThenFail{id: "defect", fail: func() error { panic("defect") }}, newPut("b", `{}`))
@@ -71,7 +71,7 @@ func TestChanges_OmitRejectedCommands(t *testing.T) {
 			got[line]++
 		}
 		if diff := cmp.Diff(map[string]int{"Put a": 1, "Put b": 1}, got); diff != "" {
-			t.Errorf("%d failing commands: events (-want +got):\n%s", failing, diff)
+			t.Errorf("%d failing commands: events (-want +got):\n%s", failingCount, diff)
 		}
 	}
 }

@@ -53,13 +53,13 @@ func Compact(ctx context.Context, o Options, report func(CompactionProgress)) (s
 }
 
 func compactEnvironment(
-	ctx context.Context, o storage.Options, freeSpace bool, report func(CompactionProgress),
+	ctx context.Context, o storage.Options, discardFreePages bool, report func(CompactionProgress),
 ) (result storage.CompactionResult, err error) {
 	c, err := storage.BeginCompaction(o)
 	if err != nil {
 		return result, err
 	}
-	if freeSpace {
+	if discardFreePages {
 		err = c.DiscardFreePages()
 	}
 	if err == nil {

@@ -282,17 +282,17 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	fillDatabase(t, disk, 1, 20)
 	_, err := database.Compact(t.Context(), smallStepOptions(disk), nil)
 	must(t, err)
-	stale := -1
+	markedOp := -1
 	for op := range disk.OpCount() { // find the first image with a marker and a complete copy
 		if compactionState(disk.CrashAt(op, memfs.SyncedOnly, 0)) == "marked" {
-			stale = op
+			markedOp = op
 			break
 		}
 	}
-	if stale < 0 {
+	if markedOp < 0 {
 		t.Fatal("no image has the marker")
 	}
-	image := disk.CrashAt(stale, memfs.SyncedOnly, 0)
+	image := disk.CrashAt(markedOp, memfs.SyncedOnly, 0)
 	hidden := []string{"swap", "compact"}
 	// Hide the files, as if an Open had removed them. They are put back after a write, as if that
 	// removal had been lost.

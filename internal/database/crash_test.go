@@ -27,13 +27,13 @@ import (
 
 // history is one run of commands on a disk that records its operations.
 type history struct {
-	disk      *memfs.FS
-	states    []*model // the expected state after each number of commands
-	startedAt []int    // the disk operation at which each command started
-	ackedAt   []int    // the disk operation before which each command was acknowledged
-	stats     storage.Stats
-	merged    int         // commands that shared a transaction with others
-	faults    *errorfs.FS // wraps disk, to block its journal writes
+	disk           *memfs.FS
+	states         []*model // the expected state after each number of commands
+	startedAt      []int    // the disk operation at which each command started
+	ackedAt        []int    // the disk operation before which each command was acknowledged
+	stats          storage.Stats
+	mergedCommands int         // commands that shared a transaction with others
+	faults         *errorfs.FS // wraps disk, to block its journal writes
 }
 
 func smallOptions(fsys vfs.FS) database.Options {
@@ -122,7 +122,7 @@ func (h *history) runMerged(t *testing.T, db *database.DB, random *rand.Rand, n 
 		s.check(t, errs[i])
 	}
 	h.ackedAt = append(h.ackedAt, acked...)
-	h.merged += n
+	h.mergedCommands += n
 }
 
 // runPipelined runs a put, and n commands on top of it while it is being written.
@@ -229,7 +229,7 @@ func TestDo_SurvivesPowerCut(t *testing.T) {
 		coverage.grown += int(h.stats.FilesGrown)
 		coverage.headers += int(h.stats.Syncs)
 		coverage.pipelined += int(h.stats.CommitsAhead)
-		coverage.merged += h.merged
+		coverage.merged += h.mergedCommands
 		n := min(images-done, 1000)
 		h.checkCrashImages(t, seed, n, &coverage)
 		done += n

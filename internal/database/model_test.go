@@ -215,7 +215,7 @@ func (m *model) nextDeletePrefix(after *model, random *rand.Rand) step {
 // nextBatch draws a batch. Each command is drawn from the state that the earlier ones leave.
 func (m *model) nextBatch(after *model, random *rand.Rand) step {
 	var batch database.Batch
-	var outcomes []func() error
+	var resultChecks []func() error
 	for range 2 + random.IntN(8) {
 		var s step
 		if random.IntN(3) == 0 {
@@ -224,12 +224,12 @@ func (m *model) nextBatch(after *model, random *rand.Rand) step {
 			s = after.nextPut(after.clone(), random)
 		}
 		batch.Commands = append(batch.Commands, s.cmd)
-		outcomes = append(outcomes, s.checkResult)
+		resultChecks = append(resultChecks, s.checkResult)
 		after = s.after
 	}
 	return step{cmd: &batch, after: after, checkResult: func() error {
-		for _, outcome := range outcomes {
-			if err := outcome(); err != nil {
+		for _, checkResult := range resultChecks {
+			if err := checkResult(); err != nil {
 				return err
 			}
 		}

@@ -30,7 +30,7 @@ type planner interface {
 	// makePlan does that work on the newest snapshots. planningBudget is the command's time budget
 	// for that work, and also collects the writes of the commands planned so far. writerBudget is
 	// the budget that the command will have in the writer.
-	makePlan(ctx context.Context, db *DB, advanceBudget, urgent *patch.PlanState) error
+	makePlan(ctx context.Context, db *DB, planningBudget, writerBudget *patch.PlanState) error
 }
 
 // asPlanner returns cmd as a planner if it has scripts to run.
@@ -47,9 +47,9 @@ func asPlanner(cmd Command) (planner, bool) {
 // command fails in the writer, and doPlanned plans it again.
 func (db *DB) doPlanned(ctx context.Context, cmd Command, p planner) error {
 	for attempt := 1; ; attempt++ {
-		advanceBudget := patch.PlanState{TimeLeft: scriptsTimeMax}
+		planningBudget := patch.PlanState{TimeLeft: scriptsTimeMax}
 		writerBudget := patch.PlanState{TimeLeft: writerScriptsTimeMax, Urgent: true}
-		if err := p.makePlan(ctx, db, &advanceBudget, &writerBudget); err != nil {
+		if err := p.makePlan(ctx, db, &planningBudget, &writerBudget); err != nil {
 			return err
 		}
 		err := db.commit(ctx, cmd)
@@ -64,11 +64,11 @@ func isSlowPatch(err error) bool {
 	return ok
 }
 
-func (c *Patch) makePlan(ctx context.Context, db *DB, advanceBudget, writerBudget *patch.PlanState) error {
+func (c *Patch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudget *patch.PlanState) error {
 	c.runner, c.writerBudget = &db.patches, writerBudget
 	c.plan = nil
 	c.planErr = db.View(func(tx *storage.ReadTx) error {
-		plan, err := c.runner.Plan(ctx, tx, &c.In, advanceBudget)
+		plan, err := c.runner.Plan(ctx, tx, &c.In, planningBudget)
 		if err == nil {
 			c.plan = plan
 		}
@@ -79,7 +79,7 @@ func (c *Patch) makePlan(ctx context.Context, db *DB, advanceBudget, writerBudge
 	}
 	for w := range c.plan.Writes() {
 		if w.IsDocument() {
-			advanceBudget.RecordWrite(w.ID, w.Data)
+			planningBudget.RecordWrite(w.ID, w.Data)
 		}
 	}
 	return nil
@@ -150,15 +150,15 @@ func (b *Batch) hasPlanners() bool {
 // puts, deletes and patches write. A plan that other kinds of commands make invalid is redone in
 // the writer. Most planning errors are also left to the writer, because an earlier command may
 // change what the script reads, or be rejected first.
-func (b *Batch) makePlan(ctx context.Context, db *DB, advanceBudget, writerBudget *patch.PlanState) error {
+func (b *Batch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudget *patch.PlanState) error {
 	for _, cmd := range b.Commands {
 		switch cmd := cmd.(type) {
 		case *Put:
-			advanceBudget.RecordWrite(cmd.In.ID, cmd.In.Data)
+			planningBudget.RecordWrite(cmd.In.ID, cmd.In.Data)
 		case *Delete:
-			advanceBudget.RecordWrite(cmd.ID, nil)
+			planningBudget.RecordWrite(cmd.ID, nil)
 		case planner:
-			if err := cmd.makePlan(ctx, db, advanceBudget, writerBudget); ctx.Err() != nil || isPermanentScriptError(err) {
+			if err := cmd.makePlan(ctx, db, planningBudget, writerBudget); ctx.Err() != nil || isPermanentScriptError(err) {
 				return err
 			}
 		}

@@ -132,9 +132,9 @@ func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
 func TestPatch_FailsOnlyOnTheStateInTheWriter(t *testing.T) {
 	db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
 	must(t, db.Do(t.Context(), newPut("a", `{"v":0}`)))
-	deleted := newPatch("a", `throw new Error('a is there')`)
-	deleted.In.IfMissing.Script = `this.v = 2`
-	must(t, db.Do(t.Context(), &database.Batch{Commands: []database.Command{&database.DeletePrefix{Prefix: "a"}, deleted}}))
+	patchAfterDelete := newPatch("a", `throw new Error('a is there')`)
+	patchAfterDelete.In.IfMissing.Script = `this.v = 2`
+	must(t, db.Do(t.Context(), &database.Batch{Commands: []database.Command{&database.DeletePrefix{Prefix: "a"}, patchAfterDelete}}))
 	if got := documentJSON(t, db, "a"); got != `{"v":2}` {
 		t.Errorf("document = %s, want v = 2 from the IfMissing script", got)
 	}

@@ -66,7 +66,7 @@ func (db *DB) newRecorder(name string) (*recorder, error) {
 		return nil, fmt.Errorf("make the directory of recordings: %w", wrapDiskFull(err))
 	}
 	r := &recorder{db: db, path: path.Join(dir, name), outOfOrder: map[uint64][]byte{}}
-	r.idle.L = &r.mu
+	r.batchLeft.L = &r.mu
 	file, err := db.options.FS.Open(r.path, vfs.Write|vfs.Create|vfs.Exclusive)
 	if errors.Is(err, fs.ErrExist) {
 		return nil, &RecordingStateError{Reason: fmt.Sprintf("there is a recording called %q", name)}
@@ -110,10 +110,10 @@ type recorder struct {
 
 	// mu guards the fields below. It is held while the file is written, which blocks only other
 	// batches.
-	mu       sync.Mutex
-	idle     sync.Cond // signaled when a batch leaves; uses mu
-	entered  uint64    // the number of batches that have entered
-	appended uint64    // the number of batches whose entries are in buf or in the file
+	mu        sync.Mutex
+	batchLeft sync.Cond // signaled when a batch leaves; uses mu
+	entered   uint64    // the number of batches that have entered
+	appended  uint64    // the number of batches whose entries are in buf or in the file
 	// outOfOrder holds the entries of batches that wait for an earlier batch to leave, by sequence
 	// number.
 	outOfOrder map[uint64][]byte
@@ -148,7 +148,7 @@ func (r *recorder) leave(seq uint64, entries []byte) {
 		}
 		delete(r.outOfOrder, r.appended)
 		r.appended++
-		r.idle.Broadcast()
+		r.batchLeft.Broadcast()
 		if r.err == nil {
 			r.buf = append(r.buf, next...)
 		}
@@ -188,7 +188,7 @@ func (r *recorder) stop() error {
 	defer r.mu.Unlock()
 	r.stopped = true
 	for r.appended < r.entered {
-		r.idle.Wait()
+		r.batchLeft.Wait()
 	}
 	r.writeLocked()
 	if r.err == nil {

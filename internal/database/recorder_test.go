@@ -74,19 +74,19 @@ func TestReplay_GivesEqualDocuments(t *testing.T) {
 
 		opts := smallOptions(memfs.New())
 		opts.DatabaseID = "abcdefghijklmnopqrstuv"
-		other, err := database.Open(opts)
+		replayed, err := database.Open(opts)
 		must(t, err)
-		result, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, h.disk)))
+		result, err := replayed.Replay(t.Context(), bytes.NewReader(readRecording(t, h.disk)))
 		must(t, err)
 		if result.Commands == 0 || result.Transactions == 0 || result.Transactions >= result.Commands || result.Skipped == 0 || result.CutShort {
 			t.Errorf("seed %d: Replay = %+v, want a complete recording with merged and skipped commands", seed, result)
 		}
-		got := readModel(t, other)
+		got := readModel(t, replayed)
 		if !got.withoutVectors().equal(want.withoutVectors()) {
 			t.Fatalf("seed %d: the replay led to another state (-replayed +recorded):\n%s", seed,
 				truncateDiff(cmp.Diff(got.withoutVectors(), want.withoutVectors(), cmp.AllowUnexported(model{}, modelEntry{}))))
 		}
-		must(t, other.Close())
+		must(t, replayed.Close())
 	}
 }
 
@@ -100,13 +100,13 @@ func TestReplay_ReusesGeneratedIDs(t *testing.T) {
 	must(t, db.StopRecording())
 	opts := smallOptions(memfs.New())
 	opts.Rand = rand.New(rand.NewPCG(3, 4)) // another seed generates other IDs
-	other, err := database.Open(opts)
+	replayed, err := database.Open(opts)
 	must(t, err)
-	defer other.Close()
-	if _, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, disk))); err != nil {
+	defer replayed.Close()
+	if _, err := replayed.Replay(t.Context(), bytes.NewReader(readRecording(t, disk))); err != nil {
 		t.Fatal(err)
 	}
-	if documentJSON(t, other, guid.Out.ID) != `{"v":1}` || documentJSON(t, other, numbered.Out.ID) != `{"v":2}` {
+	if documentJSON(t, replayed, guid.Out.ID) != `{"v":1}` || documentJSON(t, replayed, numbered.Out.ID) != `{"v":2}` {
 		t.Errorf("the replayed database lacks document %q or %q", guid.Out.ID, numbered.Out.ID)
 	}
 }
@@ -120,8 +120,8 @@ func TestRecording_ListsCommandsAndOutcomes(t *testing.T) {
 	must(t, db.Do(t.Context(), newPut("before", `{}`)))
 	must(t, db.StartRecording("first.rec"))
 	must(t, db.Do(t.Context(), newPut("a", `{"v":1}`)))
-	conflicting, other := newPut("a", `{}`), docstore.At(changeVectorAt(99))
-	conflicting.In.Expected = other
+	conflicting, wrongVector := newPut("a", `{}`), docstore.At(changeVectorAt(99))
+	conflicting.In.Expected = wrongVector
 	if err := db.Do(t.Context(), conflicting); err == nil {
 		t.Fatal("a put with a wrong precondition succeeded")
 	}
@@ -146,7 +146,7 @@ func TestRecording_ListsCommandsAndOutcomes(t *testing.T) {
 	}
 	want := []string{
 		`1 true internal ["a" "a" "any" "\x00" "{\"v\":1}"]`,
-		`1 false conflict ["a" "" "` + other.String() + `" "\x00" "{}"]`,
+		`1 false conflict ["a" "" "` + wrongVector.String() + `" "\x00" "{}"]`,
 		`2 true internal ["A" "any"]`,
 		`0 true internal []`,
 	}
@@ -223,8 +223,8 @@ func TestRecording_StopsOnAFullDisk(t *testing.T) {
 	if n := strings.Count(log.String(), "recording of commands stopped"); n != 1 {
 		t.Errorf("logged %d times, want once:\n%s", n, log.String())
 	}
-	other := openDB(t, memfs.New())
-	result, err := other.Replay(t.Context(), bytes.NewReader(readRecording(t, inner)))
+	replayed := openDB(t, memfs.New())
+	result, err := replayed.Replay(t.Context(), bytes.NewReader(readRecording(t, inner)))
 	if err != nil || !result.CutShort || result.Commands == 0 || result.Commands >= commands {
 		t.Errorf("Replay = %+v, %v, want a truncated recording with some of the commands", result, err)
 	}

@@ -15,10 +15,10 @@ import (
 // gives its document a new one. So if the last etag is unchanged, nothing was written; if the
 // document count is also unchanged, nothing was deleted.
 type sourceState struct {
-	replica   string // each replica has its own etags, which are not comparable across replicas
-	documents int64
-	lastEtag  int64
-	values    uint64 // compare-exchange version plus current time, each if it affects the result
+	replica         string // each replica has its own etags, which are not comparable across replicas
+	documents       int64
+	lastEtag        int64
+	externalVersion uint64 // compare-exchange version plus current time, each if it affects the result
 }
 
 // readsRelated reports whether the result contains data other than the documents of the source.
@@ -33,14 +33,14 @@ func (p *Plan) readSourceState(tx storage.Tx, db *Database) (state sourceState, 
 	store := db.Store.Documents()
 	_, state.replica = db.Store.LastWriter()
 	if p.volatile { // the same data gives a different result at a different time
-		state.values = uint64(db.Now.UnixNano())
+		state.externalVersion = uint64(db.Now.UnixNano())
 	}
 	if p.readsCompareExchange && db.Values != nil {
 		values, err := db.Values.State()
 		if err != nil {
 			return state, err
 		}
-		state.values += values
+		state.externalVersion += values
 	}
 	if p.allDocs || p.index != "" || p.readsRelated() {
 		stats, err := store.Stats(tx)
@@ -76,7 +76,7 @@ func queryHash(q *rql.Query, params jsondoc.Doc, external []byte) uint64 {
 // the source and of the index.
 func (p *Plan) etag(s sourceState, page Page, index *Index) int64 {
 	b := append(make([]byte, 0, 160), s.replica...)
-	for _, n := range [...]uint64{p.hash, uint64(s.documents), uint64(s.lastEtag), s.values, uint64(page.Start), uint64(page.Size)} {
+	for _, n := range [...]uint64{p.hash, uint64(s.documents), uint64(s.lastEtag), s.externalVersion, uint64(page.Start), uint64(page.Size)} {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
 	if index != nil {

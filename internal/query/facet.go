@@ -141,11 +141,11 @@ func (t *translator) formatRange(c rql.Condition) string {
 		if _, ok := v.(*rql.Param); !ok {
 			return v
 		}
-		got := t.evalValue(v)
-		if got.Kind() == jsondoc.String {
-			return &rql.NumberLit{Text: got.Str()} // a NumberLit is printed verbatim, without quotes
+		value := t.evalValue(v)
+		if value.Kind() == jsondoc.String {
+			return &rql.NumberLit{Text: value.Str()} // a NumberLit is printed verbatim, without quotes
 		}
-		return &rql.NumberLit{Text: string(got.Raw())}
+		return &rql.NumberLit{Text: string(value.Raw())}
 	}
 	switch c := c.(type) {
 	case *rql.And:

@@ -12,11 +12,11 @@ import (
 
 // filter is the plan of the filter and filter_limit clauses.
 type filter struct {
-	cond  rql.Condition // nil if there is only a filter_limit
-	scope condition.Scope
-	tests []*program // the compiled script of each element of calls
-	calls []*rql.Test
-	limit int // maximum number of matches to scan
+	cond     rql.Condition // nil if there is only a filter_limit
+	scope    condition.Scope
+	programs []*program // the compiled script of each element of calls
+	calls    []*rql.Test
+	limit    int // maximum number of matches to scan
 }
 
 // planFilter returns nil if the query has neither filter nor filter_limit.
@@ -41,7 +41,7 @@ func (pl *planner) planFilter(c rql.Condition, limit rql.Value) *filter {
 
 func (f *filter) addTest(pl *planner, t *rql.Test, expression string) {
 	f.calls = append(f.calls, t)
-	f.tests = append(f.tests, pl.buildProgram(func(t *scriptText, _ bool) { t.add("return !!(", expression, ")") }))
+	f.programs = append(f.programs, pl.buildProgram(func(t *scriptText, _ bool) { t.add("return !!(", expression, ")") }))
 }
 
 // extractScriptTests returns c with a script test in place of each comparison on the result of a
@@ -59,7 +59,7 @@ func (pl *planner) extractScriptTests(c rql.Condition, f *filter) rql.Condition 
 		return &rql.Exact{Pos: c.Pos, Term: pl.extractScriptTests(c.Term, f)}
 	case *rql.ScriptTest:
 		test := &rql.Test{Pos: c.Pos}
-		f.calls, f.tests = append(f.calls, test), append(f.tests, pl.planScriptTest(&c.Script))
+		f.calls, f.programs = append(f.calls, test), append(f.programs, pl.planScriptCondition(&c.Script))
 		return test
 	case *rql.Compare:
 		if call, ok := c.Left.(*rql.Call); ok && pl.findDeclaration(call) != nil {
@@ -88,7 +88,7 @@ var scriptOperators = [...]string{
 func (f *filter) compileCondition(r *Result) (*condition.Condition, error) {
 	scope := f.scope
 	scope.Call = func(t *rql.Test) (condition.CallFunc, error) {
-		source := f.tests[slices.Index(f.calls, t)]
+		source := f.programs[slices.Index(f.calls, t)]
 		compiled, err := r.db.compile(source)
 		return func(string, jsondoc.Doc) (bool, error) {
 			text, err := r.projector.run(source, compiled)

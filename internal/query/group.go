@@ -89,7 +89,7 @@ func (t *translator) groupField(p *rql.Path) string {
 			return k.Name()
 		}
 	}
-	if c, ok := t.groups[path].(*rql.Call); ok && (c.Name == "count" || c.Name == "sum" || c.Name == "key") {
+	if c, ok := t.aliases[path].(*rql.Call); ok && (c.Name == "count" || c.Name == "sum" || c.Name == "key") {
 		return t.aggregate(c)
 	}
 	for _, f := range t.requirements.Fields {

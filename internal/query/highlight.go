@@ -21,13 +21,13 @@ type searchExtras struct {
 
 // highlight requests the fragments of a field that contain search terms.
 type highlight struct {
-	name           string // field name in the query
-	field          string // field name in the index
-	path           string // path in the document
-	fragmentLength int    // in characters
-	fragmentCount  int    // maximum number of fragments per row
-	groupKey       string // like searchExtras.explanationKey
-	pre, post      []string
+	name              string // field name in the query
+	field             string // field name in the index
+	path              string // path in the document
+	fragmentLength    int    // in characters
+	fragmentCount     int    // maximum number of fragments per row
+	groupKey          string // like searchExtras.explanationKey
+	preTags, postTags []string
 }
 
 // These are the default highlight tags that clients expect. Each distinct term gets its own color.
@@ -57,15 +57,15 @@ func (pl *planner) planSearchExtra(item rql.Include) {
 }
 
 func (pl *planner) planHighlight(x *rql.IncludeHighlight) highlight {
-	h := highlight{name: x.Field.Text(), path: pl.relativePath(x.Field), post: highlightEndTag}
+	h := highlight{name: x.Field.Text(), path: pl.relativePath(x.Field), postTags: highlightEndTag}
 	h.fragmentLength = int(pl.evalNumber(x.FragmentLength, "a number of characters from 1", 1, 1<<20))
 	h.fragmentCount = int(pl.evalNumber(x.FragmentCount, "a number of fragments from 1", 1, 1<<10))
 	h.field = h.path
-	if t := pl.lookup; t != nil && t.requirements != nil {
+	if t := pl.lookupTranslator; t != nil && t.requirements != nil {
 		h.field = t.indexField(x.Field, index.Search)
 	}
 	for _, color := range highlightColors {
-		h.pre = append(h.pre, `<b style="background:`+color+`">`)
+		h.preTags = append(h.preTags, `<b style="background:`+color+`">`)
 	}
 	if x.Options == nil {
 		return h
@@ -73,7 +73,7 @@ func (pl *planner) planHighlight(x *rql.IncludeHighlight) highlight {
 	o := pl.evalOptions(x.Options)
 	h.groupKey = o.text("GroupKey", "")
 	if pre, post := o.stringList("PreTags"), o.stringList("PostTags"); len(pre) > 0 && len(post) > 0 {
-		h.pre, h.post = pre, post
+		h.preTags, h.postTags = pre, post
 	}
 	return h
 }
@@ -165,7 +165,7 @@ func (h *highlight) appendFragments(dst []string, text string, marks []inverted.
 				color = len(colors)
 				colors[word] = color
 			}
-			w.WriteString(text[at:m.Start] + h.pre[color%len(h.pre)] + text[m.Start:m.End] + h.post[color%len(h.post)])
+			w.WriteString(text[at:m.Start] + h.preTags[color%len(h.preTags)] + text[m.Start:m.End] + h.postTags[color%len(h.postTags)])
 			at = m.End
 		}
 		w.WriteString(trimPartialWord(text[at:max(at, end)], text[max(at, end):]))

@@ -59,7 +59,7 @@ func (pl *planner) planIncludes(items []rql.Include) *includePlan {
 			pl.readsCompareExchange = true
 		case *rql.IncludeRevisions:
 			includes.revisions = append(includes.revisions, pl.includeRevisions(x)...)
-			includes.requireDocument(slices.ContainsFunc(includes.revisions, func(r revisionInclude) bool { return r.before != "" }),
+			includes.requireDocument(slices.ContainsFunc(includes.revisions, func(r revisionInclude) bool { return r.beforeDate != "" }),
 				x.Pos, "revisions() with a date")
 		default:
 			pl.planSearchExtra(item)
@@ -139,10 +139,10 @@ func (r *Result) collectIncludes(row *Row) error {
 	}
 	r.included.unresolved = r.included.unresolved[:0]
 	for i := range includes.documents {
-		if f := &includes.documents[i]; len(f.steps) == 0 { // an alias from the load clause
-			p.forEachReference(&f.field, r.included.addID)
-		} else if !p.forEachID(f, r.included.addID) {
-			r.included.unresolved = append(r.included.unresolved, f)
+		if ref := &includes.documents[i]; len(ref.steps) == 0 { // an alias from the load clause
+			p.forEachReference(&ref.field, r.included.addID)
+		} else if !p.forEachID(ref, r.included.addID) {
+			r.included.unresolved = append(r.included.unresolved, ref)
 		}
 	}
 	for i := range includes.compareExchange {

@@ -91,7 +91,7 @@ type seriesInclude struct {
 	kind     rql.RangeKind
 	from, to timeseries.Instant
 	count    int      // for first and last: the number of entries, if duration is zero
-	length   rql.Span // for first and last: the length of the range
+	duration rql.Span // for first and last: the length of the range
 }
 
 // IncludedSeries is a range of a time series that is included in a result. An open end is
@@ -114,7 +114,7 @@ func (pl *planner) includeSeries(x *rql.IncludeTimeSeries) seriesInclude {
 	case rql.RangeFirst, rql.RangeLast:
 		in.count = pl.evalCount(x.Range.Count, 0)
 		if x.Range.Unit != nil {
-			in.length = rql.Span{Count: in.count, Unit: pl.timeUnit(x.Range.Unit)}
+			in.duration = rql.Span{Count: in.count, Unit: pl.timeUnit(x.Range.Unit)}
 		}
 		if in.count < 1 {
 			pl.reject(x.Range.Count.Position(), "first and last count from 1", "")
@@ -176,12 +176,12 @@ func (p *projector) addSeriesRange(id, name string, in *seriesInclude) error {
 		case err != nil:
 			return err
 		case !ok:
-		case in.kind == rql.RangeLast && in.length.Count > 0:
-			part.From = addSpan(record.End, in.length, false)
+		case in.kind == rql.RangeLast && in.duration.Count > 0:
+			part.From = addSpan(record.End, in.duration, false)
 		case in.kind == rql.RangeLast:
 			part.From, _, err = view.StartOfLastN(in.count)
-		case in.length.Count > 0:
-			part.To = addSpan(record.Start, in.length, true)
+		case in.duration.Count > 0:
+			part.To = addSpan(record.Start, in.duration, true)
 		default:
 			for e, pageErr := range view.Page(part.From, part.To, in.count-1, 1) {
 				part.To, err = e.At, pageErr
@@ -205,7 +205,7 @@ func (p *projector) addSeriesRange(id, name string, in *seriesInclude) error {
 type revisionInclude struct {
 	path         *field
 	changeVector string
-	before       string
+	beforeDate   string
 }
 
 // IncludedRevision is a revision that is included in a result.
@@ -227,7 +227,7 @@ func (pl *planner) includeRevisions(x *rql.IncludeRevisions) []revisionInclude {
 			_, err := timestamp.ParseDate(text)
 			switch {
 			case err == nil:
-				list = append(list, revisionInclude{before: text})
+				list = append(list, revisionInclude{beforeDate: text})
 			case strings.Contains(text, ":"):
 				list = append(list, revisionInclude{changeVector: text})
 			case text == "" || text[0]-'0' <= 9:
@@ -247,8 +247,8 @@ func (p *projector) collectRevisions(list []revisionInclude) error {
 		in := &list[i]
 		var vectors []string
 		switch {
-		case in.before != "":
-			if err := p.addRevisionBefore(in.before); err != nil {
+		case in.beforeDate != "":
+			if err := p.addRevisionBefore(in.beforeDate); err != nil {
 				return err
 			}
 		case in.path != nil:

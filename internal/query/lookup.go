@@ -26,8 +26,8 @@ type lookup struct {
 // planLookup translates the where and order by clauses into an index query, and collects the fields
 // that they use.
 func (pl *planner) planLookup(q *rql.Query) *lookup {
-	t := &translator{planner: pl, groups: pl.groupAliases(q)}
-	pl.lookup = t
+	t := &translator{planner: pl, aliases: pl.groupAliases(q)}
+	pl.lookupTranslator = t
 	t.namesAutoIndex = q.From.Kind == rql.Index &&
 		strings.HasPrefix(strings.ToLower(q.From.Name), strings.ToLower(index.AutoPrefix)) &&
 		!strings.Contains(q.From.Name, "ReducedBy")
@@ -35,7 +35,7 @@ func (pl *planner) planLookup(q *rql.Query) *lookup {
 		t.requirements = &index.Requirements{Collection: q.From.Name}
 		t.planGroups(q.GroupBy, q.Select)
 		if t.isGrouped() {
-			pl.group = t
+			pl.groupTranslator = t
 		}
 	} else if len(q.GroupBy) > 0 {
 		pl.reject(q.GroupBy[0].Path.Pos, "group by does not work on an index",
@@ -58,7 +58,7 @@ type translator struct {
 	*planner
 	requirements *index.Requirements
 	queried      []queriedField
-	groups       groupAliases
+	aliases      groupAliases
 	exact        bool // inside exact(…)
 	// namesAutoIndex is set if the query names an auto-index without group by. Such an index has a
 	// separate field for each way in which a path is queried.

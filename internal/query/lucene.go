@@ -215,7 +215,7 @@ func (p *luceneParser) parseTerm() inverted.Query {
 		}
 		return m
 	case hasWildcard:
-		return inverted.Match{Field: p.field, Pattern: inverted.Regex, Text: p.t.pattern("^"+pattern.String()+"$", p.pos)}
+		return inverted.Match{Field: p.field, Pattern: inverted.Regex, Text: p.t.regexPattern("^"+pattern.String()+"$", p.pos)}
 	case p.text != "" && p.text[0] == '~':
 		similarity := p.parseNumberSuffix('~', 0)
 		if similarity == 0 {

@@ -113,10 +113,10 @@ func (b *MatchBatch) appendRow(dst []byte) (item []byte, ok bool, err error) {
 	if err := b.prepare(); err != nil {
 		return dst, false, err
 	}
-	r, included := &b.r, len(b.r.included.ids)
+	r, includedBefore := &b.r, len(b.r.included.ids)
 	defer func() {
 		if !ok {
-			r.included.truncateIDs(included)
+			r.included.truncateIDs(includedBefore)
 		}
 	}()
 	if ok, err := r.passesFilter(b.cond, &b.row); !ok {
@@ -126,7 +126,7 @@ func (b *MatchBatch) appendRow(dst []byte) (item []byte, ok bool, err error) {
 	if item, err = r.AppendRow(dst, &b.row); err != nil || r.projector.returnedNull {
 		return dst, false, err
 	}
-	if included > includedMax { // too many; workers load the rest themselves
+	if includedBefore > includedMax { // too many; workers load the rest themselves
 		return item, true, nil
 	}
 	if err = r.collectIncludes(&b.row); err == nil && r.plan.selection != nil {
@@ -143,7 +143,7 @@ func (b *MatchBatch) prepare() (err error) {
 		b.cond, err = f.compileCondition(&b.r)
 	}
 	if err == nil {
-		err = b.r.compile()
+		err = b.r.compileSelection()
 	}
 	b.ready = err == nil
 	return err

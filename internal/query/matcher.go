@@ -19,9 +19,9 @@ import (
 // It is a Plan without the stage that finds rows: the where clause becomes its filter, and load,
 // select and include work as in queries.
 type Matcher struct {
-	plan Plan
-	cond *condition.Condition // the where clause, if it has no JavaScript; shared by batches
-	key  *field               // nil if there is none
+	plan        Plan
+	cond        *condition.Condition // the where clause, if it has no JavaScript; shared by batches
+	orderingKey *field               // nil if there is none
 }
 
 // MatcherOptions configures a Matcher.
@@ -47,7 +47,7 @@ func NewMatcher(text string, o MatcherOptions) (*Matcher, error) {
 	m.plan.selection = pl.planSelect(s.Select)
 	m.plan.includes = pl.planIncludes(s.Include)
 	m.plan.series = pl.series
-	if f := m.plan.filter; f != nil && len(f.tests) == 0 && pl.err == nil {
+	if f := m.plan.filter; f != nil && len(f.programs) == 0 && pl.err == nil {
 		m.cond, pl.err = condition.New(f.cond, f.scope)
 	}
 	if pl.err == nil && o.Scripts != nil {
@@ -56,7 +56,7 @@ func NewMatcher(text string, o MatcherOptions) (*Matcher, error) {
 	if pl.err != nil {
 		return nil, rql.WithExcerpt(pl.err, text)
 	}
-	if m.key, err = pl.planKey(o.OrderBy); err != nil {
+	if m.orderingKey, err = pl.planOrderingKey(o.OrderBy); err != nil {
 		return nil, err
 	}
 	return m, nil
@@ -66,7 +66,7 @@ func NewMatcher(text string, o MatcherOptions) (*Matcher, error) {
 func (m *Matcher) checkScripts(db *Database, called []rql.Script) error {
 	var programs []*program
 	if m.plan.filter != nil {
-		programs = append(programs, m.plan.filter.tests...)
+		programs = append(programs, m.plan.filter.programs...)
 	}
 	if sel := m.plan.selection; sel != nil && sel.program != nil {
 		programs = append(programs, sel.program)
@@ -80,7 +80,7 @@ func (m *Matcher) checkScripts(db *Database, called []rql.Script) error {
 }
 
 // planOrderingKey parses the path of the ordering key, which may start with the alias.
-func (pl *planner) planKey(text string) (*field, error) {
+func (pl *planner) planOrderingKey(text string) (*field, error) {
 	if text == "" {
 		return nil, nil
 	}
@@ -123,11 +123,11 @@ func (m *Matcher) CoversCollection(collection string) bool {
 // Key returns the ordering key of a document or revision, or "" if it has none. Values that are
 // equal under = have the same key.
 func (m *Matcher) Key(doc *docstore.Document) string {
-	if m.key == nil {
+	if m.orderingKey == nil {
 		return ""
 	}
 	var buf [128]byte
-	text, ok := m.key.appendFromDocument(buf[:0], doc)
+	text, ok := m.orderingKey.appendFromDocument(buf[:0], doc)
 	if !ok {
 		return ""
 	}

@@ -363,10 +363,10 @@ func TestMatcher_Revisions(t *testing.T) {
 		return b
 	}
 	all := run("as doc").items
-	text := func(i int) string { return string(history[i].AppendJSON(nil)) }
+	revisionJSON := func(i int) string { return string(history[i].AppendJSON(nil)) }
 	for i, want := range []string{
-		text(1) + `,"Previous":null`, text(2) + `,"Previous":` + text(1), text(3) + `,"Previous":` + text(2),
-		`null,"Previous":` + text(3), text(5) + `,"Previous":null`,
+		revisionJSON(1) + `,"Previous":null`, revisionJSON(2) + `,"Previous":` + revisionJSON(1), revisionJSON(3) + `,"Previous":` + revisionJSON(2),
+		`null,"Previous":` + revisionJSON(3), revisionJSON(5) + `,"Previous":null`,
 	} {
 		if got := withoutMetadata(t, all[i]); got != `{"Current":`+want+`}` {
 			t.Errorf("item %d = %s, want the revision paired with its predecessor", i, got)

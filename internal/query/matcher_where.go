@@ -61,7 +61,7 @@ func equalOrMissing(left *rql.Path, right rql.Value) rql.Condition {
 
 // planScriptCondition returns the program for a JavaScript condition. As in RQL conditions, a field
 // needs no alias prefix: any name that is not a JavaScript global refers to a field.
-func (pl *planner) planScriptTest(s *rql.Script) *program {
+func (pl *planner) planScriptCondition(s *rql.Script) *program {
 	fields := pl.freeNames(s)
 	return pl.buildProgram(func(t *scriptText, tolerant bool) {
 		for _, name := range fields {
@@ -79,7 +79,7 @@ func (pl *planner) planScriptTest(s *rql.Script) *program {
 func (pl *planner) freeNames(s *rql.Script) (names []string) {
 	tokens := javascript.Tokens(s.Text)
 	seen := map[string]bool{}
-	bindsFunctions := slices.ContainsFunc(tokens, func(t javascript.Token) bool { return t.Is("{") || t.Is("=>") })
+	mayBindFunctions := slices.ContainsFunc(tokens, func(t javascript.Token) bool { return t.Is("{") || t.Is("=>") })
 	for i, t := range tokens {
 		isMember := i > 0 && (tokens[i-1].Is(".") || tokens[i-1].Is("?."))
 		if t.Kind != javascript.Name || !t.EndsValue || isMember || seen[t.Text] || !isIdentifier(t.Text) || pl.isBound(t.Text) {
@@ -89,7 +89,7 @@ func (pl *planner) freeNames(s *rql.Script) (names []string) {
 		switch called := i+1 < len(tokens) && tokens[i+1].Is("("); {
 		case !called:
 			names = append(names, t.Text)
-		case !bindsFunctions && len(pl.calledNames) < checkedCallsMax:
+		case !mayBindFunctions && len(pl.calledNames) < checkedCallsMax:
 			pl.calledNames = append(pl.calledNames, rql.Script{Pos: advancePos(s.Pos, s.Text[:t.Off]), Text: t.Text})
 		}
 	}
@@ -114,7 +114,7 @@ func (pl *planner) isDeclaredName(name string) bool {
 // wrapBuiltinsForRevisions makes id() and getMetadata() accept Previous and Current, the two
 // versions of a document in each item of a subscription on revisions. The script engine sees them
 // as ordinary nested objects.
-func (pl *planner) bindRevisions(t *scriptText) {
+func (pl *planner) wrapBuiltinsForRevisions(t *scriptText) {
 	if !pl.isDeclaredName("id") {
 		t.add(`const id=d=>globalThis.id(d)??d?.["@metadata"]?.["@id"]??null;`)
 	}

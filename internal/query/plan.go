@@ -89,21 +89,21 @@ func NewPlanWith(q *rql.Query, params jsondoc.Doc, env PlanEnv) (*Plan, error) {
 
 // planner holds the state shared by all steps of planning. It keeps only the first error.
 type planner struct {
-	env    PlanEnv
-	params parameters
-	alias  string
-	loads  []loadItem
-	group  *translator // set for a query with group by
+	env             PlanEnv
+	params          parameters
+	alias           string
+	loads           []loadItem
+	groupTranslator *translator // set for a query with group by
 	// declarations holds the functions and time series that the query declares, scripts holds all
 	// of its JavaScript, and calls holds the calls of declared functions in select.
 	declarations         []rql.Declaration
 	scripts              []*rql.Script
 	calls                []*rql.Call
 	series               map[string]*seriesPlan // declared time series that have been planned, by name
-	tagTests             int                    // number of conditions on time series tags so far
+	tagConditionCount    int                    // number of conditions on time series tags so far
 	readsCompareExchange bool                   // set by any clause that reads compare-exchange values
 	extras               *searchExtras
-	lookup               *translator  // set for a query that needs an index
+	lookupTranslator     *translator  // set for a query that needs an index
 	volatile             bool         // set by any clause whose result differs between runs
 	externalValues       []byte       // values from env that were bound into the plan
 	readsRelated         bool         // set by any clause that reads more than the row's document

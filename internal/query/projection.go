@@ -14,7 +14,7 @@ type projector struct {
 	row    *Row
 	loaded []loadedDocs // one for each item of the load clause
 
-	computed     jsondoc.Doc    // results of the declared functions for the current row; nil until first needed
+	callResults  jsondoc.Doc    // results of the declared functions for the current row; nil until first needed
 	metadata     jsondoc.Value  // metadata that the projection added to the row
 	returnedNull bool           // the program that builds the whole row returned null or undefined
 	scriptArgs   []script.Value // reusable buffer for program arguments
@@ -50,7 +50,7 @@ func (r *Result) AppendRow(dst []byte, row *Row) ([]byte, error) {
 
 // moveTo makes row the current row and runs the load clause for it.
 func (p *projector) moveTo(r *Result, row *Row) error {
-	p.r, p.row, p.computed, p.metadata, p.returnedNull = r, row, nil, jsondoc.Value{}, false
+	p.r, p.row, p.callResults, p.metadata, p.returnedNull = r, row, nil, jsondoc.Value{}, false
 	return p.load()
 }
 

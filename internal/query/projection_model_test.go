@@ -11,11 +11,11 @@ import (
 // drawJSON draws a JSON value with the field names that the test's paths use. Kinds 0 to 6 are
 // scalars, 7 and 9 are objects, and 8 is an array.
 func drawJSON(t *rapid.T, depth int) string {
-	kinds := 9
+	kindMax := 9
 	if depth == 0 {
-		kinds = 7
+		kindMax = 7
 	}
-	switch rapid.IntRange(0, kinds).Draw(t, "kind") {
+	switch rapid.IntRange(0, kindMax).Draw(t, "kind") {
 	case 8:
 		items := make([]string, rapid.IntRange(0, 3).Draw(t, "items"))
 		for i := range items {

@@ -110,7 +110,7 @@ func appendField(dst []byte, v jsondoc.Value, steps []step) ([]byte, bool) {
 // value ($Values) of the object v. For any other name, it appends nothing and returns false.
 func appendEntries(dst []byte, v jsondoc.Value, name string, steps []step) ([]byte, bool) {
 	start := len(dst)
-	for entry := range v.Entries(name) {
+	for entry := range v.KeysOrValues(name) {
 		if len(dst) == start {
 			dst = append(dst, '[')
 		}
@@ -154,7 +154,7 @@ func appendValuesAtPath(dst []byte, v jsondoc.Value, steps []step) []byte {
 		}
 		next, ok := v.Member(s.name)
 		if !ok {
-			for entry := range v.Entries(s.name) {
+			for entry := range v.KeysOrValues(s.name) {
 				dst = appendValuesAtPath(dst, entry, steps[i+1:])
 			}
 			return dst
@@ -182,7 +182,7 @@ func quote(name string) string { return fmt.Sprintf("%q", name) }
 
 // firstValue returns the first value of the field in the current row, flattening arrays. It returns
 // false if there is none.
-func (p *projector) find(f *field) (found jsondoc.Value, ok bool) {
+func (p *projector) firstValue(f *field) (found jsondoc.Value, ok bool) {
 	p.forEachValue(f, func(v jsondoc.Value) bool {
 		found, ok = v, true
 		return false
@@ -230,7 +230,7 @@ func walkPath(v jsondoc.Value, steps []step, fn func(jsondoc.Value) bool) bool {
 	if next, ok := v.Member(steps[0].name); ok {
 		return walkPath(next, steps[1:], fn)
 	}
-	for entry := range v.Entries(steps[0].name) {
+	for entry := range v.KeysOrValues(steps[0].name) {
 		if !walkPath(entry, steps[1:], fn) {
 			return false
 		}
@@ -242,7 +242,7 @@ func walkPath(v jsondoc.Value, steps []step, fn func(jsondoc.Value) bool) bool {
 // an ID.
 func (p *projector) referencedID(f *field) string {
 	if len(f.steps) > 0 {
-		v, _ := p.find(f)
+		v, _ := p.firstValue(f)
 		return v.Str()
 	}
 	if doc := p.document(f.source); doc != nil {

@@ -21,7 +21,7 @@ func (e *ScriptsMissingError) Error() string {
 
 // compileSelection compiles the program of the select clause, so that an invalid script fails
 // before the first row is sent.
-func (r *Result) compile() (err error) {
+func (r *Result) compileSelection() (err error) {
 	if sel := r.plan.selection; sel != nil && sel.program != nil {
 		if r.program, err = r.db.compile(sel.program); err != nil {
 			return err

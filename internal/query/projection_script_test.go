@@ -89,13 +89,13 @@ func TestSelect_JavaScriptErrors(t *testing.T) {
 // One row may take many steps as long as not all rows do, and no script may run forever.
 func TestSelect_ScriptsShareStepBudget(t *testing.T) {
 	d := newShopDatabase(t)
-	wantResult := func(rounds, want string) {
+	wantResult := func(iterations, want string) {
 		t.Helper()
 		rows, err := d.queryJSON(t,
-			"declare function count(o) { const most = "+rounds+"; let n = 0; while (n < most) n++; return n } from Orders as o select { n: count(o) }",
+			"declare function count(o) { const most = "+iterations+"; let n = 0; while (n < most) n++; return n } from Orders as o select { n: count(o) }",
 			"")
 		if got := fmt.Sprint(len(rows), " rows, ", err); !strings.HasPrefix(got, want) {
-			t.Errorf("%s iterations: got %s, want %s", rounds, got, want)
+			t.Errorf("%s iterations: got %s, want %s", iterations, got, want)
 		}
 	}
 	wantResult("(id(o) === 'orders/2' ? 200000 : 1)", "3 rows, <nil>")

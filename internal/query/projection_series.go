@@ -16,10 +16,10 @@ type seriesReader struct {
 	r          *Result
 	plan       *seriesPlan
 	tagResults map[tagResultKey]bool // cached results of conditions on tags
-	keys       map[string]string     // cached group keys, by tag
+	groupKeys  map[string]string     // cached group keys, by tag
 }
 
-func seriesTooLong(document, name string, limit int) error {
+func seriesTooLongError(document, name string, limit int) error {
 	return fault.Errorf(fault.TooLarge,
 		"time series %q of %s has more than %d entries for one row: use a shorter range, or group by a time interval",
 		name, document, limit)
@@ -39,7 +39,7 @@ func (p *projector) appendSeries(dst []byte, s *seriesPlan, args []jsondoc.Doc) 
 	found := false
 	if id != "" {
 		var err error
-		if view, from, to, found, err = p.seriesRange(id, s, args); err != nil {
+		if view, from, to, found, err = p.openSeriesRange(id, s, args); err != nil {
 			return dst, err
 		}
 	}
@@ -71,7 +71,7 @@ func shiftTimes(entries iter.Seq2[timeseries.Entry, error], offset timeseries.In
 
 // openSeriesRange opens the series and resolves the range to read. The last and first ranges are
 // relative to the ends of the series.
-func (p *projector) seriesRange(id string, s *seriesPlan, args []jsondoc.Doc) (view timeseries.View, from, to timeseries.Instant, ok bool, err error) {
+func (p *projector) openSeriesRange(id string, s *seriesPlan, args []jsondoc.Doc) (view timeseries.View, from, to timeseries.Instant, ok bool, err error) {
 	view, record, ok, err := p.r.db.Store.Series(p.r.tx, id, s.name)
 	if err != nil || !ok {
 		return view, 0, 0, false, err
@@ -101,7 +101,7 @@ func (p *projector) resolveSeriesBound(b *seriesBound, args []jsondoc.Doc, fallb
 	case b.argument < 0 && b.field == nil:
 		return b.at, nil
 	case b.argument < 0:
-		v, _ = p.find(b.field)
+		v, _ = p.firstValue(b.field)
 	case b.field == nil:
 		v = args[b.argument].Root()
 	default:
@@ -139,7 +139,7 @@ func (sr *seriesReader) filterEntries(entries iter.Seq2[timeseries.Entry, error]
 // groupKey returns the group key for a tag: the value of the group by field in the document that
 // the tag names.
 func (sr *seriesReader) groupKey(tag string) (string, error) {
-	if key, ok := sr.keys[tag]; ok || tag == "" {
+	if key, ok := sr.groupKeys[tag]; ok || tag == "" {
 		return key, nil
 	}
 	doc, err := sr.r.loadRelated(tag)
@@ -155,10 +155,10 @@ func (sr *seriesReader) groupKey(tag string) (string, error) {
 			return false
 		})
 	}
-	if sr.keys == nil || len(sr.keys) >= relatedCacheMax {
-		sr.keys = map[string]string{}
+	if sr.groupKeys == nil || len(sr.groupKeys) >= relatedCacheMax {
+		sr.groupKeys = map[string]string{}
 	}
-	sr.keys[tag] = key
+	sr.groupKeys[tag] = key
 	return key, nil
 }
 
@@ -167,7 +167,7 @@ func (sr *seriesReader) appendRaw(dst []byte, id string, entries iter.Seq2[times
 	n, rollup := 0, timeseries.IsRollup(sr.plan.name)
 	for e, err := range entries {
 		if err == nil && n == seriesRowsMax {
-			err = seriesTooLong(id, sr.plan.name, seriesRowsMax)
+			err = seriesTooLongError(id, sr.plan.name, seriesRowsMax)
 		}
 		if err != nil {
 			return dst, err
@@ -188,7 +188,7 @@ func (sr *seriesReader) appendBuckets(dst []byte, id string, buckets iter.Seq2[t
 	n, entries := 0, 0
 	for b, err := range buckets {
 		if err == nil && n == seriesRowsMax {
-			err = seriesTooLong(id, sr.plan.name, seriesRowsMax)
+			err = seriesTooLongError(id, sr.plan.name, seriesRowsMax)
 		}
 		if err != nil {
 			return dst, err

@@ -91,7 +91,7 @@ func (p *Plan) Run(ctx context.Context, tx storage.Tx, db Database, page Page) (
 	if p.lookup != nil && p.lookup.summaries != nil {
 		return r, r.computeSummaries()
 	}
-	if err := r.compile(); err != nil {
+	if err := r.compileSelection(); err != nil {
 		return nil, err
 	}
 	return r, r.applyFilter()

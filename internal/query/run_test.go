@@ -68,7 +68,7 @@ func (d *testDatabase) put(t rapid.TB, doc modelDoc) {
 		}
 		fmt.Fprintf(&text, `{"to":%q,"n":%d}`, ref, i)
 	}
-	text.WriteString(`],"one":` + quoteFirst(doc.refs))
+	text.WriteString(`],"one":` + firstRefJSON(doc.refs))
 	if doc.collection != docstore.EmptyCollection {
 		fmt.Fprintf(&text, `,"@metadata":{"@collection":%q}`, doc.collection)
 	}
@@ -81,14 +81,14 @@ func (d *testDatabase) put(t rapid.TB, doc modelDoc) {
 		_, err := d.store.Put(tx, docstore.Put{ID: doc.id, Data: data})
 		return err
 	})
-	if i := d.find(doc.id); i >= 0 {
+	if i := d.indexOf(doc.id); i >= 0 {
 		doc.id = d.docs[i].id // the ID keeps the casing of the first write
 		d.docs = slices.Delete(d.docs, i, i+1)
 	}
 	d.docs = append(d.docs, doc)
 }
 
-func quoteFirst(refs []string) string {
+func firstRefJSON(refs []string) string {
 	if len(refs) == 0 {
 		return "null"
 	}
@@ -100,7 +100,7 @@ func (d *testDatabase) delete(t rapid.TB, id string) {
 		_, _, err := d.store.Delete(tx, id, docstore.Any())
 		return err
 	})
-	if i := d.find(id); i >= 0 {
+	if i := d.indexOf(id); i >= 0 {
 		d.docs = slices.Delete(d.docs, i, i+1)
 	}
 }
@@ -111,7 +111,7 @@ func (d *testDatabase) update(t rapid.TB, fn func(*storage.WriteTx) error) {
 	}
 }
 
-func (d *testDatabase) find(id string) int {
+func (d *testDatabase) indexOf(id string) int {
 	return slices.IndexFunc(d.docs, func(s modelDoc) bool { return strings.EqualFold(s.id, id) })
 }
 
@@ -180,7 +180,7 @@ type querySpec struct {
 	source        string // empty means @all_docs
 	ids           []string
 	prefix        string
-	kind          string // the kind of where clause: "" (none), "ids", "prefix" or "true"
+	where         string // the kind of where clause: "" (none), "ids", "prefix" or "true"
 	order         string // order by id(): "" (none), "up" or "down"
 	offset, limit int    // -1 means absent from the query
 	include       string // "", or a path
@@ -194,7 +194,7 @@ func (q querySpec) text() string {
 		b.Reset()
 		fmt.Fprintf(&b, "from '%s' as d", q.source)
 	}
-	switch q.kind {
+	switch q.where {
 	case "ids":
 		b.WriteString(" where id() in ($ids)")
 	case "prefix":
@@ -256,7 +256,7 @@ func (d *testDatabase) runNaive(q querySpec) outcome {
 			refs = refs[:min(1, len(refs))]
 		}
 		for _, ref := range refs {
-			if i := d.find(ref); i >= 0 && !slices.Contains(result.Included, d.docs[i].id) {
+			if i := d.indexOf(ref); i >= 0 && !slices.Contains(result.Included, d.docs[i].id) {
 				result.Included = append(result.Included, d.docs[i].id)
 			}
 		}
@@ -270,7 +270,7 @@ func (q querySpec) filter(docs []modelDoc) []modelDoc {
 		if q.source != "" && !strings.EqualFold(doc.collection, q.source) {
 			continue
 		}
-		switch q.kind {
+		switch q.where {
 		case "ids":
 			if !slices.ContainsFunc(q.ids, func(id string) bool { return strings.EqualFold(id, doc.id) }) {
 				continue
@@ -286,7 +286,7 @@ func (q querySpec) filter(docs []modelDoc) []modelDoc {
 	switch {
 	case q.order == "down":
 		slices.SortFunc(out, func(a, b modelDoc) int { return byID(b, a) })
-	case q.order == "up", q.kind == "prefix":
+	case q.order == "up", q.where == "prefix":
 		slices.SortFunc(out, byID)
 	}
 	return out
@@ -320,7 +320,7 @@ func drawIDs(t *rapid.T, minLen int) []string {
 func drawQuerySpec(t *rapid.T) querySpec {
 	q := querySpec{
 		source:  rapid.SampledFrom([]string{"", "Users", "Orders", "@empty", "Nothing", "uSERS"}).Draw(t, "source"),
-		kind:    rapid.SampledFrom([]string{"", "ids", "prefix", "true"}).Draw(t, "kind"),
+		where:   rapid.SampledFrom([]string{"", "ids", "prefix", "true"}).Draw(t, "kind"),
 		order:   rapid.SampledFrom([]string{"", "up", "down"}).Draw(t, "order"),
 		prefix:  drawCasing(t, rapid.SampledFrom([]string{"", "u", "users", "users/", "users/1", "ör", "z"}).Draw(t, "prefix")),
 		ids:     drawIDs(t, 0),
@@ -364,7 +364,7 @@ func (d *testDatabase) randomWrite(t *rapid.T) {
 		return
 	}
 	collection := rapid.SampledFrom(sampleCollections).Draw(t, "collection")
-	if i := d.find(id); i >= 0 {
+	if i := d.indexOf(id); i >= 0 {
 		collection = d.docs[i].collection // a document cannot change its collection
 	}
 	d.put(t, modelDoc{id: drawCasing(t, id), collection: collection, refs: drawIDs(t, 0)})
@@ -376,19 +376,19 @@ func TestRun_EtagChangesWithResult(t *testing.T) {
 		d := newDatabase(rt)
 		defer d.close(rt)
 		queries := []querySpec{drawQuerySpec(rt), drawQuerySpec(rt), drawQuerySpec(rt)}
-		results := make([]map[int64]string, len(queries)) // one map for each query
+		stateByEtag := make([]map[int64]string, len(queries)) // one map for each query
 		for range rapid.IntRange(1, 15).Draw(rt, "writes") {
 			d.randomWrite(rt)
 			for i, q := range queries {
 				got, etag := d.run(rt, q.text(), q.params(), q.page)
 				state := fmt.Sprint(got, d.changeVectors(rt, append(got.IDs, got.Included...)))
-				if results[i] == nil {
-					results[i] = map[int64]string{}
+				if stateByEtag[i] == nil {
+					stateByEtag[i] = map[int64]string{}
 				}
-				if before, ok := results[i][etag]; ok && before != state {
+				if before, ok := stateByEtag[i][etag]; ok && before != state {
 					rt.Fatalf("%s: etag %d for two different results:\n%s\n%s", q.text(), etag, before, state)
 				}
-				results[i][etag] = state
+				stateByEtag[i][etag] = state
 			}
 		}
 	})

@@ -21,9 +21,9 @@ type scriptText struct {
 
 // sourceSpan is a part of the program that was copied from the query.
 type sourceSpan struct {
-	off    int
-	script *rql.Script
-	from   int
+	programOffset int
+	script        *rql.Script
+	scriptOffset  int
 }
 
 func (t *scriptText) add(parts ...string) {
@@ -79,10 +79,10 @@ func (t *scriptText) queryPosition(line, col int) (rql.Pos, *rql.Script) {
 		off += n
 	}
 	for _, span := range slices.Backward(t.spans) {
-		if span.off > off {
+		if span.programOffset > off {
 			continue
 		}
-		at := span.from + off - span.off
+		at := span.scriptOffset + off - span.programOffset
 		if at > len(span.script.Text) {
 			break
 		}
@@ -150,8 +150,8 @@ func (pl *planner) expression(v rql.Value) string {
 }
 
 func (pl *planner) pathExpression(p *rql.Path) string {
-	if pl.group != nil && !pl.isAlias(p) { // reduce results have no nested fields
-		return "this[" + string(jsondoc.AppendString(nil, pl.group.groupField(p))) + "]"
+	if pl.groupTranslator != nil && !pl.isAlias(p) { // reduce results have no nested fields
+		return "this[" + string(jsondoc.AppendString(nil, pl.groupTranslator.groupField(p))) + "]"
 	}
 	f := pl.resolveField(p)
 	var w strings.Builder

@@ -240,7 +240,7 @@ func TestRun_ExplainsScores(t *testing.T) {
 		t.Fatal(err)
 	}
 	explained, _ := extras.Root().Field("Explanations")
-	for id, parts := range map[string]int{"a": 2, "b": 1, "c": 1} {
+	for id, clauseCount := range map[string]int{"a": 2, "b": 1, "c": 1} {
 		texts, _ := explained.Field(id)
 		sum := 0.0
 		for i := range texts.Len() {
@@ -253,8 +253,8 @@ func TestRun_ExplainsScores(t *testing.T) {
 			}
 			sum += n
 		}
-		if math.Abs(sum) > 1e-9 || texts.Len() != 1+parts {
-			t.Errorf("%s: got %s, want %d parts that add up to the first number", id, texts.Raw(), parts)
+		if math.Abs(sum) > 1e-9 || texts.Len() != 1+clauseCount {
+			t.Errorf("%s: got %s, want %d parts that add up to the first number", id, texts.Raw(), clauseCount)
 		}
 	}
 }

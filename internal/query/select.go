@@ -112,8 +112,8 @@ func (sel *selection) has(name string) bool {
 
 // planColumn returns the value and the default name of a column.
 func (pl *planner) planColumn(item *rql.SelectItem) (value columnValue, name string) {
-	if pl.group != nil {
-		return pl.group.column(item.Value)
+	if pl.groupTranslator != nil {
+		return pl.groupTranslator.column(item.Value)
 	}
 	switch v := item.Value.(type) {
 	case *rql.Path:

@@ -127,6 +127,6 @@ func (o *stringOperand) eval(p *projector) string {
 	if o.from == nil {
 		return o.text
 	}
-	v, _ := p.find(o.from)
+	v, _ := p.firstValue(o.from)
 	return v.Str()
 }

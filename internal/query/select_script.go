@@ -21,7 +21,7 @@ func (pl *planner) buildProgram(addBody func(t *scriptText, tolerant bool)) *pro
 		if tolerant {
 			t = &p.tolerant
 		}
-		pl.bind(t)
+		pl.bindVariables(t)
 		for i := range pl.declarations {
 			d := &pl.declarations[i]
 			if d.Function == nil {
@@ -43,12 +43,12 @@ func (pl *planner) buildProgram(addBody func(t *scriptText, tolerant bool)) *pro
 // bindVariables declares the aliases and parameters of the query as variables. It omits parameters
 // that no script mentions, because compiled programs are cached by their text and parameter lists
 // can be long.
-func (pl *planner) bind(t *scriptText) {
+func (pl *planner) bindVariables(t *scriptText) {
 	if isIdentifier(pl.alias) {
 		t.add("const ", pl.alias, "=this;")
 	}
 	if pl.revisions {
-		pl.bindRevisions(t)
+		pl.wrapBuiltinsForRevisions(t)
 	}
 	for i, l := range pl.loads {
 		argIndex := string(appendNumber(nil, float64(i+1)))
@@ -123,16 +123,16 @@ func (pl *planner) findDeclaration(c *rql.Call) *rql.Declaration {
 type scriptColumn int
 
 func (i scriptColumn) append(dst []byte, p *projector) ([]byte, bool, error) {
-	if p.computed == nil {
+	if p.callResults == nil {
 		text, err := p.run(p.r.plan.selection.program, p.r.program)
 		if err != nil {
 			return dst, false, err
 		}
-		if p.computed, err = jsondoc.Parse(text); err != nil {
+		if p.callResults, err = jsondoc.Parse(text); err != nil {
 			return dst, false, err
 		}
 	}
-	return p.computed.Root().At(int(i)).AppendJSON(dst), true, nil
+	return p.callResults.Root().At(int(i)).AppendJSON(dst), true, nil
 }
 
 // planCalls builds the program for the columns that call declared functions. If such a call is the

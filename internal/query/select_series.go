@@ -290,7 +290,7 @@ func (c *seriesCall) append(dst []byte, p *projector) ([]byte, bool, error) {
 			text = []byte("null")
 			if f := &c.args[i]; len(f.steps) == 0 {
 				text = jsondoc.AppendString(nil, p.referencedID(f))
-			} else if v, ok := p.find(f); ok {
+			} else if v, ok := p.firstValue(f); ok {
 				text = v.Raw()
 			}
 		}

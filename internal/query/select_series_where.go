@@ -111,8 +111,8 @@ func (pl *planner) tagPredicate(c rql.Condition, alias string, loadDocument bool
 		pl.fail(err)
 		return nil
 	}
-	condIndex := pl.tagTests
-	pl.tagTests++
+	condIndex := pl.tagConditionCount
+	pl.tagConditionCount++
 	return func(sr *seriesReader, e *timeseries.Entry) (bool, error) {
 		key := tagResultKey{e.Tag, condIndex}
 		if ok, known := sr.tagResults[key]; known {
@@ -192,10 +192,10 @@ func (pl *planner) timePredicate(c rql.Condition) seriesPredicate {
 }
 
 // comparisonPredicate converts c to a predicate on numbers, using evalOperand for its operands.
-func (pl *planner) comparisonPredicate(c rql.Condition, number func(rql.Value) float64) func(float64) bool {
+func (pl *planner) comparisonPredicate(c rql.Condition, evalOperand func(rql.Value) float64) func(float64) bool {
 	switch c := c.(type) {
 	case *rql.Compare:
-		x := number(c.Right)
+		x := evalOperand(c.Right)
 		switch c.Op {
 		case rql.Equal:
 			return func(v float64) bool { return v == x }
@@ -211,13 +211,13 @@ func (pl *planner) comparisonPredicate(c rql.Condition, number func(rql.Value) f
 			return func(v float64) bool { return v >= x }
 		}
 	case *rql.Between:
-		low, high := number(c.Low), number(c.High)
+		low, high := evalOperand(c.Low), evalOperand(c.High)
 		return func(v float64) bool { return low <= v && v <= high }
 	case *rql.In:
 		if !c.All {
 			list := map[float64]bool{}
 			for _, item := range c.List {
-				list[number(item)] = true
+				list[evalOperand(item)] = true
 			}
 			return func(v float64) bool { return list[v] }
 		}

@@ -33,7 +33,7 @@ func NewUpdate(q *rql.Query, params jsondoc.Doc, env PlanEnv) (*Update, error) {
 	}
 	pl := planner{params: parameters{params}, alias: q.From.Alias, declarations: q.Declarations, scripts: append(collectScripts(q), q.Update)}
 	u := &Update{Plan: plan}
-	pl.bind(&u.text)
+	pl.bindVariables(&u.text)
 	for _, d := range q.Declarations {
 		if d.Function != nil {
 			u.text.add("function ", d.Name, "(", strings.Join(d.Params, ","), ")")

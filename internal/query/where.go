@@ -43,12 +43,12 @@ func (t *translator) translateCondition(c rql.Condition) inverted.Query {
 	case *rql.Search:
 		return t.translateSearch(c)
 	}
-	return t.translateSearchCondition(c)
+	return t.translateAdvancedCondition(c)
 }
 
 // translateAdvancedCondition translates the conditions that involve scoring, fuzzy matching or
 // locations.
-func (t *translator) translateSearchCondition(c rql.Condition) inverted.Query {
+func (t *translator) translateAdvancedCondition(c rql.Condition) inverted.Query {
 	switch c := c.(type) {
 	case *rql.Boost:
 		factor := t.evalNumber(c.Factor, "a factor from 0", 0, math.MaxFloat64)
@@ -174,7 +174,7 @@ func (t *translator) translateMatch(c *rql.Match) inverted.Query {
 		m.Pattern = inverted.Suffix
 	case rql.Regex:
 		m.Pattern = inverted.Regex
-		m.Text = t.pattern(m.Text, c.Text.Position())
+		m.Text = t.regexPattern(m.Text, c.Text.Position())
 	}
 	return m
 }
@@ -189,7 +189,7 @@ func (pl *planner) matchText(c *rql.Match) string {
 }
 
 // regexPattern validates a regular expression and makes it case-insensitive outside exact(…).
-func (t *translator) pattern(text string, at rql.Pos) string {
+func (t *translator) regexPattern(text string, at rql.Pos) string {
 	if len(text) > condition.PatternBytesMax {
 		t.reject(at, fmt.Sprintf("the pattern has more than %d bytes", condition.PatternBytesMax), "")
 	}

@@ -120,7 +120,7 @@ func startThreeNodes(t *testing.T, settings ...string) (nodes []*testNode) {
 	return nodes
 }
 
-func TestSettings_MismatchAtJoin(t *testing.T) {
+func TestSettings_MismatchAtJoinIsRefusedOrReported(t *testing.T) {
 	t.Parallel()
 	checkJoin := func(settings, wantRefusal, wantWarning string) {
 		t.Helper()

@@ -23,7 +23,7 @@ type fakeMeminfo struct {
 	available int64      // in MiB
 }
 
-func (m *fakeMeminfo) withLimit(mib int64) {
+func (m *fakeMeminfo) setAvailable(mib int64) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.available = mib
@@ -67,16 +67,16 @@ func TestServer_ReportsLowMemory(t *testing.T) {
 		advanceSeconds(2)
 		wantSeverity(memory.Normal, 0)
 		releases := s.Monitor().MemoryStatus().Releases
-		meminfo.withLimit(30)
+		meminfo.setAvailable(30)
 		advanceSeconds(1)
 		wantSeverity(memory.Low, 1)
 		if got := s.Monitor().MemoryStatus(); got.Releases != releases+1 || got.AvailableBytes != 30<<20 {
 			t.Errorf("status %+v, want one more release of memory than %d", got, releases)
 		}
-		meminfo.withLimit(10)
+		meminfo.setAvailable(10)
 		advanceSeconds(1)
 		wantSeverity(memory.ExtremelyLow, 2)
-		meminfo.withLimit(400)
+		meminfo.setAvailable(400)
 		advanceSeconds(1)
 		wantSeverity(memory.ExtremelyLow, 2)
 		advanceSeconds(3)

@@ -286,7 +286,7 @@ func TestServer_FinishesDeletionsAfterPowerCuts(t *testing.T) {
 		disk := memfs.New(memfs.DieAtOp(op))
 		created, deleted := createAndDelete(disk)
 		for _, mode := range memfs.CrashModes() {
-			wantDeletionDone(t, fmt.Sprint("op ", op, " ", mode), disk.AfterCrash(mode, uint64(op)), created, deleted)
+			wantIntactOrRemoved(t, fmt.Sprint("op ", op, " ", mode), disk.AfterCrash(mode, uint64(op)), created, deleted)
 		}
 	}
 }
@@ -294,7 +294,7 @@ func TestServer_FinishesDeletionsAfterPowerCuts(t *testing.T) {
 // wantIntactOrRemoved opens a server on the disk that a power cut has left. It checks that the
 // database, which the test was creating and deleting, is either intact or completely removed.
 // created and deleted report which of the two requests were acknowledged before the cut.
-func wantDeletionDone(t *testing.T, label string, disk vfs.FS, created, deleted bool) {
+func wantIntactOrRemoved(t *testing.T, label string, disk vfs.FS, created, deleted bool) {
 	t.Helper()
 	s, err := server.Open(testOptions(disk))
 	if err != nil {
@@ -405,7 +405,7 @@ func TestServer_OpensTheDataDirOnARealDisk(t *testing.T) {
 	}
 }
 
-func TestServer_ContextBoundsTheWait(t *testing.T) {
+func TestCreateDatabase_CanceledContextTimesOutOrSucceeds(t *testing.T) {
 	t.Parallel()
 	s := mustOpen(t, testOptions(memfs.New()))
 	ctx, cancel := context.WithCancel(t.Context())

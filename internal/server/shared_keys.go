@@ -126,9 +126,9 @@ func (s *Server) sendKey(ctx context.Context, conn *transport.Conn) {
 // node in the topology of the database gets the key.
 func (s *Server) keyForPeer(ctx context.Context, raftID uint64, databaseID, name string) (kind byte, key []byte) {
 	st := s.cluster.State()
-	node, isMember := st.NodeByID(raftID)
+	node, inCluster := st.NodeByID(raftID)
 	for d := range st.AllDatabases() {
-		if !isMember || d.ID != databaseID || d.Name != name || !d.Encrypted || !d.Topology.Has(node.Tag) {
+		if !inCluster || d.ID != databaseID || d.Name != name || !d.Encrypted || !d.Topology.Has(node.Tag) {
 			continue
 		}
 		db := keyring.Database{Name: d.Name, ID: d.ID, Dir: s.layout.database(d.Name)}

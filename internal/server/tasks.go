@@ -62,7 +62,7 @@ func (s *Server) Tasks(st *state.State, d *state.Database) []job.TaskStatus {
 	if r == nil {
 		return savedTasks(st, d)
 	}
-	list, withLag := r.Jobs.Tasks(st, d), r.LagCounter(s.now)
+	list, withLag := r.Jobs.Tasks(st, d), r.LagFiller(s.now)
 	for i := range list {
 		list[i] = withLag(list[i])
 	}

@@ -186,8 +186,8 @@ func TestTransactions_AreSerializable(t *testing.T) {
 		t.Error("too few transactions or conflicts for a meaningful test")
 	}
 	s.ClusterTx().ApplyPending(t.Context())
-	if first, err := s.Cluster().DatabasesWithTransactions(); err != nil || len(first) > 0 {
-		t.Errorf("DatabasesWithTransactions() = %v, %v; want none", first, err)
+	if pending, err := s.Cluster().DatabasesWithTransactions(); err != nil || len(pending) > 0 {
+		t.Errorf("DatabasesWithTransactions() = %v, %v; want none", pending, err)
 	}
 }
 

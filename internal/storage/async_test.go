@@ -118,7 +118,7 @@ func TestCommitAsync_IsWrittenByDependentOperation(t *testing.T) {
 // A failed commit must fail the transaction that builds on it, whatever that transaction does and
 // however far it has progressed.
 func TestCommitAsync_FailurePropagatesToNextTransaction(t *testing.T) {
-	next := map[string]func(tx *storage.WriteTx) error{
+	nextTransactions := map[string]func(tx *storage.WriteTx) error{
 		"changes": func(tx *storage.WriteTx) error { putInTx(t, tx, "a", "2"); return nil },
 		"many changes": func(tx *storage.WriteTx) error {
 			for i := range 300 {
@@ -129,18 +129,18 @@ func TestCommitAsync_FailurePropagatesToNextTransaction(t *testing.T) {
 		"no changes": func(*storage.WriteTx) error { return nil },
 		"rolls back": func(tx *storage.WriteTx) error { putInTx(t, tx, "b", "2"); return errors.New("refused") },
 	}
-	for name, change := range next {
+	for name, change := range nextTransactions {
 		for _, cause := range []error{errDisk, vfs.ErrNoSpace} {
-			for _, early := range []bool{false, true} {
-				t.Run(fmt.Sprintf("%s/%v/early=%v", name, cause, early), func(t *testing.T) {
-					testFailurePropagates(t, change, cause, early)
+			for _, failsBeforeNextTx := range []bool{false, true} {
+				t.Run(fmt.Sprintf("%s/%v/early=%v", name, cause, failsBeforeNextTx), func(t *testing.T) {
+					testFailurePropagates(t, change, cause, failsBeforeNextTx)
 				})
 			}
 		}
 	}
 }
 
-func testFailurePropagates(t *testing.T, change func(*storage.WriteTx) error, cause error, early bool) {
+func testFailurePropagates(t *testing.T, change func(*storage.WriteTx) error, cause error, failsBeforeNextTx bool) {
 	t.Helper()
 	inner := memfs.New(memfs.WithoutCrashes())
 	disk := errorfs.New(inner)
@@ -160,11 +160,11 @@ func testFailurePropagates(t *testing.T, change func(*storage.WriteTx) error, ca
 	} else {
 		disk.Fail(errorfs.From(0, cause, errorfs.WriteAt))
 	}
-	if early {
+	if failsBeforeNextTx {
 		_ = p.Wait()
 	}
 	nextErr := env.Update(func(tx *storage.WriteTx) error {
-		if tx.Base() != p && !early {
+		if tx.Base() != p && !failsBeforeNextTx {
 			t.Error("the next transaction does not build on the pending commit")
 		}
 		return change(tx)
@@ -173,10 +173,10 @@ func testFailurePropagates(t *testing.T, change func(*storage.WriteTx) error, ca
 	if err == nil || !errors.Is(err, cause) {
 		t.Fatalf("first commit = %v, want %v", err, cause)
 	}
-	if !early && !errors.Is(nextErr, err) {
+	if !failsBeforeNextTx && !errors.Is(nextErr, err) {
 		t.Errorf("next commit = %v, want the error of the first: %v", nextErr, err)
 	}
-	if got := getLatest(t, env, "a"); got != "0" && (!early || got != "2") {
+	if got := getLatest(t, env, "a"); got != "0" && (!failsBeforeNextTx || got != "2") {
 		t.Errorf("a reader sees %q, want nothing from the failed commit", got)
 	}
 	disk.Fail(nil)

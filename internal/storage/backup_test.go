@@ -223,8 +223,8 @@ func TestExport_ChainsRestoreToEachPoint(t *testing.T) {
 				b.write(b.random.IntN(30 + 20*int(seed)))
 				for range 3 {
 					b.export()
-					end := len(b.log)
-					b.restore(end)
+					tailRecords := len(b.log)
+					b.restore(tailRecords)
 					for range 3 {
 						b.write(b.random.IntN(8))
 						if b.random.IntN(2) == 0 {
@@ -232,7 +232,7 @@ func TestExport_ChainsRestoreToEachPoint(t *testing.T) {
 						}
 						b.shipLog()
 					}
-					b.restore(end + b.random.IntN(len(b.log)-end+1))
+					b.restore(tailRecords + b.random.IntN(len(b.log)-tailRecords+1))
 				}
 			})
 		}

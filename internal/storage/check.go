@@ -51,22 +51,22 @@ func checkPages(tx Tx, pages btree.Reader) iter.Seq[Problem] {
 
 // checker holds the state of one run of Check.
 type checker struct {
-	tx       Tx
-	pages    btree.Reader // verifies each page on every access
-	nextPage PageNo
-	reached  []uint64 // bitmap of the pages that belong to a structure
-	yield    func(Problem) bool
-	problems int
-	stopped  bool // the caller has stopped iterating, or problemsMax was reached
-	name     string
+	tx            Tx
+	pages         btree.Reader // verifies each page on every access
+	nextPage      PageNo
+	reached       []uint64 // bitmap of the pages that belong to a structure
+	yield         func(Problem) bool
+	problemCount  int
+	stopped       bool // the caller has stopped iterating, or problemsMax was reached
+	structureName string
 }
 
 func (c *checker) report(err error) {
 	if c.stopped {
 		return
 	}
-	c.problems++
-	c.stopped = !c.yield(Problem{Name: c.name, Err: err}) || c.problems >= problemsMax
+	c.problemCount++
+	c.stopped = !c.yield(Problem{Name: c.structureName, Err: err}) || c.problemCount >= problemsMax
 }
 
 func (c *checker) reportf(format string, args ...any) { c.report(fmt.Errorf(format, args...)) }
@@ -85,7 +85,7 @@ func (c *checker) checkStructures() {
 	c.reportAll(btree.Check(catalog, c.markReached))
 	cursor := catalog.Cursor()
 	for ok := cursor.First(); ok && !c.stopped; ok = cursor.Next() {
-		c.name = string(cursor.Key())
+		c.structureName = string(cursor.Key())
 		s, err := decodeStructure(cursor.Value())
 		if err != nil {
 			c.report(err)
@@ -93,7 +93,7 @@ func (c *checker) checkStructures() {
 		}
 		c.checkStructure(s)
 	}
-	c.name = ""
+	c.structureName = ""
 	if err := cursor.Err(); err != nil {
 		c.report(err)
 	}
@@ -152,7 +152,7 @@ func (c *checker) checkFreeSpace() {
 // checkLeaks reports the unreachable pages in [from, to), all of which are marked as in use. It
 // reports nothing after an earlier problem, because a corrupt page hides the pages it refers to.
 func (c *checker) checkLeaks(from, to PageNo) {
-	if c.problems > 0 {
+	if c.problemCount > 0 {
 		return
 	}
 	for no := from; no < to && !c.stopped; no++ {

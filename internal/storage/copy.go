@@ -40,7 +40,7 @@ func (b *Batch) Count() { b.count++ }
 func (b *Batch) Full() bool {
 	opts := &b.To.w.env.opts
 	return b.To.changedBytes() >= opts.MaxUnflushedBytes/copyBatchDivisor ||
-		b.From.HeldBytes() >= opts.TxPageBytesMax/copyPinnedDivisor || b.To.w.frames.pinnedBytes() >= opts.TxPageBytesMax/copyPinnedDivisor
+		b.From.PinnedBytes() >= opts.TxPageBytesMax/copyPinnedDivisor || b.To.w.frames.pinnedBytes() >= opts.TxPageBytesMax/copyPinnedDivisor
 }
 
 // changedBytes returns the memory used by the page versions that the transaction has created.

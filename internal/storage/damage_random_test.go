@@ -118,7 +118,7 @@ func TestDamage_IsFoundOrHarmless(t *testing.T) {
 	faults = envInt("ROOKERY_DAMAGE_FAULTS", faults)
 	perTarget := min(200, faults/len(damageTargets))
 	random := rand.New(rand.NewPCG(11, uint64(envInt("ROOKERY_DAMAGE_SEED", 12))))
-	byKind, files := map[string]int{}, map[string]int{}
+	byKind, byFile := map[string]int{}, map[string]int{}
 	var target damageTarget
 	for i := range faults {
 		if i%perTarget == 0 {
@@ -132,9 +132,9 @@ func TestDamage_IsFoundOrHarmless(t *testing.T) {
 			t.Fatalf("fault %d, %s: %v was neither detected nor harmless", i, target.kind, damage)
 		}
 		byKind[damage.kind+": "+outcome]++
-		files[damage.fileKind()+": "+outcome]++
+		byFile[damage.fileKind()+": "+outcome]++
 	}
-	t.Logf("%d faults: %v\nof %v", faults, byKind, files)
+	t.Logf("%d faults: %v\nof %v", faults, byKind, byFile)
 	for _, kind := range damageKinds {
 		if byKind[kind+": found"] == 0 {
 			t.Errorf("no damage of kind %s was ever detected", kind)
@@ -144,7 +144,7 @@ func TestDamage_IsFoundOrHarmless(t *testing.T) {
 		"data: found", "header: harmless", "journal: found", "spare journal: harmless", "images: harmless",
 		"swap marker: harmless", "copy: harmless",
 	} {
-		if files[file] == 0 {
+		if byFile[file] == 0 {
 			t.Errorf("outcome never occurred: %s", file)
 		}
 	}

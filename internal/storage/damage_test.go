@@ -98,17 +98,17 @@ func TestOpen_RejectsNewerFormatWithoutChanges(t *testing.T) {
 // mistake them for the end of the log.
 func TestOpen_RejectsNewerJournalWithoutChanges(t *testing.T) {
 	disk, _ := crashedDisk(t, 4)
-	last, at, newest := "", 0, uint64(0)
+	lastJournal, at, newestTx := "", 0, uint64(0)
 	for _, name := range activeJournals(t, disk) {
 		b, err := vfs.ReadFile(disk, name)
 		must(t, err)
 		for off := 0; off < len(b); off += journal.BlockBytes {
-			if h, _, err := journal.ReadHeader(b[off:]); err == nil && h.Tx > newest {
-				last, at, newest = name, off, h.Tx
+			if h, _, err := journal.ReadHeader(b[off:]); err == nil && h.Tx > newestTx {
+				lastJournal, at, newestTx = name, off, h.Tx
 			}
 		}
 	}
-	disk.Corrupt(last, func(b []byte) []byte {
+	disk.Corrupt(lastJournal, func(b []byte) []byte {
 		binary.LittleEndian.PutUint16(b[at+16:], journal.Version+1)
 		b[at+8]++ // a newer version may compute the hash differently
 		return b
@@ -128,7 +128,7 @@ func TestOpen_RejectsNewerJournalWithoutChanges(t *testing.T) {
 	}
 	// With the original hash restored, the record is recognized as a current one with a corrupt
 	// version field, so Open succeeds.
-	disk.Corrupt(last, func(b []byte) []byte { b[at+8]--; return b })
+	disk.Corrupt(lastJournal, func(b []byte) []byte { b[at+8]--; return b })
 	storagetest.Open(t, disk)
 }
 

@@ -51,7 +51,7 @@ func TestCommit_IsRefusedWhenASyncFailedMeanwhile(t *testing.T) {
 
 // A failed background sync of the journal directory may have lost a journal's directory entry, and
 // a later successful sync does not prove otherwise.
-func TestPrepare_FailureIsPermanent(t *testing.T) {
+func TestPrepareJournal_FailureIsPermanent(t *testing.T) {
 	for _, cause := range []error{errDisk, vfs.ErrNoSpace} {
 		synctest.Test(t, func(t *testing.T) {
 			disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
@@ -204,7 +204,7 @@ func flushedPastHeader(t *testing.T) *memfs.FS {
 // The data file contains changes from transactions after the damaged record, so some pages match no
 // replayed record and carry later transaction IDs. IgnoreInvalidJournal must still open the
 // environment and allow reads.
-func TestOpen_IgnoresJournalsWhenPagesAreNewer(t *testing.T) {
+func TestOpen_IgnoresInvalidJournalWhenPagesAreNewer(t *testing.T) {
 	for name, damage := range map[string]func(disk *memfs.FS, journals []string){
 		"missing": func(disk *memfs.FS, journals []string) { must(t, disk.Remove(journals[0])) },
 		"damaged": func(disk *memfs.FS, journals []string) {

@@ -33,9 +33,9 @@ type fileView struct {
 
 // verifiedBlockPages is the number of pages that one block of verified bits covers: 512 MiB of the
 // file. The views of a growing file share their blocks.
-const verifiedPages = 1 << 16
+const verifiedBlockPages = 1 << 16
 
-type verifiedBits [verifiedPages / 64]atomic.Uint64
+type verifiedBits [verifiedBlockPages / 64]atomic.Uint64
 
 // newFileView returns a view of the first pages of file, with one reference. prev is the view that
 // it replaces, or nil.
@@ -59,7 +59,7 @@ func (v *fileView) mapFile(prev *fileView) (err error) {
 	if prev != nil {
 		v.verified = append(v.verified, prev.verified...)
 	}
-	for int64(len(v.verified))*verifiedPages < v.pages {
+	for int64(len(v.verified))*verifiedBlockPages < v.pages {
 		v.verified = append(v.verified, new(verifiedBits))
 	}
 	return nil
@@ -127,11 +127,11 @@ func corruptPage(no page.No, err error) *CorruptError {
 }
 
 func (v *fileView) isVerified(no page.No) bool {
-	return v.verified[no/verifiedPages][no%verifiedPages/64].Load()&(1<<(no%64)) != 0
+	return v.verified[no/verifiedBlockPages][no%verifiedBlockPages/64].Load()&(1<<(no%64)) != 0
 }
 
 func (v *fileView) setVerified(no page.No) {
-	v.verified[no/verifiedPages][no%verifiedPages/64].Or(1 << (no % 64))
+	v.verified[no/verifiedBlockPages][no%verifiedBlockPages/64].Or(1 << (no % 64))
 }
 
 // clearVerified forces the next reader of the given pages to verify them.
@@ -140,7 +140,7 @@ func (v *fileView) clearVerified(no page.No, pages int) {
 		return
 	}
 	for i := no; i < no+page.No(pages); i++ {
-		v.verified[i/verifiedPages][i%verifiedPages/64].And(^(uint64(1) << (i % 64)))
+		v.verified[i/verifiedBlockPages][i%verifiedBlockPages/64].And(^(uint64(1) << (i % 64)))
 	}
 }
 

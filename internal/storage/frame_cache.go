@@ -41,11 +41,11 @@ type frame struct {
 
 // frameSource holds what all frame caches of an environment share.
 type frameSource struct {
-	memory      pageMemory
-	keyCache    *keyCache // nil unless encrypted
-	bytesMax    int64     // limit on pinned bytes per transaction
-	cachedBytes int64     // limit on unpinned, cached bytes per transaction
-	counts      *counters
+	memory         pageMemory
+	keyCache       *keyCache // nil unless encrypted
+	pinnedBytesMax int64     // limit on pinned bytes per transaction
+	cachedBytesMax int64     // limit on unpinned, cached bytes per transaction
+	counts         *counters
 }
 
 // PagesHeldError reports that a transaction has reached its limit of pinned pages. It can continue
@@ -151,10 +151,10 @@ func (f *frameCache) fill(data []byte, v *fileView, no PageNo) ([]byte, error) {
 
 // alloc returns n bytes of memory, after evicting cached pages to make space for them.
 func (f *frameCache) alloc(n int) ([]byte, error) {
-	if pinned := f.bytes - f.cachedBytes; pinned+int64(n) > f.source.bytesMax {
+	if pinned := f.bytes - f.cachedBytes; pinned+int64(n) > f.source.pinnedBytesMax {
 		return nil, &PagesHeldError{Bytes: pinned}
 	}
-	f.evict(f.source.cachedBytes - int64(n))
+	f.evict(f.source.cachedBytesMax - int64(n))
 	return f.source.memory.alloc(n)
 }
 
@@ -188,7 +188,7 @@ func (f *frameCache) release(mark int) {
 		f.stack[mark+i] = nil
 	}
 	f.stack = f.stack[:mark]
-	f.evict(f.source.cachedBytes)
+	f.evict(f.source.cachedBytesMax)
 }
 
 // pinnedBytes returns the total size of the pinned pages.

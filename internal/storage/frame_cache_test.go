@@ -53,12 +53,12 @@ func TestReadTx_ScansInBoundedMemory(t *testing.T) {
 			if err != nil || !found || !bytes.Equal(got, testValue(i)) {
 				return fmt.Errorf("value %d: found %v, %d bytes, error %w", i, found, len(got), err)
 			}
-			if tx.HeldBytes() > pinnedMax {
-				return fmt.Errorf("%d bytes pinned, want at most %d", tx.HeldBytes(), pinnedMax)
+			if tx.PinnedBytes() > pinnedMax {
+				return fmt.Errorf("%d bytes pinned, want at most %d", tx.PinnedBytes(), pinnedMax)
 			}
 			tx.ReleasePages()
-			if tx.HeldBytes() != 0 {
-				return fmt.Errorf("%d bytes pinned after ReleasePages, want 0", tx.HeldBytes())
+			if tx.PinnedBytes() != 0 {
+				return fmt.Errorf("%d bytes pinned after ReleasePages, want 0", tx.PinnedBytes())
 			}
 		}
 		return nil

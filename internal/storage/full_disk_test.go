@@ -94,7 +94,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 	value := strings.Repeat("value ", 300)
 	fill := func() (count int) {
 		t.Helper()
-		for tries := 0; tries < 2; count++ {
+		for failures := 0; failures < 2; count++ {
 			err := put(env, fmt.Sprintf("key %05d", count), value)
 			if err != nil && !isDiskFull(err) {
 				t.Fatal(err)
@@ -104,10 +104,10 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 			if err != nil {
 				flushAndSync()
 				count--
-				tries++
+				failures++
 				continue
 			}
-			tries = 0
+			failures = 0
 		}
 		return count
 	}
@@ -120,7 +120,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 	if initialCount < 500 {
 		t.Fatalf("the disk was full after %d writes, want at least 500", initialCount)
 	}
-	update := func(useReserve bool, i int) error {
+	putTombstone := func(useReserve bool, i int) error {
 		return env.Update(func(tx *storage.WriteTx) error {
 			if useReserve {
 				tx.UseDeleteReserve()
@@ -133,7 +133,7 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 	}
 	refused := 0
 	for i := range 20 {
-		if err := update(false, i); isDiskFull(err) {
+		if err := putTombstone(false, i); isDiskFull(err) {
 			refused++
 			flushAndSync()
 		}
@@ -142,9 +142,9 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 		t.Error("no space is reserved for deletions")
 	}
 	for i := range 20 {
-		if err := update(true, i); err != nil {
+		if err := putTombstone(true, i); err != nil {
 			flushAndSync() // there may have been no space for a journal
-			must(t, update(true, i))
+			must(t, putTombstone(true, i))
 		}
 	}
 	for i := range initialCount {

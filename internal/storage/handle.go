@@ -11,12 +11,12 @@ import (
 // A handle is a structure that a write transaction has opened. Commit stores its state in the
 // catalog, and the handle is then reused by the next transaction.
 type handle struct {
-	name     string
-	kind     structureKind // zero if the name was looked up and does not exist
-	stored   []byte        // the value currently in the catalog; nil for a new structure
-	tree     *btree.Tree
-	fixed    *btree.FixedTree
-	sections *section.Sections
+	name         string
+	kind         structureKind // zero if the name was looked up and does not exist
+	catalogValue []byte        // the value currently in the catalog; nil for a new structure
+	tree         *btree.Tree
+	fixed        *btree.FixedTree
+	sections     *section.Sections
 }
 
 func (h *handle) isMissing() bool { return h.kind == 0 }
@@ -146,10 +146,10 @@ func (w *writer) openStored(name string, initial structureState) (*handle, error
 
 // addHandle creates the handle for a structure with state s. inCatalog is false for a structure
 // that is new or missing.
-func (w *writer) addHandle(name string, s structureState, stored bool) *handle {
+func (w *writer) addHandle(name string, s structureState, inCatalog bool) *handle {
 	h := &handle{name: name, kind: s.kind}
-	if stored {
-		h.stored = appendStructure(nil, s)
+	if inCatalog {
+		h.catalogValue = appendStructure(nil, s)
 	}
 	switch s.kind {
 	case kindTree:
@@ -191,13 +191,13 @@ func (w *writer) storeHandles() error {
 		}
 		w.entryBuf = appendStructure(append(w.entryBuf[:0], h.name...), h.state())
 		key, value := w.entryBuf[:len(h.name)], w.entryBuf[len(h.name):]
-		if bytes.Equal(value, h.stored) {
+		if bytes.Equal(value, h.catalogValue) {
 			continue
 		}
 		if err := w.catalog.Put(key, value); err != nil {
 			return w.setErr(err)
 		}
-		h.stored = append(h.stored[:0], value...)
+		h.catalogValue = append(h.catalogValue[:0], value...)
 	}
 	return nil
 }

@@ -133,8 +133,8 @@ func TestHoldLog_DetectsDivergedHistory(t *testing.T) {
 	holds, err := vfs.ReadFile(b.disk, storagetest.Dir+"/holds")
 	must(t, errors.Join(err, b.env.Close()))
 
-	for _, newerFile := range []bool{false, true} {
-		if b.disk = older.AfterCrash(memfs.AllWritten, 1); newerFile {
+	for _, withNewerHoldsFile := range []bool{false, true} {
+		if b.disk = older.AfterCrash(memfs.AllWritten, 1); withNewerHoldsFile {
 			must(t, vfs.WriteFileDurable(b.disk, storagetest.Dir+"/holds", holds))
 		}
 		b.open()
@@ -150,7 +150,7 @@ func TestHoldLog_DetectsDivergedHistory(t *testing.T) {
 		_, err = b.env.HoldLog("a", b.start)
 		wantLogGone(t, err, true)
 		if b.restart(false); b.env.DescendsFrom(b.start) {
-			t.Errorf("older files claim to descend from a later export; newer holds file: %t", newerFile)
+			t.Errorf("older files claim to descend from a later export; newer holds file: %t", withNewerHoldsFile)
 		}
 		must(t, b.env.Close())
 	}

@@ -52,7 +52,7 @@ func openLocked(opts Options, lock io.Closer) (*Env, error) {
 	e.chain.pool, e.chain.now = &e.pool, opts.Now
 	e.readTxPool.New = func() any { return &ReadTx{env: e, frames: frameCache{source: &e.frameSource}} }
 	e.frameSource = frameSource{
-		memory: &heapMemory{}, bytesMax: opts.TxPageBytesMax, cachedBytes: opts.TxCacheBytes, counts: &e.counts,
+		memory: &heapMemory{}, pinnedBytesMax: opts.TxPageBytesMax, cachedBytesMax: opts.TxCacheBytes, counts: &e.counts,
 	}
 	if opts.Encryption != nil {
 		e.memory = secretMemory{opts.Encryption.Memory}

@@ -9,15 +9,15 @@ import "time"
 
 // A pacer spreads the writes of one flush over time.
 type pacer struct {
-	env                         *Env
-	bytes                       int64 // upper bound on the bytes that the flush writes
-	startHeldBytes, startOffset int64 // page version memory and journal offset when the flush started
-	lastTx                      TxID  // the newest commit at the previous check
-	paused                      time.Duration
+	env                          *Env
+	totalBytes                   int64 // upper bound on the bytes that the flush writes
+	startInUseBytes, startOffset int64 // page version memory and journal offset when the flush started
+	lastTx                       TxID  // the newest commit at the previous check
+	paused                       time.Duration
 }
 
 func (e *Env) newPacer(snap *snapshot) *pacer {
-	return &pacer{env: e, bytes: snap.tableBytes, startHeldBytes: e.pool.inUseBytes.Load(), startOffset: snap.journalOffset, lastTx: snap.tx}
+	return &pacer{env: e, totalBytes: snap.tableBytes, startInUseBytes: e.pool.inUseBytes.Load(), startOffset: snap.journalOffset, lastTx: snap.tx}
 }
 
 // pause waits for as long as the flush, having written the given number of bytes, is ahead of
@@ -44,11 +44,11 @@ func (p *pacer) mayPause(written int64) bool {
 	}
 	p.lastTx = current.tx
 	targetFraction := max(
-		float64(e.pool.inUseBytes.Load()-p.startHeldBytes)/float64(e.opts.FlushAboveBytes/flushGrowthDivisor+1),
+		float64(e.pool.inUseBytes.Load()-p.startInUseBytes)/float64(e.opts.FlushAboveBytes/flushGrowthDivisor+1),
 		float64(current.journalOffset-p.startOffset)/float64(e.opts.SyncAboveBytes/2/flushGrowthDivisor+1),
 		float64(p.paused)/float64(flushPauseMax),
 	)
-	return float64(written) > targetFraction*float64(p.bytes)
+	return float64(written) > targetFraction*float64(p.totalBytes)
 }
 
 // lockFlush acquires flushMu. If a paced flush is running, it makes that flush continue without

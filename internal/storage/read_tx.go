@@ -98,7 +98,7 @@ func (tx *ReadTx) ReleasePages() { tx.frames.release(0) }
 
 // PinnedBytes returns the size of the pages that tx has pinned, or 0 if the file is mapped. See
 // ReleasePages.
-func (tx *ReadTx) HeldBytes() int64 { return tx.frames.pinnedBytes() }
+func (tx *ReadTx) PinnedBytes() int64 { return tx.frames.pinnedBytes() }
 
 // Tree returns the named tree; see Tx.
 func (tx *ReadTx) Tree(name string) (btree.View, bool) { return lookupTree(tx, name) }

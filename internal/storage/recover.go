@@ -224,8 +224,8 @@ func (r *recovery) spill() error {
 		return err
 	}
 	if c := r.env.data.crypto; c != nil {
-		header := r.env.headers.current().tx
-		if err := c.begin(header, header, r.state.tx); err != nil {
+		headerTx := r.env.headers.current().tx
+		if err := c.begin(headerTx, headerTx, r.state.tx); err != nil {
 			return err
 		}
 		defer c.end()

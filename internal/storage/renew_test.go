@@ -100,7 +100,7 @@ func TestLongReaders_HoldOneVersionOfAPageEach(t *testing.T) {
 	if testing.Short() {
 		commits = 800
 	}
-	used := map[int]uint64{}
+	usedPagesByReaders := map[int]uint64{}
 	for _, readers := range []int{0, 1, 5} {
 		env := storagetest.Open(t, memfs.New(memfs.WithoutCrashes()))
 		random := rand.New(rand.NewPCG(7, 8))
@@ -131,7 +131,7 @@ func TestLongReaders_HoldOneVersionOfAPageEach(t *testing.T) {
 		if s := env.Stats(); readers > 0 && s.HeldBytes < int64(s.UsedPages)*8192/2 {
 			t.Errorf("%d bytes held of %d pages: too few to prove anything", s.HeldBytes, s.UsedPages)
 		}
-		used[readers] = env.Stats().UsedPages
+		usedPagesByReaders[readers] = env.Stats().UsedPages
 		for _, tx := range old {
 			tx.Close()
 		}
@@ -140,8 +140,8 @@ func TestLongReaders_HoldOneVersionOfAPageEach(t *testing.T) {
 			t.Errorf("HeldBytes = %d, UnflushedBytes = %d after all readers closed, want 0 for both", s.HeldBytes, s.UnflushedBytes)
 		}
 	}
-	if used[1] != used[0] || used[5] != used[0] {
-		t.Errorf("pages in use by number of readers: %v, want the same", used)
+	if usedPagesByReaders[1] != usedPagesByReaders[0] || usedPagesByReaders[5] != usedPagesByReaders[0] {
+		t.Errorf("pages in use by number of readers: %v, want the same", usedPagesByReaders)
 	}
 }
 

@@ -89,7 +89,7 @@ func TestRestoreDocuments_PreviewsAndRestoresSelectedDocuments(t *testing.T) {
 	}
 }
 
-func TestRestoreDocuments_FromAPointInTheLog(t *testing.T) {
+func TestRestoreDocuments_RestoresFromPointInLog(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
 	s := newShop(n, "Shop", t.TempDir(), "Snapshot", nil, object{"Continuous": true})

@@ -83,7 +83,7 @@ func TestSchedule_ReportsNotProvenWhileBackupNeverFinishes(t *testing.T) {
 	}
 }
 
-func TestRestore_IndexWithCustomAnalyzer(t *testing.T) {
+func TestRestore_KeepsIndexWithCustomAnalyzer(t *testing.T) {
 	for _, kind := range backupKinds {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()

@@ -282,7 +282,7 @@ func TestRestore_ToATransactionOrATime(t *testing.T) {
 		"nearest earlier restore point")
 }
 
-func TestRestore_ExportsWithoutManifests(t *testing.T) {
+func TestRestore_AcceptsFilesWithoutManifests(t *testing.T) {
 	t.Parallel()
 	n, folder := startNode(t), filepath.Join(t.TempDir(), "2030-01-01-00-00-00.ravendb-Old-A-backup")
 	must(t, os.Mkdir(folder, 0o700))

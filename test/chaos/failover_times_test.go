@@ -56,7 +56,7 @@ func measureLeaderChange(t *testing.T, c *nodes.Cluster) time.Duration {
 	return took
 }
 
-type entry struct{ Number int }
+type savedDocument struct{ Number int }
 
 // measureLongestSave returns the longest latency of a save while the node that receives the saves
 // becomes unreachable.
@@ -79,7 +79,7 @@ func measureLongestSave(t *testing.T, c *nodes.Cluster) time.Duration {
 		writing.Go(func() {
 			for n := 0; time.Now().Before(until); n++ {
 				s, start := store.Session(), time.Now()
-				err := s.Store(ctx, &entry{n}, fmt.Sprintf("entries/%d/%d/%d", until.UnixNano(), i, n))
+				err := s.Store(ctx, &savedDocument{n}, fmt.Sprintf("entries/%d/%d/%d", until.UnixNano(), i, n))
 				if err == nil {
 					err = s.SaveChanges(ctx)
 				}

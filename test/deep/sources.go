@@ -14,7 +14,7 @@ import (
 )
 
 // recentChangeWindow is how far before the last commit a change still counts as recent.
-const recentChanges = 24 * time.Hour
+const recentChangeWindow = 24 * time.Hour
 
 // repository describes a Git working tree. File names are relative to root, with forward slashes.
 type repository struct {
@@ -42,7 +42,7 @@ func openRepository(ctx context.Context, dir string) (*repository, error) {
 	if r.files, err = r.gitFiles(ctx, "ls-files", "--cached", "--others", "--exclude-standard"); err != nil {
 		return nil, err
 	}
-	since := strconv.FormatInt(committed-int64(recentChanges.Seconds()), 10)
+	since := strconv.FormatInt(committed-int64(recentChangeWindow.Seconds()), 10)
 	for _, args := range [][]string{
 		{"log", "--max-age=" + since, "--no-show-signature", "--format=", "--name-only", "--no-renames"},
 		{"diff", "--name-only", "--no-renames", "HEAD"},

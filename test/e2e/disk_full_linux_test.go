@@ -14,12 +14,12 @@ const (
 	smallDiskSize = "64m"
 	// ackedBytesMax is more than a round can really store: this many random letters compress to
 	// five eighths, which still exceeds the disk.
-	impossibleSize = 128 << 20
+	ackedBytesMax  = 128 << 20
 	fillWriters    = 4
 	fillTimeout    = 60 * time.Second // far longer than filling takes
 	resumeTimeout  = 5 * time.Second  // from freeing space until the first successful write
 	keptPerRound   = 5                // documents of each round that are kept for all later rounds
-	keptSizeMax    = 4 << 10
+	keptBytesMax   = 4 << 10
 	fillPayloadMax = 256 << 10
 	// the database is recreated if less space than this is free at the start of a round
 	recreateBelowBytes = 28 << 20
@@ -182,7 +182,7 @@ func (f *diskFullTest) put(ctx context.Context, t *testing.T, id string, rng *ra
 		return false
 	}
 	f.acked[id] = value
-	if f.sizeBytes += len(value); f.sizeBytes > impossibleSize {
+	if f.sizeBytes += len(value); f.sizeBytes > ackedBytesMax {
 		t.Errorf("%d bytes were acknowledged in one round, more than the disk can hold", f.sizeBytes)
 		return false
 	}
@@ -273,7 +273,7 @@ func (f *diskFullTest) deleteRound(t *testing.T, round int) {
 		if !strings.HasPrefix(id, prefix) {
 			continue
 		}
-		if kept < keptPerRound && len(value) <= keptSizeMax {
+		if kept < keptPerRound && len(value) <= keptBytesMax {
 			kept++
 			continue
 		}

@@ -14,7 +14,7 @@ const serverLimitMiB = 512
 
 // A dozen servers run on one machine, each with one CPU and little memory. All of them accept
 // writes at the same time, and stay responsive.
-func TestServer_ADozenShareTheMachine(t *testing.T) {
+func TestServer_TwelveServersShareOneMachine(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the real binary")
 	}

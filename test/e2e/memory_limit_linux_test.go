@@ -50,7 +50,7 @@ func TestServer_ImportsWithinConfinedMemory(t *testing.T) {
 			startedAt := time.Now()
 			l.run(t, documents, nil)
 			took := time.Since(startedAt)
-			l.wantCount(t)
+			l.wantAckedBatches(t)
 			resident, anonymous := l.server.residentPeak(), l.peak.Load()
 			if anonymous > mib<<20 {
 				t.Errorf("%d MiB of anonymous memory, %d are allowed", anonymous>>20, mib)
@@ -60,7 +60,7 @@ func TestServer_ImportsWithinConfinedMemory(t *testing.T) {
 			for round := range rounds {
 				l.run(t, 1<<30, func() { l.starveMemory(t, round) })
 				l.server = start()
-				l.wantCount(t)
+				l.wantAckedBatches(t)
 			}
 			t.Logf("out of memory %d times, killed %d times; %d documents", l.oomExits, l.killed, l.count())
 		})
@@ -213,7 +213,7 @@ func (l *importLoad) starveMemory(t *testing.T, round int) {
 
 // wantAckedBatches checks that the last acknowledged batch of each writer is stored, that no batch
 // is partial, and that each writer has stored at most one batch that was not acknowledged.
-func (l *importLoad) wantCount(t *testing.T) {
+func (l *importLoad) wantAckedBatches(t *testing.T) {
 	t.Helper()
 	for w := range l.acked {
 		last := l.acked[w].Load() - 1

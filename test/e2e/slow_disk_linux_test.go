@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	throttledBytes = 8 << 10          // the write rate of the slow disk
-	stallingBytes  = 1 << 20          // size of a document that takes many seconds to write at that rate
-	warningTimeout = 20 * time.Second // far longer than it takes to report a slow disk
-	cachedReads    = 200              // documents that are read repeatedly
+	throttledBytesPerSecond = 8 << 10          // the write rate of the slow disk
+	stallingBytes           = 1 << 20          // size of a document that takes many seconds to write at that rate
+	warningTimeout          = 20 * time.Second // far longer than it takes to report a slow disk
+	cachedReads             = 200              // documents that are read repeatedly
 )
 
 // throttle is a blkio cgroup that limits the write rate to one disk.
@@ -46,7 +46,7 @@ func newThrottle(t *testing.T, dir string) throttle {
 			t.Errorf("remove the cgroup: %v", err)
 		}
 	})
-	if err := cgroup.limit(throttledBytes); err != nil {
+	if err := cgroup.limit(throttledBytesPerSecond); err != nil {
 		t.Skipf("the disk %s cannot be made slow: %v", cgroup.device, err)
 	}
 	return cgroup

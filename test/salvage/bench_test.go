@@ -21,7 +21,7 @@ func BenchmarkRun(b *testing.B) {
 		megabytes = n
 	}
 	dir := b.TempDir()
-	documents := salvagetest.BuildBulk(b, vfs.OS(), dir+"/db", megabytes)
+	documents := salvagetest.BuildBulkDocuments(b, vfs.OS(), dir+"/db", megabytes)
 	info, err := vfs.OS().Stat(dir + "/db/data")
 	must(b, err)
 	runtime.GC()
@@ -44,7 +44,7 @@ func BenchmarkRun(b *testing.B) {
 func BenchmarkRun_Belongings(b *testing.B) {
 	const documents = 100
 	dir := b.TempDir()
-	salvagetest.BuildBulkFixture(b, vfs.OS(), dir+"/db", documents)
+	salvagetest.BuildBulkExtensions(b, vfs.OS(), dir+"/db", documents)
 	info, err := vfs.OS().Stat(dir + "/db/data")
 	must(b, err)
 	b.SetBytes(info.SizeBytes)

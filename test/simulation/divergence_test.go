@@ -56,10 +56,10 @@ func diverge(f *faultRun) {
 	prefix := fmt.Sprint("items", f.number)
 	initialNodes := f.sim.nodes[:len(f.sim.nodes)-1]
 	other := initialNodes[(slices.Index(initialNodes, f.node)+1)%len(initialNodes)]
-	updateAll := func(armed bool) {
+	updateAll := func(triggerJob bool) {
 		f.runClient(f.node, func(c *client) {
 			for _, t := range triggers {
-				_ = c.updateOwned(t, armed)
+				_ = c.updateOwned(t, triggerJob)
 			}
 		})
 	}

@@ -41,8 +41,8 @@ func TestAzure_WorksWithATokenThatCannotDelete(t *testing.T) {
 
 type secretFunc func() string
 
-func (wantRefused secretFunc) Secret(string) (redact.Value, error) {
-	return redact.New(wantRefused()), nil
+func (f secretFunc) Secret(string) (redact.Value, error) {
+	return redact.New(f()), nil
 }
 
 func TestAzure_RereadsSecretAfterRefusal(t *testing.T) {

@@ -25,10 +25,10 @@ type LineReader struct {
 	in    io.Reader
 	reads *atomic.Int64
 
-	rest     []byte // data read but not yet returned; new data is read into the spare capacity
-	searched int    // length of the prefix of rest known to have no newline
-	size     int    // size of the last buffer allocated; the buffer was larger if a long line required it
-	err      error
+	rest       []byte // data read but not yet returned; new data is read into the spare capacity
+	searched   int    // length of the prefix of rest known to have no newline
+	chunkBytes int    // size of the last buffer allocated; the buffer was larger if a long line required it
+	err        error
 }
 
 // NewLineReader returns a reader of the lines of in. It increments reads whenever data arrives.
@@ -52,8 +52,8 @@ func (r *LineReader) Next() ([]byte, error) {
 		case len(r.rest) >= LineBytesMax:
 			return nil, ErrLineTooLong
 		case len(r.rest) == cap(r.rest):
-			r.size = min(max(2*r.size, chunkBytesMin), chunkBytesMax)
-			r.rest = append(make([]byte, 0, max(r.size, 2*len(r.rest))), r.rest...)
+			r.chunkBytes = min(max(2*r.chunkBytes, chunkBytesMin), chunkBytesMax)
+			r.rest = append(make([]byte, 0, max(r.chunkBytes, 2*len(r.rest))), r.rest...)
 		}
 		var n int
 		if n, r.err = r.in.Read(r.rest[len(r.rest):cap(r.rest)]); n > 0 {

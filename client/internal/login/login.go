@@ -80,8 +80,8 @@ func (k *Key) Begin(serverKey []byte, origin string) (*Attempt, error) {
 	if err != nil {
 		return nil, err
 	}
-	hint := sha256.Sum256(serverKey)
-	return &Attempt{Request: slices.Concat(hint[:8], sealed), key: k, ephemeral: ephemeral}, nil
+	serverKeyHash := sha256.Sum256(serverKey)
+	return &Attempt{Request: slices.Concat(serverKeyHash[:8], sealed), key: k, ephemeral: ephemeral}, nil
 }
 
 // requestPlaintext returns the request before encryption: the key's ID, the ephemeral public key,

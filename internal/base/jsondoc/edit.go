@@ -39,14 +39,14 @@ func Set(d Doc, path []string, value []byte) (Doc, error) {
 			return nil, &PathError{Path: path, At: i, Msg: "the name is not UTF-8"}
 		}
 	}
-	objects := loc.missing
+	missingNames := loc.missing
 	if loc.parent.Kind() == Array {
-		objects-- // the first missing path element is an array index
+		missingNames-- // the first missing path element is an array index
 	}
 	if loc.parent.Len() > 0 {
 		s.text = append(s.text, ',')
 	}
-	s.text = appendNested(s.text, path[len(path)-objects:], canonical.Text(), loc.parent.Kind() == Object)
+	s.text = appendNested(s.text, path[len(path)-missingNames:], canonical.Text(), loc.parent.Kind() == Object)
 	return s.apply(d)
 }
 

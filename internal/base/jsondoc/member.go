@@ -38,15 +38,15 @@ const (
 
 // KeysOrValues yields all field names of an object if name is "$Keys", and all its values if name
 // is "$Values". It yields nothing for any other name, or if v is not an object.
-func (v Value) Entries(name string) iter.Seq[Value] {
+func (v Value) KeysOrValues(name string) iter.Seq[Value] {
 	return func(yield func(Value) bool) {
 		if v.Kind() != Object || name != keysMember && name != valuesMember {
 			return
 		}
 		for i := range v.Len() {
-			entry, value := v.Entry(i)
+			key, value := v.Entry(i)
 			if name == keysMember {
-				value = entry
+				value = key
 			}
 			if !yield(value) {
 				return

@@ -213,11 +213,11 @@ func drawText(t *rapid.T) []byte {
 
 func appendRandomValue(t *rapid.T, dst []byte, depth int) []byte {
 	dst = appendSpace(t, dst)
-	kinds := 5
+	kindMax := 5
 	if depth > 0 {
-		kinds = 9
+		kindMax = 9
 	}
-	switch kind := rapid.IntRange(0, kinds).Draw(t, "kind"); kind {
+	switch kind := rapid.IntRange(0, kindMax).Draw(t, "kind"); kind {
 	case 0:
 		dst = append(dst, rapid.SampledFrom([]string{"null", "true", "false"}).Draw(t, "literal")...)
 	case 1, 2:

@@ -12,11 +12,11 @@ func ReplaceLast(d, value Doc) (Doc, bool) {
 	if d[1] != 0 || value[1] != 0 || root.Kind() != Object || root.table == 0 || replacement.Kind() != Object || replacement.table == 0 {
 		return nil, false
 	}
-	n, count := root.Len(), replacement.Len()
-	_, old := root.Entry(n - 1)
+	rootFields, newFields := root.Len(), replacement.Len()
+	_, old := root.Entry(rootFields - 1)
 	textStart, table := headerFixedBytes+w, value[replacement.end:]
 	textBytes := int(old.start) - textStart + len(value.Text()) + len("}")
-	if old.Kind() != Object || old.table == 0 || minOffsetWidth(textBytes) != w || count > linearFieldsMax || len(table) != count*(w+1)+w+1 {
+	if old.Kind() != Object || old.table == 0 || minOffsetWidth(textBytes) != w || newFields > linearFieldsMax || len(table) != newFields*(w+1)+w+1 {
 		return nil, false
 	}
 	// The index of d consists of the tables of the earlier fields, the tables of the old value, and
@@ -25,7 +25,7 @@ func ReplaceLast(d, value Doc) (Doc, bool) {
 	// the single table of the new value, and adjusts the distances in the root's slots by
 	// indexGrowth.
 	flag, slots, otherTablesEnd := int(slotFlag(w)), int(old.table), int(root.end)
-	for i := range n - 1 {
+	for i := range rootFields - 1 {
 		if slot := getUint(d, slots+i*w, w); slot&flag != 0 {
 			otherTablesEnd = len(d) - slot&^flag
 		}
@@ -38,19 +38,19 @@ func ReplaceLast(d, value Doc) (Doc, bool) {
 	out = appendUint(append(out, d[:headerFixedBytes]...), uint32(textBytes), w)
 	out = append(append(append(out, d[textStart:old.start]...), value.Text()...), '}')
 	out = append(out, d[root.end:otherTablesEnd]...)
-	for i := range count {
+	for i := range newFields {
 		out = appendUint(out, uint32(getUint(table, i*w, w)+int(old.start)-textStart), w)
 	}
-	out = append(out, table[count*w:count*(w+1)]...)
-	out = append(appendUint(out, uint32(d.entryOffset(old)), w), byte(count))
-	for i := range n - 1 {
+	out = append(out, table[newFields*w:newFields*(w+1)]...)
+	out = append(appendUint(out, uint32(d.entryOffset(old)), w), byte(newFields))
+	for i := range rootFields - 1 {
 		slot := getUint(d, slots+i*w, w)
 		if slot&flag != 0 {
 			slot += indexGrowth
 		}
 		out = appendUint(out, uint32(slot), w)
 	}
-	return append(out, d[slots+(n-1)*w:]...), true
+	return append(out, d[slots+(rootFields-1)*w:]...), true
 }
 
 // entryOffset returns the text offset of the entry that contains v. v must have a table, and d must

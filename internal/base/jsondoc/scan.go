@@ -65,7 +65,7 @@ value:
 		return p.unexpected(i, expectValue)
 	}
 
-behind:
+afterValue:
 	if p.depth == 0 {
 		if i = p.skipSpace(i); i < p.n {
 			return p.unexpected(i, expectEnd)
@@ -105,7 +105,7 @@ behind:
 	}
 	object = p.depth > 0 && p.frames[p.depth].object
 	i++
-	goto behind
+	goto afterValue
 
 element:
 	p.push(uint32(i - p.gap))

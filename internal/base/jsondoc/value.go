@@ -86,7 +86,7 @@ func (v Value) Kind() Kind {
 func (v Value) IsNull() bool { return v.Kind() == Null }
 
 // EnclosingDoc returns the document that contains v, and reports whether v is its root.
-func (v Value) EnclosingDoc() (d Doc, ok bool) {
+func (v Value) EnclosingDoc() (d Doc, isRoot bool) {
 	root := v.doc.Root()
 	return v.doc, v.start == root.start && v.end == root.end
 }

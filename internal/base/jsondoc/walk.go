@@ -53,7 +53,7 @@ func (v Value) walk(path string, fn func(Value) bool) bool {
 	if member, ok := v.Member(name); ok {
 		return member.walk(rest, fn)
 	}
-	for entry := range v.Entries(name) {
+	for entry := range v.KeysOrValues(name) {
 		if !entry.walk(rest, fn) {
 			return false
 		}
@@ -82,7 +82,7 @@ func (v Value) Has(path string) bool {
 	if member, ok := v.Member(name); ok {
 		return member.Has(rest)
 	}
-	for entry := range v.Entries(name) {
+	for entry := range v.KeysOrValues(name) {
 		if entry.Has(rest) {
 			return true
 		}

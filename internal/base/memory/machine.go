@@ -92,8 +92,8 @@ func (m Machine) AvailableBytes() (available int64, ok bool) {
 	if m.root == nil {
 		return 0, false
 	}
-	if bytes, found := lookupNumber(readFile(m.root, "proc/meminfo"), "MemAvailable:"); found {
-		available, ok = bytes<<10, true
+	if kib, found := lookupNumber(readFile(m.root, "proc/meminfo"), "MemAvailable:"); found {
+		available, ok = kib<<10, true
 	}
 	for _, g := range m.groups {
 		if used, found := g.usedBytes(m.root); found {

@@ -43,8 +43,8 @@ func (l *Log[T]) Last() uint64 {
 func (l *Log[T]) Since(sequence uint64, limit int, dst []T) (list []T, lost uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if first := l.last - uint64(len(l.ring)); sequence < first {
-		sequence, lost = first, first-sequence
+	if lastEvicted := l.last - uint64(len(l.ring)); sequence < lastEvicted {
+		sequence, lost = lastEvicted, lastEvicted-sequence
 	}
 	for i := sequence; i < l.last && i-sequence < uint64(limit); i++ {
 		dst = append(dst, l.ring[i%uint64(l.capacity)])

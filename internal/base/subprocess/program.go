@@ -67,7 +67,7 @@ func (p Program) Run(ctx context.Context, input []byte, outputBytesMax int) ([]b
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
 		runErr.Reason = TimedOut
-	case out.full:
+	case out.overflowed:
 		runErr.Reason = TooLong
 	case err == nil:
 		return out.bytes, nil
@@ -116,13 +116,13 @@ func (e *Error) Error() string {
 // A fixedBuffer accepts writes up to its capacity, and fails on more. It never reallocates, so
 // clearing bytes erases the only copy.
 type fixedBuffer struct {
-	bytes []byte
-	full  bool
+	bytes      []byte
+	overflowed bool
 }
 
 func (b *fixedBuffer) Write(p []byte) (int, error) {
 	if len(b.bytes)+len(p) > cap(b.bytes) {
-		b.full = true
+		b.overflowed = true
 		return 0, errors.New("too much output")
 	}
 	b.bytes = append(b.bytes, p...)

@@ -35,7 +35,7 @@ func TestWriteThrough_FallsBackToBufferedWrites(t *testing.T) {
 
 // The fallback for file systems without O_DSYNC, which syncs after each write, accepts writes until
 // the file is closed. The test cannot observe the sync itself.
-func TestWriteThrough_SyncsAfterEachWriteWithoutDSync(t *testing.T) {
+func TestWriteThrough_WritesWithoutDSync(t *testing.T) {
 	file, err := os.Create(t.TempDir() + "/file")
 	if err != nil {
 		t.Fatal(err)

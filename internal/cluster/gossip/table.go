@@ -122,7 +122,7 @@ func (t *Table) Receive(now time.Time, data []byte) (response []byte, err error)
 		t.merge(now, u)
 	}
 	var reply message
-	var newer []delta
+	var newer []missingStatus
 	for _, remote := range request.versions {
 		local := t.statuses[remote.id]
 		if remote.id == t.self {
@@ -137,7 +137,7 @@ func (t *Table) Receive(now time.Time, data []byte) (response []byte, err error)
 				reply.versions = append(reply.versions, digestEntry{remote.id, local.version})
 			}
 		case local.isNewerThan(remote.version):
-			newer = append(newer, delta{remote.id, local, versionGap(local.version, remote.version)})
+			newer = append(newer, missingStatus{remote.id, local, versionGap(local.version, remote.version)})
 		}
 	}
 	if request.fullDigest {
@@ -179,7 +179,7 @@ func (t *Table) advanceGeneration(v version) {
 }
 
 // missingStatus is a status that a peer lacks, with the number of versions that the peer is behind.
-type delta struct {
+type missingStatus struct {
 	id uint64
 	*entry
 	gap uint64
@@ -196,10 +196,10 @@ func versionGap(local, remote version) uint64 {
 
 // missingFromDigest returns the known statuses that are absent from a peer's digest. versions
 // should be sorted by ID; if it is not, the only cost is that some statuses are sent needlessly.
-func (t *Table) missingFromDigest(versions []digestEntry) (list []delta) {
+func (t *Table) missingFromDigest(versions []digestEntry) (list []missingStatus) {
 	for _, local := range t.digest() {
 		if _, ok := slices.BinarySearchFunc(versions, local.id, func(d digestEntry, id uint64) int { return cmp.Compare(d.id, id) }); !ok {
-			list = append(list, delta{local.id, t.statuses[local.id], math.MaxUint64})
+			list = append(list, missingStatus{local.id, t.statuses[local.id], math.MaxUint64})
 		}
 	}
 	return list
@@ -207,9 +207,9 @@ func (t *Table) missingFromDigest(versions []digestEntry) (list []delta) {
 
 // selectUpdates returns as many updates as fit in a message, starting with the ones on which the
 // peer is furthest behind.
-func (t *Table) selectUpdates(now time.Time, newer []delta) (list []update) {
+func (t *Table) selectUpdates(now time.Time, newer []missingStatus) (list []update) {
 	if !mutation.Is(mutation.SendInOrder) {
-		slices.SortStableFunc(newer, func(a, d delta) int { return cmp.Compare(d.gap, a.gap) })
+		slices.SortStableFunc(newer, func(a, d missingStatus) int { return cmp.Compare(d.gap, a.gap) })
 	}
 	budget := min(messageBytesMax, t.budget/2) // leave half of the budget for digests and for other peers
 	for _, d := range newer {

@@ -48,7 +48,7 @@ func (f *FailureDetector) Check(s *state.State, now time.Time, lastContact func(
 	awayAfter := awayElectionTimeouts * f.options.ElectionTimeout
 	// A long gap between checks means that the leader itself was paused and has sent no heartbeats.
 	// The other nodes then get a new grace period.
-	stalled := now.Sub(f.lastCheck) > f.options.ElectionTimeout
+	leaderPaused := now.Sub(f.lastCheck) > f.options.ElectionTimeout
 	nodes := make(map[uint64]*nodeHistory, len(s.Nodes))
 	for _, node := range s.Nodes {
 		history := f.nodes[node.ID()]
@@ -59,7 +59,7 @@ func (f *FailureDetector) Check(s *state.State, now time.Time, lastContact func(
 		if !node.IsAway() {
 			history.awaySince = time.Time{}
 		}
-		if stalled && !history.silent && history.graceUntil.Before(now) {
+		if leaderPaused && !history.silent && history.graceUntil.Before(now) {
 			history.graceUntil = now
 		}
 		contactOverdue := now.Sub(lastContact(node.ID())) >= awayAfter

@@ -119,7 +119,7 @@ func TestReceive_DropsMessagesForAnotherRaftID(t *testing.T) {
 
 // InstallSnapshot refuses a snapshot while the disk is full. Otherwise the snapshot would be
 // installed only later, when its staged values may have been dropped.
-func TestInstall_RefusesWhileTheDiskIsFull(t *testing.T) {
+func TestInstallSnapshot_RefusesWhileTheDiskIsFull(t *testing.T) {
 	log := openSingleNode(t, &diskFullMachine{failures: 100}, nil)
 	changeConf(t, log, raft.AddLearner, 2)
 	if err := log.InstallSnapshot(nil); !storage.IsDiskFull(err) {

@@ -42,7 +42,7 @@ func TestLog_ChangesMembersOnceOnAFullDisk(t *testing.T) {
 	store, _ := openStore(t, memfs.New())
 	bootstrap(t, store, 1, 1)
 	machine, ticks := &diskFullMachine{failures: 3, confChanged: make(chan struct{})}, make(chan time.Time)
-	published := machine.confChanged
+	confChanged := machine.confChanged
 	log, err := raft.Open(raft.Options{Store: store, Machine: machine, Logger: slog.New(slog.DiscardHandler), Ticks: ticks})
 	if err != nil {
 		t.Fatal(err)
@@ -60,7 +60,7 @@ func TestLog_ChangesMembersOnceOnAFullDisk(t *testing.T) {
 	for waiting := true; waiting; {
 		select {
 		case ticks <- time.Time{}: // triggers a retry
-		case <-published:
+		case <-confChanged:
 			waiting = false
 		case err := <-runErr:
 			t.Fatalf("Run returned early: %v", err)

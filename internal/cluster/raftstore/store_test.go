@@ -334,13 +334,13 @@ func wantBatches(t *testing.T, fs vfs.FS, confirmed uint64, batch func(uint64) r
 }
 
 func TestOpen_DetectsCorruption(t *testing.T) {
-	put := func(tree, key, value string) func(*storage.WriteTx) error {
+	put := func(tree, keyPrefix, value string) func(*storage.WriteTx) error {
 		return func(tx *storage.WriteTx) error {
 			w, err := tx.WriteTree(tree)
 			if err != nil {
 				return err
 			}
-			return w.Put([]byte(key), []byte(value))
+			return w.Put([]byte(keyPrefix), []byte(value))
 		}
 	}
 	wantCorrupt := func(name string, damage func(*storage.WriteTx) error) {
@@ -364,14 +364,14 @@ func TestOpen_DetectsCorruption(t *testing.T) {
 			t.Errorf("%s: %v, want an error of kind corrupt", name, err)
 		}
 	}
-	key := "\x00\x00\x00\x00\x00\x00\x00"
+	keyPrefix := "\x00\x00\x00\x00\x00\x00\x00"
 	remove := func(index string) func(*storage.WriteTx) error {
 		return func(tx *storage.WriteTx) error {
 			w, err := tx.WriteTree("raft.log")
 			if err != nil {
 				return err
 			}
-			_, err = w.Delete([]byte(key + index))
+			_, err = w.Delete([]byte(keyPrefix + index))
 			return err
 		}
 	}
@@ -383,8 +383,8 @@ func TestOpen_DetectsCorruption(t *testing.T) {
 	wantCorrupt("first entry missing", remove("\x05"))
 	wantCorrupt("middle entry missing", remove("\x06"))
 	wantCorrupt("key", put("raft.log", "key", "value"))
-	wantCorrupt("short entry", put("raft.log", key+"\x06", "short"))
-	wantCorrupt("entry type", put("raft.log", key+"\x06", "\x00\x00\x00\x00\x00\x00\x00\x02\x09data"))
+	wantCorrupt("short entry", put("raft.log", keyPrefix+"\x06", "short"))
+	wantCorrupt("entry type", put("raft.log", keyPrefix+"\x06", "\x00\x00\x00\x00\x00\x00\x00\x02\x09data"))
 }
 
 func TestStore_RaisesTheCommitIndex(t *testing.T) {

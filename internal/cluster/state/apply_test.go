@@ -431,10 +431,10 @@ func TestApply_PutIndexes(t *testing.T) {
 func TestApply_PutCode(t *testing.T) {
 	fx := fixture{t: t, state: singleNodeState(t)}
 	fx.create("a", `{}`)
-	wantCode := func(kind state.CodeKind, own, serverWide string) {
+	wantCode := func(kind state.CodeKind, effective, serverWide string) {
 		t.Helper()
-		if got := string(fx.state.Code(fx.database("a"), kind)); got != own {
-			t.Errorf("%s of the database: got %s, want %s", kind, got, own)
+		if got := string(fx.state.Code(fx.database("a"), kind)); got != effective {
+			t.Errorf("%s of the database: got %s, want %s", kind, got, effective)
 		}
 		if got := string(fx.state.Code(nil, kind)); got != serverWide {
 			t.Errorf("server-wide %s: got %s, want %s", kind, got, serverWide)

@@ -63,7 +63,7 @@ func (d *Database) BackupByID(id uint64) (Backup, bool) {
 // WithField returns a copy of d in which the named opaque property of the record is set to value.
 func (d *Database) WithField(name string, value json.RawMessage) *Database {
 	next := *d
-	next.opaque = append(slices.DeleteFunc(slices.Clone(d.opaque), func(f property) bool { return f.name == name }), property{name, value})
+	next.opaque = append(slices.DeleteFunc(slices.Clone(d.opaque), func(p property) bool { return p.name == name }), property{name, value})
 	return &next
 }
 

@@ -261,9 +261,9 @@ func (s *State) withEachDatabase(change func(*Database) *Database) *State {
 	return &next
 }
 
-func databaseKeySet(databases []string) map[string]bool {
-	keys := make(map[string]bool, len(databases))
-	for _, name := range databases {
+func databaseKeySet(names []string) map[string]bool {
+	keys := make(map[string]bool, len(names))
+	for _, name := range names {
 		keys[Key(name)] = true
 	}
 	return keys

@@ -94,7 +94,7 @@ func (s *State) sortDrainingLast(tags []string) []string {
 // withDrainingMembersLast returns d with its draining members moved to the end, if d is new or has
 // more members than it has in s. Otherwise it leaves the order alone, so that a failed member that
 // the observer has moved to the end stays after the draining members.
-func (s *State) withNewMembersFirst(d *Database) *Database {
+func (s *State) withDrainingMembersLast(d *Database) *Database {
 	if before := s.databases[Key(d.Name)]; before != nil && len(d.Topology.Members) <= len(before.Topology.Members) {
 		return d
 	}

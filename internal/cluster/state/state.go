@@ -179,7 +179,7 @@ func (s *State) findNode(tag string) (int, bool) {
 
 // withDatabase returns a copy of s in which d is stored under its name. It does not modify s.
 func (s *State) withDatabase(d *Database) *State {
-	d = s.withNewMembersFirst(d)
+	d = s.withDrainingMembersLast(d)
 	next := *s
 	next.databases = maps.Clone(s.databases)
 	next.databases[Key(d.Name)] = d

@@ -189,8 +189,8 @@ func FuzzDecodeFields(f *testing.F) {
 		if err != nil {
 			return
 		}
-		reencoded, err := recording.DecodeFields(recording.AppendFields(nil, fields))
-		if diff := cmp.Diff(reencoded, fields); err != nil || diff != "" {
+		roundTripped, err := recording.DecodeFields(recording.AppendFields(nil, fields))
+		if diff := cmp.Diff(roundTripped, fields); err != nil || diff != "" {
 			t.Errorf("round trip: error %v, fields (-got +want):\n%s", err, diff)
 		}
 	})

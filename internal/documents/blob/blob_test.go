@@ -140,7 +140,7 @@ func (m *modelTest) abandon(t *rapid.T) {
 	m.garbage[n] = true
 }
 
-func (m *modelTest) reference(t *rapid.T) {
+func (m *modelTest) retain(t *rapid.T) {
 	h, ok := m.drawBlob(t)
 	if !ok {
 		return
@@ -249,7 +249,7 @@ func TestStore_MatchesModel(t *testing.T) {
 		}
 		defer m.env.MustClose(t)
 		t.Repeat(map[string]func(*rapid.T){
-			"upload": m.upload, "upload again": m.upload, "finish": m.finish, "finish again": m.finish, "abandon": m.abandon, "reference": m.reference,
+			"upload": m.upload, "upload again": m.upload, "finish": m.finish, "finish again": m.finish, "abandon": m.abandon, "reference": m.retain,
 			"release": m.release, "clean": m.clean,
 			"": m.checkModel,
 		})

@@ -18,16 +18,16 @@ import (
 
 // decodeRemoteRow decodes a row from another replica and checks it with validate, which returns the
 // problem that it finds, or "". rowKind names the kind of row in error messages.
-func decodeRemoteRow(description string, data []byte, validate func(*row.Row) string) (row.Row, error) {
+func decodeRemoteRow(rowKind string, data []byte, validate func(*row.Row) string) (row.Row, error) {
 	r, rest, err := row.Decode(data)
 	if err != nil {
 		return r, err
 	}
 	if reason := validate(&r); reason != "" {
-		return r, fault.Errorf(fault.Corrupt, "a row of %s is damaged: %s", description, reason)
+		return r, fault.Errorf(fault.Corrupt, "a row of %s is damaged: %s", rowKind, reason)
 	}
 	if len(rest) > 0 {
-		return r, fault.Errorf(fault.Corrupt, "a row of %s is damaged: something follows it", description)
+		return r, fault.Errorf(fault.Corrupt, "a row of %s is damaged: something follows it", rowKind)
 	}
 	return r, nil
 }

@@ -85,13 +85,13 @@ func FuzzApplySeries(f *testing.F) {
 	r.put(f, "d")
 	r.changeSeries(f, bundle.SeriesChange{ID: "d", Name: "HR", Appends: append(entry(1000, 4), entry(3000, 6)...)})
 	r.changeSeries(f, bundle.SeriesChange{ID: "d", Name: "HR", Deletes: []bundle.SeriesRange{{From: 3000, To: 5000}}})
-	f.Fuzz(func(t *testing.T, segment bool, place, second, third, fourth, fifth []byte) {
-		if segment {
-			data := row.Append(nil, seriesrow.SegmentKind, place, second, third, fourth, fifth)
+	f.Fuzz(func(t *testing.T, isSegment bool, first, second, third, fourth, fifth []byte) {
+		if isSegment {
+			data := row.Append(nil, seriesrow.SegmentKind, first, second, third, fourth, fifth)
 			wantRejectedOrConsistent(t, r, func(tx *storage.WriteTx) (bool, error) { return r.store.ApplySegment(tx, data) })
 			return
 		}
-		data := row.Append(nil, seriesrow.DeletedKind, place, second, third, fourth, fifth)
+		data := row.Append(nil, seriesrow.DeletedKind, first, second, third, fourth, fifth)
 		wantRejectedOrConsistent(t, r, func(tx *storage.WriteTx) (bool, error) { return r.store.ApplyDeletedRange(tx, data) })
 	})
 }

@@ -164,11 +164,11 @@ func TestRevisionAttachment(t *testing.T) {
 		if err != nil || !ok || got.Name != "Grün" || got.ContentType != "A/b" || got.Hash != attached.Hash || got.ChangeVector != attached.DocumentVector {
 			t.Errorf("RevisionAttachment = %+v, %v, %v, want the attachment with the revision's change vector", got, ok, err)
 		}
-		for _, other := range [][3]string{
+		for _, query := range [][3]string{
 			{"users/1", "b", attached.DocumentVector}, {"users/2", "grün", attached.DocumentVector}, {"users/1", "grün", "A:1-" + databaseID},
 		} {
-			if _, ok, err := f.store.RevisionAttachment(tx, other[0], other[1], other[2]); ok || err != nil {
-				t.Errorf("RevisionAttachment(%v): found = %v, %v, want false, nil", other, ok, err)
+			if _, ok, err := f.store.RevisionAttachment(tx, query[0], query[1], query[2]); ok || err != nil {
+				t.Errorf("RevisionAttachment(%v): found = %v, %v, want false, nil", query, ok, err)
 			}
 		}
 		if _, ok, err := f.store.Attachment(tx, "users/1", "grün"); ok || err != nil {

@@ -26,7 +26,7 @@ func (s *Store) revisionLists(tx storage.Tx) iter.Seq2[[]byte, error] {
 // tombstones account for.
 func (s *Store) checkAttachmentLists(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
-		var listed int64
+		var accountedFor int64
 		for d, err := range s.Since(tx, 0, 0) {
 			if err != nil {
 				return // docstore.Store.Check has reported the error
@@ -45,14 +45,14 @@ func (s *Store) checkAttachmentLists(tx storage.Tx) iter.Seq[error] {
 				return
 			}
 			entries, _ := attachment.ParseList(list)
-			listed += int64(len(entries))
+			accountedFor += int64(len(entries))
 		}
 		for v, err := range s.VersionsSince(tx, 0) { // documents in conflict keep their attachments
 			if err != nil {
 				return
 			}
 			entries, _ := attachment.ParseList(v.Extensions.Attachments)
-			listed += int64(len(entries))
+			accountedFor += int64(len(entries))
 		}
 		// deleted documents can have hidden attachments from other replicas
 		for t, err := range s.Tombstones(tx, 0) {
@@ -63,11 +63,11 @@ func (s *Store) checkAttachmentLists(tx storage.Tx) iter.Seq[error] {
 				if err != nil {
 					return
 				}
-				listed++
+				accountedFor++
 			}
 		}
-		if stored := s.attachments.Count(tx); stored != listed {
-			yield(&docstore.CorruptDocumentError{Where: "attachments", Reason: fmt.Sprintf("there are %d, documents list %d", stored, listed)})
+		if stored := s.attachments.Count(tx); stored != accountedFor {
+			yield(&docstore.CorruptDocumentError{Where: "attachments", Reason: fmt.Sprintf("there are %d, documents list %d", stored, accountedFor)})
 		}
 	}
 }

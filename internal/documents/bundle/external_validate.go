@@ -185,7 +185,7 @@ func (vi *ValidatedItem) validateRow() (err error) {
 	case Revisions:
 		_, lists, ok := docrow.DecodeFlags(vi.Row)
 		if !ok || !isJSONKind(lists.Counters, jsondoc.Object, jsondoc.Number) && !isJSONKind(lists.Counters, jsondoc.Array, jsondoc.String) ||
-			!isJSON(lists.TimeSeries) {
+			!isEmptyOrJSON(lists.TimeSeries) {
 			return InvalidItem("a revision whose lists cannot be read")
 		}
 		vi.Flags = docrow.AllFlags(vi.Row) & externalFlags &^ docrow.HasExtensions
@@ -200,7 +200,7 @@ func (vi *ValidatedItem) validateRow() (err error) {
 }
 
 // isEmptyOrJSON reports whether text is empty or valid JSON.
-func isJSON(text []byte) bool {
+func isEmptyOrJSON(text []byte) bool {
 	_, err := jsondoc.Parse(text)
 	return len(text) == 0 || err == nil
 }

@@ -98,8 +98,8 @@ func (s *Store) Feed(tx storage.Tx, after int64, kinds Kinds) iter.Seq2[Change, 
 			yield(Change{}, err)
 			return
 		}
-		for lowest, last := merger.next(); lowest != nil; lowest, last = merger.next() {
-			if !lowest.rows.Take(last, func(etag uint64, row table.Row, err error) bool {
+		for lowest, limit := merger.next(); lowest != nil; lowest, limit = merger.next() {
+			if !lowest.rows.Take(limit, func(etag uint64, row table.Row, err error) bool {
 				return yield(Change{lowest.kind, int64(etag), row}, err)
 			}) {
 				return
@@ -130,7 +130,7 @@ func (m *feedMerger) open(s *Store, tx storage.Tx, after int64, kinds Kinds) (er
 		if source.rows, err = readRows(s, tx, after); err != nil {
 			return err
 		}
-		if _, ok := source.rows.Next(); ok {
+		if _, ok := source.rows.Peek(); ok {
 			m.count++
 		}
 	}
@@ -140,18 +140,18 @@ func (m *feedMerger) open(s *Store, tx storage.Tx, after int64, kinds Kinds) (er
 // next returns the source whose next row has the lowest etag. limit is the lowest etag among the
 // other sources, so the rows of that source up to limit come next in the feed. next returns nil
 // when all sources are exhausted.
-func (m *feedMerger) next() (lowest *feedSource, last uint64) {
-	first := uint64(math.MaxUint64)
-	last = first
+func (m *feedMerger) next() (lowest *feedSource, limit uint64) {
+	lowestEtag := uint64(math.MaxUint64)
+	limit = lowestEtag
 	for i := range m.sources[:m.count] {
 		s := &m.sources[i]
-		switch etag, ok := s.rows.Next(); {
+		switch etag, ok := s.rows.Peek(); {
 		case !ok:
-		case etag < first:
-			lowest, first, last = s, etag, first
-		case etag < last:
-			last = etag
+		case etag < lowestEtag:
+			lowest, lowestEtag, limit = s, etag, lowestEtag
+		case etag < limit:
+			limit = etag
 		}
 	}
-	return lowest, last
+	return lowest, limit
 }

@@ -17,7 +17,7 @@ import (
 // they requested. full is passed to AppendCounter.
 func (s *Store) AppendCounters(dst []byte, tx storage.Tx, id string, names []string, full bool) ([]byte, error) {
 	start := len(dst)
-	comma := func() []byte {
+	withSeparator := func() []byte {
 		if len(dst) > start {
 			return append(dst, ',')
 		}
@@ -28,7 +28,7 @@ func (s *Store) AppendCounters(dst []byte, tx storage.Tx, id string, names []str
 			if err != nil {
 				return dst, err
 			}
-			dst = AppendCounter(comma(), id, &c, full)
+			dst = AppendCounter(withSeparator(), id, &c, full)
 		}
 		return dst, nil
 	}
@@ -45,9 +45,9 @@ func (s *Store) AppendCounters(dst []byte, tx storage.Tx, id string, names []str
 			return dst, err
 		case ok:
 			c.Name = name
-			dst = AppendCounter(comma(), id, &c, full)
+			dst = AppendCounter(withSeparator(), id, &c, full)
 		default:
-			dst = append(comma(), "null"...)
+			dst = append(withSeparator(), "null"...)
 		}
 	}
 	return dst, nil

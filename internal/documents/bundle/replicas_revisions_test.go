@@ -66,7 +66,7 @@ func (r *replica) putInCollection(t rapid.TB, id, collection string, n int) {
 // Replicas end up with the same revisions, wherever they were written or removed, regardless of
 // reordering and repeats.
 func TestReplicas_AgreeOnRevisions(t *testing.T) {
-	documents := map[string]string{"a": "Kept", "b": "Purged", "c": "Few"}
+	collectionByID := map[string]string{"a": "Kept", "b": "Purged", "c": "Few"}
 	rapid.Check(t, func(rt *rapid.T) {
 		replicas := newReplicas(t)
 		enableRevisions(replicas)
@@ -79,7 +79,7 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 			"put": func(t *rapid.T) {
 				n++
 				docID := drawDocumentID(t)
-				drawReplica(t).putInCollection(t, docID, documents[docID], n)
+				drawReplica(t).putInCollection(t, docID, collectionByID[docID], n)
 			},
 			"delete": func(t *rapid.T) { drawReplica(t).delete(t, drawDocumentID(t)) },
 			"remove": func(t *rapid.T) {
@@ -112,7 +112,7 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 			},
 		})
 		converge(rt, replicas)
-		for docID := range documents {
+		for docID := range collectionByID {
 			for _, r := range replicas[1:] {
 				if diff := cmp.Diff(replicas[0].revisions(rt, docID), r.revisions(rt, docID)); diff != "" {
 					rt.Fatalf("revisions of %s differ between replicas:\n%s", docID, diff)
@@ -136,11 +136,11 @@ func TestReplicas_RemovedRevisionsStayRemoved(t *testing.T) {
 	a.putInCollection(t, "a", "Kept", 1)
 	a.putInCollection(t, "a", "Kept", 2)
 	a.putInCollection(t, "b", "Purged", 1)
-	old := a.feed(t, 0)
+	staleItems := a.feed(t, 0)
 	converge(t, replicas)
 	a.removeRevisions(t, "a", 1)
 	a.delete(t, "b")
-	for _, row := range old {
+	for _, row := range staleItems {
 		a.apply(t, row)
 	}
 	converge(t, replicas)

@@ -162,7 +162,7 @@ func TestReplicas_SynchronizedWritesMatchMap(t *testing.T) {
 		for _, r := range replicas {
 			r.put(rt, id)
 		}
-		values, steps, likes := map[timeseries.Instant]float64{}, map[timeseries.Instant]float64{}, int64(0)
+		heartRates, steps, likes := map[timeseries.Instant]float64{}, map[timeseries.Instant]float64{}, int64(0)
 		drawReplica := func(t *rapid.T) *replica { return rapid.SampledFrom(replicas).Draw(t, "replica") }
 		at := rapid.Custom(func(t *rapid.T) timeseries.Instant {
 			return timeseries.Instant(rapid.IntRange(1, 4).Draw(t, "at")) * 1000
@@ -172,7 +172,7 @@ func TestReplicas_SynchronizedWritesMatchMap(t *testing.T) {
 			"append": func(t *rapid.T) {
 				e := timeseries.Entry{At: at.Draw(t, "at"), Values: []float64{number.Draw(t, "value")}}
 				drawReplica(t).changeSeries(t, bundle.SeriesChange{ID: id, Name: "HeartRate", Appends: []timeseries.Entry{e}})
-				values[e.At] = e.Values[0]
+				heartRates[e.At] = e.Values[0]
 			},
 			"increment": func(t *rapid.T) {
 				e := timeseries.Entry{At: at.Draw(t, "at")}
@@ -186,7 +186,7 @@ func TestReplicas_SynchronizedWritesMatchMap(t *testing.T) {
 			},
 			"delete": func(t *rapid.T) {
 				r, from, to := drawReplica(t), at.Draw(t, "from"), at.Draw(t, "to")
-				for name, entries := range map[string]map[timeseries.Instant]float64{"HeartRate": values, "INC:Steps": steps} {
+				for name, entries := range map[string]map[timeseries.Instant]float64{"HeartRate": heartRates, "INC:Steps": steps} {
 					r.changeSeries(t, bundle.SeriesChange{ID: id, Name: name, Deletes: []bundle.SeriesRange{{From: from, To: to}}})
 					maps.DeleteFunc(entries, func(at timeseries.Instant, _ float64) bool { return at >= from && at <= to })
 				}
@@ -195,7 +195,7 @@ func TestReplicas_SynchronizedWritesMatchMap(t *testing.T) {
 				r := drawReplica(t)
 				r.delete(t, id)
 				r.put(t, id)
-				clear(values)
+				clear(heartRates)
 				clear(steps)
 				likes = 0
 			},
@@ -203,8 +203,8 @@ func TestReplicas_SynchronizedWritesMatchMap(t *testing.T) {
 			"": func(t *rapid.T) {
 				converge(t, replicas)
 				want := map[string]map[timeseries.Instant]float64{}
-				if len(values) > 0 {
-					want["heartrate"] = values
+				if len(heartRates) > 0 {
+					want["heartrate"] = heartRates
 				}
 				if len(steps) > 0 {
 					want["inc:steps"] = steps

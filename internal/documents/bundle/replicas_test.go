@@ -183,9 +183,9 @@ func converge(t rapid.TB, replicas []*replica) {
 	for range 10 {
 		changed := false
 		for _, from := range replicas {
-			rows := from.feed(t, 0)
+			items := from.feed(t, 0)
 			for _, to := range replicas {
-				changed = to != from && to.apply(t, rows...) || changed
+				changed = to != from && to.apply(t, items...) || changed
 			}
 		}
 		if !changed {
@@ -264,14 +264,14 @@ func TestReplicas_DeleteRemovesObservedCounters(t *testing.T) {
 		r.put(t, "users/1")
 	}
 	a.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "likes", Value: 100})
-	old := a.feed(t, 0)
+	staleItems := a.feed(t, 0)
 	converge(t, replicas)
 	a.delete(t, "users/1")
 	b.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "likes", Value: 7})
 	if got := a.counters(t, "users/1"); len(got) > 0 {
 		t.Errorf("a deleted document has the counters %v, want none", got)
 	}
-	for _, row := range old {
+	for _, row := range staleItems {
 		a.apply(t, row) // a repeated delivery
 	}
 	converge(t, replicas)
@@ -296,7 +296,7 @@ func TestApplyCounters_AddsNoVectorEntry(t *testing.T) {
 	for _, r := range replicas {
 		r.put(t, "users/1")
 	}
-	vector := func(r *replica) (group, document string) {
+	vectors := func(r *replica) (group, document string) {
 		r.view(t, func(tx *storage.ReadTx) {
 			c, _, _ := r.store.Counter(tx, "users/1", "x")
 			d, _, _ := r.store.Get(tx, "users/1")
@@ -306,16 +306,16 @@ func TestApplyCounters_AddsNoVectorEntry(t *testing.T) {
 	}
 	converge(t, replicas)
 	a.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "x", Value: 1})
-	sent, document := vector(a)
+	sent, document := vectors(a)
 	items := a.feed(t, 0)
 	if !b.apply(t, items...) || b.apply(t, items...) {
 		t.Error("want the items to change the replica the first time only")
 	}
-	if group, got := vector(b); group != sent || got != document {
+	if group, got := vectors(b); group != sent || got != document {
 		t.Errorf("the group and the document have vectors %s and %s, want %s and %s", group, got, sent, document)
 	}
 	b.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "x", Value: 1})
-	if got, _ := vector(b); len(got) <= len(sent) {
+	if got, _ := vectors(b); len(got) <= len(sent) {
 		t.Errorf("after a local write, the vector %s lacks the replicated entry", got)
 	}
 }

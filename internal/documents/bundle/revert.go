@@ -87,9 +87,9 @@ func (s *Store) revertAttachments(tx *storage.WriteTx, key, list []byte) error {
 	if err != nil {
 		return err
 	}
-	missing := make(map[string]attachment.Attachment, len(want))
+	toWrite := make(map[string]attachment.Attachment, len(want))
 	for _, a := range want {
-		missing[string(foldID(a.Name))] = a
+		toWrite[string(foldID(a.Name))] = a
 	}
 	var obsolete []string
 	for a, err := range s.attachments.All(tx, key) {
@@ -97,20 +97,20 @@ func (s *Store) revertAttachments(tx *storage.WriteTx, key, list []byte) error {
 			return err
 		}
 		name := string(foldID(a.Name))
-		if w, ok := missing[name]; !ok {
+		if w, ok := toWrite[name]; !ok {
 			obsolete = append(obsolete, a.Name)
 		} else if w.Name == a.Name && w.Hash == a.Hash && w.ContentType == a.ContentType {
-			delete(missing, name)
+			delete(toWrite, name)
 		}
 	}
-	s.mayHaveGarbage = s.mayHaveGarbage || len(obsolete)+len(missing) > 0
+	s.mayHaveGarbage = s.mayHaveGarbage || len(obsolete)+len(toWrite) > 0
 	for _, name := range obsolete {
 		if _, err := s.attachments.Delete(tx, key, name); err != nil {
 			return err
 		}
 	}
 	for _, a := range want {
-		if _, ok := missing[string(foldID(a.Name))]; !ok {
+		if _, ok := toWrite[string(foldID(a.Name))]; !ok {
 			continue
 		}
 		if _, err := s.blobs.Retain(tx, a.Hash); err != nil {

@@ -44,8 +44,8 @@ func (s *Store) markCleanup(tx storage.Tx, c *Change, item *Item) error {
 	if c.Kind != Counters && c.Kind != DeletedRanges && c.Kind != RemovedRevisions {
 		return nil
 	}
-	deletedAt, err := s.TentativeDelete(tx, c.DocumentID())
-	if err != nil || deletedAt == 0 || c.Etag < deletedAt {
+	deleteEtag, err := s.TentativeDelete(tx, c.DocumentID())
+	if err != nil || deleteEtag == 0 || c.Etag < deleteEtag {
 		return err
 	}
 	if c.Kind == Counters {

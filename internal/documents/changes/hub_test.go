@@ -144,8 +144,8 @@ func TestHub_MatchesNaiveSubscription(t *testing.T) {
 		var hub changes.Hub
 		var subscriptions [3]*changes.Subscription
 		var models [3]*naiveSubscription // nil after leaving
-		var last []changes.Change
-		commands := int64(0)
+		var lastTaken []changes.Change
+		lastCommandID := int64(0)
 		// most watches and changes of a run share a family, so that they often match
 		mainFamily := rapid.IntRange(0, len(kindsByFamily)-1).Draw(t, "family")
 		drawFamily := func(t *rapid.T) int {
@@ -160,8 +160,8 @@ func TestHub_MatchesNaiveSubscription(t *testing.T) {
 			if models[i] == nil {
 				t.Skip("the subscription has not joined")
 			}
-			commands++
-			c := changes.Command{ID: commands, End: end, Watch: normalizeWatch(drawWatch(t, drawFamily(t)))}
+			lastCommandID++
+			c := changes.Command{ID: lastCommandID, End: end, Watch: normalizeWatch(drawWatch(t, drawFamily(t)))}
 			if err := subscriptions[i].Do(c); err != nil {
 				t.Fatal(err)
 			}
@@ -207,7 +207,7 @@ func TestHub_MatchesNaiveSubscription(t *testing.T) {
 				if signaled {
 					<-subscriptions[i].Ready()
 				}
-				list, err := subscriptions[i].Take(last)
+				list, err := subscriptions[i].Take(lastTaken)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -219,7 +219,7 @@ func TestHub_MatchesNaiveSubscription(t *testing.T) {
 				if diff := cmp.Diff(models[i].queued, got); diff != "" {
 					t.Fatalf("subscription %d received (-want +got):\n%s", i, diff)
 				}
-				models[i].queued, models[i].invalidated, last = nil, false, list
+				models[i].queued, models[i].invalidated, lastTaken = nil, false, list
 			},
 			"": func(t *rapid.T) {
 				if want := models != [3]*naiveSubscription{}; hub.HasSubscribers() != want {

@@ -38,13 +38,13 @@ func TestStore_MatchesMap(t *testing.T) {
 				_, existed := model[d][n]
 				model[d][n] += v
 				out := r.mustDo(t, d, counter.Op{Kind: counter.Increment, Name: strings.ToUpper(n), Value: v})
-				if out.Existed != existed || !out.Exists || out.Total != model[d][n] || out.Etag != r.etag {
+				if out.Existed != existed || !out.Exists || out.Total != model[d][n] || out.Etag != r.lastEtag {
 					t.Fatalf("document %q, counter %q: outcome %+v does not match the model", d, n, out)
 				}
 				// Readers of the change feed find a change by the etag of its group, so the stored
 				// group must have the etag of this write.
 				r.MustView(t, func(tx storage.Tx) {
-					if c, _, err := r.store.Get(tx, []byte(d), n); err != nil || c.Etag != r.etag || c.ChangeVector != out.ChangeVector {
+					if c, _, err := r.store.Get(tx, []byte(d), n); err != nil || c.Etag != r.lastEtag || c.ChangeVector != out.ChangeVector {
 						t.Fatalf("Get(%q, %q) = %+v, %v, want the etag and change vector of %+v", d, n, c, err, out)
 					}
 				})
@@ -87,7 +87,7 @@ func TestStore_MatchesMap(t *testing.T) {
 func wantCounters(t *rapid.T, r *replica, model map[string]map[string]int64) {
 	t.Helper()
 	r.MustView(t, func(tx storage.Tx) {
-		for err := range r.store.Check(tx, r.etag) {
+		for err := range r.store.Check(tx, r.lastEtag) {
 			t.Error(err)
 		}
 		for d, counters := range model {
@@ -153,7 +153,7 @@ func TestDo_RejectsInvalidOps(t *testing.T) {
 	r := newReplica(t, "A-x")
 	wantRejected := func(op counter.Op) {
 		t.Helper()
-		if _, err := r.do(t, "d", op); err == nil || r.etag != 0 {
+		if _, err := r.do(t, "d", op); err == nil || r.lastEtag != 0 {
 			t.Errorf("%+v was accepted or used an etag, want it rejected", op)
 		}
 	}

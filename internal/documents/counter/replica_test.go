@@ -13,9 +13,9 @@ import (
 // replica is one replica of a database, reduced to a storage environment with a counter store.
 type replica struct {
 	*storagetest.Env
-	id    string
-	store *counter.Store
-	etag  int64
+	id       string
+	store    *counter.Store
+	lastEtag int64
 }
 
 func newReplica(t rapid.TB, id string) *replica {
@@ -40,15 +40,15 @@ func (r *replica) close(t rapid.TB) {
 func (r *replica) check(t rapid.TB) {
 	t.Helper()
 	r.MustView(t, func(tx storage.Tx) {
-		for err := range r.store.Check(tx, r.etag) {
+		for err := range r.store.Check(tx, r.lastEtag) {
 			t.Error(err)
 		}
 	})
 }
 
 func (r *replica) stamp() (int64, []byte, error) {
-	r.etag++
-	return r.etag, fmt.Appendf(nil, "%s:%d", r.id, r.etag), nil
+	r.lastEtag++
+	return r.lastEtag, fmt.Appendf(nil, "%s:%d", r.id, r.lastEtag), nil
 }
 
 // do runs op in its own transaction, which is rolled back if op is rejected.

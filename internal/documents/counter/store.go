@@ -117,7 +117,7 @@ func (op *Op) check() error {
 	case len(op.Name) > NameBytesMax:
 		return fault.Errorf(fault.TooLarge,
 			"counter name %q: it has %d bytes, the limit is %d",
-			truncate(op.Name), len(op.Name), NameBytesMax)
+			truncateName(op.Name), len(op.Name), NameBytesMax)
 	case !utf8.ValidString(op.Name):
 		return fault.Errorf(fault.Invalid, "counter name %q: it is not UTF-8", op.Name)
 	}
@@ -127,7 +127,7 @@ func (op *Op) check() error {
 	return nil
 }
 
-func truncate(name string) string {
+func truncateName(name string) string {
 	const shownBytes = 64
 	return string(bytes.ToValidUTF8([]byte(name[:min(len(name), shownBytes)]), nil)) + "…"
 }
@@ -264,9 +264,9 @@ func (w *groupWrite) put(s *Store, tx *storage.WriteTx) error {
 	}
 	lower, upper := w.group.Entries[:middle], w.group.Entries[middle:]
 	e, _, _ := countrow.NextEntry(upper)
-	first := fold(nil, e.Name)
+	upperFirstName := fold(nil, e.Name)
 	lowerVersion, upperVersion := w.version, w.old
-	if bytes.Compare(w.key, first) >= 0 {
+	if bytes.Compare(w.key, upperFirstName) >= 0 {
 		lowerVersion, upperVersion = w.old, w.version
 	}
 	// Write the lower half first: it replaces the existing row, which frees that row's etag for the
@@ -274,15 +274,15 @@ func (w *groupWrite) put(s *Store, tx *storage.WriteTx) error {
 	if err := w.putGroup(s, tx, w.firstName, lowerVersion, lower); err != nil {
 		return err
 	}
-	return w.putGroup(s, tx, first, upperVersion, upper)
+	return w.putGroup(s, tx, upperFirstName, upperVersion, upper)
 }
 
-func (w *groupWrite) putGroup(s *Store, tx *storage.WriteTx, first []byte, v version, entries []byte) error {
+func (w *groupWrite) putGroup(s *Store, tx *storage.WriteTx, firstName []byte, v version, entries []byte) error {
 	w.field = countrow.AppendGroup(w.field[:0], &countrow.Group{Replicas: w.group.Replicas, Entries: entries})
 	var etag [8]byte
 	binary.BigEndian.PutUint64(etag[:], uint64(v.etag))
 	return s.groups.Put(tx, [][]byte{
-		countrow.FieldDocument: w.document, countrow.FieldFirst: first, countrow.FieldEtag: etag[:],
+		countrow.FieldDocument: w.document, countrow.FieldFirst: firstName, countrow.FieldEtag: etag[:],
 		countrow.FieldVector: v.vector, countrow.FieldCounters: w.field,
 	})
 }

@@ -266,28 +266,28 @@ func (w *write) applyAsConflict(in Incoming) (ApplyResult, error) {
 // to the version that carries the extension lists, or else to the first version that is not a
 // delete.
 func (s *Store) setConflictAttachments(tx *storage.WriteTx, id string, attachments []byte) error {
-	var main *table.Row
+	var mainVersion *table.Row
 	for row, err := range s.conflicts.AscendPrefix(tx, "", revisionKey(id)) {
 		if err != nil {
 			return err
 		}
 		_, lists, _ := docrow.DecodeFlags(row.Field(fieldFlags))
-		if hasLists := lists.Flags() != 0; hasLists || main == nil || len(main.Field(fieldData)) == 0 {
-			if main = &row; hasLists {
+		if hasLists := lists.Flags() != 0; hasLists || mainVersion == nil || len(mainVersion.Field(fieldData)) == 0 {
+			if mainVersion = &row; hasLists {
 				break
 			}
 		}
 	}
-	if main == nil {
+	if mainVersion == nil {
 		return nil
 	}
-	_, lists, _ := docrow.DecodeFlags(main.Field(fieldFlags))
+	_, lists, _ := docrow.DecodeFlags(mainVersion.Field(fieldFlags))
 	if bytes.Equal(lists.Attachments, attachments) {
 		return nil
 	}
 	fields := make([][]byte, documentFields)
 	for i := range fields {
-		fields[i] = bytes.Clone(main.Field(i))
+		fields[i] = bytes.Clone(mainVersion.Field(i))
 	}
 	flags := docrow.AllFlags(fields[fieldFlags])
 	_, lists, _ = docrow.DecodeFlags(fields[fieldFlags])
@@ -473,8 +473,8 @@ func (w *write) stampApplied() {
 	}
 	w.state.etag++
 	w.documentEtag = w.state.etag
-	binary.BigEndian.PutUint64(w.etag[:], uint64(w.state.etag))
-	binary.BigEndian.PutUint64(w.ticks[:], uint64(timeToTicks(w.at)))
+	binary.BigEndian.PutUint64(w.etagBytes[:], uint64(w.state.etag))
+	binary.BigEndian.PutUint64(w.ticksBytes[:], uint64(timeToTicks(w.at)))
 	w.idBytes = append(w.idBytes[:0], w.id...)
 }
 

@@ -23,7 +23,7 @@ type replica struct {
 	id  string
 	now time.Time
 	// for each other replica, by index, the etag up to which this replica has received its changes
-	positions []int64
+	receivedEtags []int64
 	// this replica's known vector after its last batch, which senders use to omit rows
 	advertised changevector.Vector
 	// each other replica's known vector when it sent its last batch, by replica index
@@ -36,7 +36,7 @@ func newReplicas(t *testing.T, n int) []*replica {
 	for i := range list {
 		r := &replica{
 			env: storagetest.Open(t, memfs.New()), now: time.Date(2030, 1, 1, i, 0, 0, 0, time.UTC),
-			positions: make([]int64, n), peerKnown: make([]changevector.Vector, n), id: fmt.Sprintf("%022d", i),
+			receivedEtags: make([]int64, n), peerKnown: make([]changevector.Vector, n), id: fmt.Sprintf("%022d", i),
 		}
 		r.Store = docstore.New(docstore.Options{
 			NodeTag: string(rune('A' + i)), DatabaseID: r.id, Now: func() time.Time { return r.now }, Rand: rand.New(rand.NewPCG(1, uint64(i))),
@@ -133,7 +133,7 @@ func (r *replica) apply(t *testing.T, sender int, b batch) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.positions[sender] = b.upto
+	r.receivedEtags[sender] = b.upto
 }
 
 // link connects one replica to another. A batch in flight arrives eventually and in order, or is
@@ -176,14 +176,14 @@ func parseVector(t *testing.T, text string) changevector.Vector {
 
 // wantStillDeleted fails if a document exists in a version that a delete had seen. deleteVectors
 // holds the change vectors of all deletes, by document ID.
-func wantStillDeleted(t *testing.T, r *replica, deleted map[string][]changevector.Vector) {
+func wantStillDeleted(t *testing.T, r *replica, deleteVectors map[string][]changevector.Vector) {
 	t.Helper()
 	err := r.env.View(func(tx *storage.ReadTx) error {
 		for d, err := range r.ByPrefix(tx, docstore.PrefixQuery{}) {
 			if err != nil {
 				return err
 			}
-			for _, v := range deleted[d.ID] {
+			for _, v := range deleteVectors[d.ID] {
 				if docstore.Contains(v, parseVector(t, d.ChangeVector)) {
 					t.Errorf("%s exists at version %s, want it to stay deleted by %s", d.ID, d.ChangeVector, v)
 				}
@@ -208,7 +208,7 @@ func TestApply_ReplicasConverge(t *testing.T) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			rnd := rand.New(rand.NewPCG(seed, 7))
 			replicas := newReplicas(t, 3)
-			deleted := map[string][]changevector.Vector{}
+			deleteVectors := map[string][]changevector.Vector{}
 			var links []*link
 			for i := range replicas {
 				for j := range replicas {
@@ -221,7 +221,7 @@ func TestApply_ReplicasConverge(t *testing.T) {
 				sender, upto := slices.Index(replicas, r), int64(1<<60)
 				for _, other := range replicas {
 					if other != r {
-						upto = min(upto, other.positions[sender])
+						upto = min(upto, other.receivedEtags[sender])
 					}
 				}
 				if err := r.env.Update(func(tx *storage.WriteTx) error { _, err := r.PurgeTombstones(tx, upto, 100); return err }); err != nil {
@@ -251,7 +251,7 @@ func TestApply_ReplicasConverge(t *testing.T) {
 					err := r.env.Update(func(tx *storage.WriteTx) error {
 						tombstone, existed, err := r.Delete(tx, id, docstore.Any())
 						if existed {
-							deleted[id] = append(deleted[id], parseVector(t, tombstone.ChangeVector))
+							deleteVectors[id] = append(deleteVectors[id], parseVector(t, tombstone.ChangeVector))
 						}
 						return err
 					})
@@ -266,7 +266,7 @@ func TestApply_ReplicasConverge(t *testing.T) {
 					}
 				case 8, 9, 10:
 					l := links[rnd.IntN(len(links))]
-					after := replicas[l.to].positions[l.from]
+					after := replicas[l.to].receivedEtags[l.from]
 					if n := len(l.inFlight); n > 0 {
 						after = l.inFlight[n-1].upto
 					}
@@ -289,10 +289,10 @@ func TestApply_ReplicasConverge(t *testing.T) {
 			}
 			for range 6 {
 				for _, l := range links {
-					replicas[l.to].apply(t, l.from, replicas[l.from].readBatch(t, replicas[l.to], replicas[l.to].positions[l.from], 1000))
+					replicas[l.to].apply(t, l.from, replicas[l.from].readBatch(t, replicas[l.to], replicas[l.to].receivedEtags[l.from], 1000))
 				}
 			}
-			wantStillDeleted(t, replicas[0], deleted)
+			wantStillDeleted(t, replicas[0], deleteVectors)
 			want := replicas[0].dump(t)
 			for _, r := range replicas[1:] {
 				if got := r.dump(t); got != want {

@@ -16,12 +16,12 @@ import (
 // since the etag was to the prefix or collection. A document's collection is the first letter of
 // its ID. Matches accepts a document's earlier state unless the document was written since; a
 // document that was missing and is missing again still matches.
-func TestChanged_MatchesComparison(t *testing.T) {
+func TestChangeFeed_ReportsWritesSinceEtag(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFixture(t)
 		defer f.checkAndClose()
 		ids := rapid.SampledFrom([]string{"users/1", "Users/2", "orders/1", "orders/2", "x"})
-		write := func() string {
+		putOrDelete := func() string {
 			id := ids.Draw(t, "id")
 			collection := strings.ToUpper(id[:1])
 			f.MustUpdate(t, func(tx *storage.WriteTx) error {
@@ -38,10 +38,10 @@ func TestChanged_MatchesComparison(t *testing.T) {
 			return strings.ToLower(id)
 		}
 		for range rapid.IntRange(0, 6).Draw(t, "before") {
-			write()
+			putOrDelete()
 		}
 		var since int64
-		seen := map[string]docstore.Expected{}
+		stateBefore := map[string]docstore.Expected{}
 		f.MustView(t, func(tx storage.Tx) {
 			stats, err := f.store.Stats(tx)
 			if err != nil {
@@ -52,12 +52,12 @@ func TestChanged_MatchesComparison(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				seen[strings.ToLower(d.ID)] = docstore.At(d.ChangeVector)
+				stateBefore[strings.ToLower(d.ID)] = docstore.At(d.ChangeVector)
 			}
 		})
 		written := map[string]bool{}
 		for range rapid.IntRange(0, 4).Draw(t, "after") {
-			written[write()] = true
+			written[putOrDelete()] = true
 		}
 		f.MustView(t, func(tx storage.Tx) {
 			for _, prefix := range []string{"users/", "ORDERS/", "x", "none", ""} {
@@ -73,7 +73,7 @@ func TestChanged_MatchesComparison(t *testing.T) {
 				}
 			}
 			for _, id := range []string{"users/1", "users/2", "x"} {
-				expected, wasSeen := seen[id]
+				expected, wasSeen := stateBefore[id]
 				if !wasSeen {
 					expected = docstore.Missing()
 				}

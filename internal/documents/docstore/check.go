@@ -51,7 +51,7 @@ func (c *checker) report(err error) {
 
 // checkTables checks that the rows and the indexes of each table agree.
 func (c *checker) checkTables() {
-	for _, t := range [...]*table.Table{c.store.documents, c.store.tombstones, c.store.revisions, c.store.conflicts, c.store.removed} {
+	for _, t := range [...]*table.Table{c.store.documents, c.store.tombstones, c.store.revisions, c.store.conflicts, c.store.removalRecords} {
 		for err := range t.Check(c.tx) {
 			c.report(err)
 			if c.stopped {

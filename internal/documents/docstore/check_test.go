@@ -183,7 +183,7 @@ func TestStore_ReportsCorruption(t *testing.T) {
 			}
 		})
 	}
-	shortTime := func(tx *storage.WriteTx) error {
+	damageRow := func(tx *storage.WriteTx) error {
 		fields := userRowFields(t, f)
 		fields[4] = nil
 		return documentsTable().Put(tx, fields)
@@ -207,18 +207,18 @@ func TestStore_ReportsCorruption(t *testing.T) {
 		return err
 	}
 
-	wantCorrupt("get of a short row", shortTime, get)
-	wantCorrupt("put over a short row", shortTime, put)
-	wantCorrupt("list with a short row", shortTime, list)
-	wantCorrupt("delete by prefix of a short row", shortTime, deletePrefix)
-	state := treePut("docstore", "state", "")
-	wantCorrupt("stats with a damaged state", state, stats)
-	wantCorrupt("put with a damaged state", state, put)
-	wantCorrupt("hilo with a damaged state", state, hiLo)
-	collection := treePut("collections", "users", "x")
-	wantCorrupt("collections with a damaged record", collection, collections)
-	wantCorrupt("put with a damaged record", collection, put)
-	wantCorrupt("put of a new document with a damaged record", collection, func(tx *storage.WriteTx) error {
+	wantCorrupt("get of a short row", damageRow, get)
+	wantCorrupt("put over a short row", damageRow, put)
+	wantCorrupt("list with a short row", damageRow, list)
+	wantCorrupt("delete by prefix of a short row", damageRow, deletePrefix)
+	damageState := treePut("docstore", "state", "")
+	wantCorrupt("stats with a damaged state", damageState, stats)
+	wantCorrupt("put with a damaged state", damageState, put)
+	wantCorrupt("hilo with a damaged state", damageState, hiLo)
+	damageCollection := treePut("collections", "users", "x")
+	wantCorrupt("collections with a damaged record", damageCollection, collections)
+	wantCorrupt("put with a damaged record", damageCollection, put)
+	wantCorrupt("put of a new document with a damaged record", damageCollection, func(tx *storage.WriteTx) error {
 		_, err := f.store.Put(tx, docstore.Put{ID: "new", Data: mustParse(t, userJSON)})
 		return err
 	})

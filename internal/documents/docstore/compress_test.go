@@ -182,7 +182,7 @@ func (o *orderStore) write(n int) {
 
 // measureRatio writes 200 more orders, and returns the factor by which compression shrank their
 // rows.
-func (o *orderStore) ratio() float64 {
+func (o *orderStore) measureRatio() float64 {
 	o.t.Helper()
 	storedBefore, savedBefore := o.sizes("Orders")
 	o.write(200)
@@ -228,11 +228,11 @@ func TestCompression_RetrainsWhenDataDrifts(t *testing.T) {
 	o.compressed = true
 	o.newStore(1)
 	o.train()
-	initial := o.ratio()
+	initial := o.measureRatio()
 	o.Era = 1
-	drifted := o.ratio()
+	drifted := o.measureRatio()
 	o.train()
-	recovered := o.ratio()
+	recovered := o.measureRatio()
 	t.Logf("rows %.2f times smaller with a dictionary, %.2f after the data changed, %.2f after retraining", initial, drifted, recovered)
 	if initial < 2 || drifted > 0.7*initial || recovered < 0.85*initial {
 		t.Errorf("ratio = %.2f initially, %.2f after drift, %.2f after retraining, want at least 2, a drop and a recovery", initial, drifted, recovered)

@@ -166,7 +166,7 @@ func (w *write) moveToConflicts() {
 	}
 	v.flags, v.collection = docrow.AppendFlags(nil, w.newFlags|w.store.takeBeginsFlag()|Conflicted, w.extensions), bytes.Clone(w.collection)
 	if w.err == nil {
-		w.err = w.addCollectionCounts(w.oldCollectionKey, w.removed)
+		w.err = w.addCollectionCounts(w.oldCollectionKey, w.removedCounts)
 	}
 	w.addVersion(v)
 	w.recordDeparture(w.oldCollectionKey, w.state.etag)

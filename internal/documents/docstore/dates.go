@@ -184,8 +184,8 @@ func (s *Store) TracksAllDates(tx storage.Tx) (bool, error) {
 // reached the end. The documents keep their etags, so readers see no change.
 func (s *Store) TrackDates(tx *storage.WriteTx, after int64, limit int) (last int64, done bool, err error) {
 	last, done = after, true
-	var found [][documentFields][]byte
-	var foundDates []dates
+	var untrackedRows [][documentFields][]byte
+	var untrackedDates []dates
 	for row, err := range s.documents.Ascend(tx, etagIndex, etagKey(nil, after+1)) {
 		if limit--; limit < 0 {
 			done = false
@@ -211,15 +211,15 @@ func (s *Store) TrackDates(tx *storage.WriteTx, after int64, limit int) (last in
 				// the row points into a page, which the first write invalidates
 				fields[i] = bytes.Clone(row.Field(i))
 			}
-			found, foundDates = append(found, fields), append(foundDates, d)
+			untrackedRows, untrackedDates = append(untrackedRows, fields), append(untrackedDates, d)
 		}
 	}
-	for i, fields := range found {
+	for i, fields := range untrackedRows {
 		fields[fieldFlags][0] |= byte(docrow.HasSchedule >> 24)
 		if err := s.documents.Put(tx, fields[:]); err != nil {
 			return last, false, err
 		}
-		if err := moveDates(tx, fields[fieldKey], dates{}, foundDates[i]); err != nil {
+		if err := moveDates(tx, fields[fieldKey], dates{}, untrackedDates[i]); err != nil {
 			return last, false, err
 		}
 	}

@@ -23,12 +23,12 @@ func (s *Store) UpdateExtensions(tx *storage.WriteTx, id string, change func(*Ex
 // UpdateExtensionsFrom is like UpdateExtensions, for a caller that has already changed counters or
 // time series. previousSnapshot holds their earlier state, for the revision of the version that is
 // replaced (see NeedsRevision). It is nil if no such revision is needed.
-func (s *Store) UpdateExtensionsFrom(tx *storage.WriteTx, id string, before *Extensions, change func(*Extensions)) (Document, error) {
+func (s *Store) UpdateExtensionsFrom(tx *storage.WriteTx, id string, previousSnapshot *Extensions, change func(*Extensions)) (Document, error) {
 	if s.verbatim {
 		return s.RewriteExtensions(tx, id, change)
 	}
 	w := s.startWrite(tx, verbUpdateExtensions, Any())
-	w.previousSnapshot = before
+	w.previousSnapshot = previousSnapshot
 	w.setID(id)
 	w.needsOldBody = true
 	w.load()

@@ -29,7 +29,7 @@ func (s *Store) hasPeers() bool { return s.grouped.Load() || s.external.Load() }
 //
 // The sender does not know what is settled here, so a tombstone counts for as long as it is stored.
 // After it is purged, the writes of this group can still be recognized.
-func (w *write) isKnownExternalVersion(origin Origin, vector, previous changevector.Vector) (isKnown bool) {
+func (w *write) isKnownExternalVersion(origin Origin, vector, localVector changevector.Vector) (isKnown bool) {
 	if !w.exists && !w.wasDeleted && !w.conflicted {
 		known, err := w.store.KnownVector(w.tx)
 		w.err = err
@@ -39,7 +39,7 @@ func (w *write) isKnownExternalVersion(origin Origin, vector, previous changevec
 		return err != nil || hasWrites(known, vector) && !mutation.Is(mutation.ResurrectPurged)
 	}
 	if !w.conflicted {
-		return hasWrites(previous, vector)
+		return hasWrites(localVector, vector)
 	}
 	for row, err := range w.versions() {
 		var stored changevector.Vector
@@ -66,7 +66,7 @@ type Sender struct {
 // tombstone counts as purged here too. Recording a conflict would not help, because all later
 // writes of the sender would also lack the tombstone's writes. If the version and the delete are
 // concurrent after all, their merge arrives later.
-func (w *write) isRecreatedBySender(sender Sender, vector, previous changevector.Vector) bool {
+func (w *write) isRecreatedBySender(sender Sender, vector, tombstoneVector changevector.Vector) bool {
 	if !w.wasDeleted || sender.InConflict {
 		return false
 	}
@@ -74,11 +74,11 @@ func (w *write) isRecreatedBySender(sender Sender, vector, previous changevector
 	if w.err = err; err != nil {
 		return false
 	}
-	fingerprint := changevector.Fingerprint(previous.Version())
-	heldTombstone := func(e changevector.Entry) bool {
-		return e.Tag == changevector.HolderTag && previous.Etag(e.Tag, e.DatabaseID) == fingerprint
+	fingerprint := changevector.Fingerprint(tombstoneVector.Version())
+	provesSenderHadTombstone := func(e changevector.Entry) bool {
+		return e.Tag == changevector.HolderTag && tombstoneVector.Etag(e.Tag, e.DatabaseID) == fingerprint
 	}
-	if docrow.Etag(&row) > sender.DeliveredEtag && !slices.ContainsFunc(vector, heldTombstone) {
+	if docrow.Etag(&row) > sender.DeliveredEtag && !slices.ContainsFunc(vector, provesSenderHadTombstone) {
 		return false
 	}
 	// unless the tombstone is settled, other replicas would see a conflict
@@ -136,8 +136,8 @@ func isSameVersion(a, b []byte) bool {
 // findRevisionByVersion is like findRevision, but matches a revision with the same writes under a
 // different change vector text. That happens when the stored or the requested revision came from
 // outside the group.
-func (s *Store) findRevisionByVersion(tx storage.Tx, id, text []byte) (found *table.Row, ok bool, err error) {
-	vector, err := changevector.Parse(string(text))
+func (s *Store) findRevisionByVersion(tx storage.Tx, lowerID, vectorText []byte) (found *table.Row, ok bool, err error) {
+	vector, err := changevector.Parse(string(vectorText))
 	if err != nil {
 		return nil, false, err
 	}
@@ -145,7 +145,7 @@ func (s *Store) findRevisionByVersion(tx storage.Tx, id, text []byte) (found *ta
 	if err != nil {
 		return nil, false, err
 	}
-	key, version := append(bytes.Clone(id), 0), vector.Version()
+	key, version := append(bytes.Clone(lowerID), 0), vector.Version()
 	if vector.Local().Version().Sum() > 0 || len(changevector.Intersect(version, known.Version())) > 0 {
 		return s.findRecentRevision(tx, key, version)
 	}
@@ -158,7 +158,7 @@ func (s *Store) findRevisionByVersion(tx storage.Tx, id, text []byte) (found *ta
 		if err != nil {
 			return nil, false, err
 		}
-		if bytes.Equal(row.Field(fieldKey), key) && isSameVersion(row.Field(fieldVector), text) {
+		if bytes.Equal(row.Field(fieldKey), key) && isSameVersion(row.Field(fieldVector), vectorText) {
 			return &row, true, nil
 		}
 	}
@@ -168,9 +168,9 @@ func (s *Store) findRevisionByVersion(tx storage.Tx, id, text []byte) (found *ta
 // findRecentRevision searches a document's revisions for a version, from the last one stored
 // backward. It gives up after olderRevisionsMax predecessors of that version.
 func (s *Store) findRecentRevision(tx storage.Tx, key []byte, version changevector.Vector) (found *table.Row, ok bool, err error) {
-	older := 0
+	predecessors := 0
 	for row, err := range s.revisions.Descend(tx, "", binary.BigEndian.AppendUint64(bytes.Clone(key), 1<<63)) {
-		if err != nil || !bytes.Equal(row.Field(fieldKey), key) || older == olderRevisionsMax {
+		if err != nil || !bytes.Equal(row.Field(fieldKey), key) || predecessors == olderRevisionsMax {
 			return nil, false, err
 		}
 		stored, err := changevector.Parse(string(row.Field(fieldVector)))
@@ -179,7 +179,7 @@ func (s *Store) findRecentRevision(tx storage.Tx, key []byte, version changevect
 			return &row, err == nil, err
 		}
 		if order == changevector.Before {
-			older++
+			predecessors++
 		}
 	}
 	return nil, false, nil
@@ -206,8 +206,8 @@ func ExternalRemovalScope(field []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	revision, err := changevector.Parse(string(scope.revision))
-	scope.revision, scope.known = revision.Version().AppendText(nil), scope.known.Version()
+	revision, err := changevector.Parse(string(scope.revisionVector))
+	scope.revisionVector, scope.known = revision.Version().AppendText(nil), scope.known.Version()
 	return scope.append(nil), err
 }
 

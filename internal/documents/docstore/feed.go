@@ -39,7 +39,7 @@ func (f ChangeFeed) ConflictRows(tx storage.Tx, after int64) (table.Sequence, er
 
 // RemovedRevisionRows is like DocumentRows for removal records.
 func (f ChangeFeed) RemovedRevisionRows(tx storage.Tx, after int64) (table.Sequence, error) {
-	return f.store.removed.Sequence(tx, etagIndex, uint64(after)+1)
+	return f.store.removalRecords.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
 // DocumentOfRow decodes the row of a document, tombstone, revision or conflicting version. The body

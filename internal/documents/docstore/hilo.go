@@ -70,7 +70,7 @@ func (a HiLoAllocator) Next(tx *storage.WriteTx, r HiLoRequest) (HiLoRange, erro
 		return HiLoRange{}, err
 	}
 	now := ticksToTime(timeToTicks(a.store.now()))
-	used, size := max(h.max, floor, r.LastMax, 0), nextHiLoSize(r, now)
+	used, size := max(h.maxIssued, floor, r.LastMax, 0), nextHiLoSize(r, now)
 	if used > math.MaxInt64-size {
 		return HiLoRange{}, &HiLoError{ID: h.id, Reason: "there are no numbers left"}
 	}
@@ -88,7 +88,7 @@ func (a HiLoAllocator) Next(tx *storage.WriteTx, r HiLoRequest) (HiLoRange, erro
 // the same numbers. So a replicated database never takes a range back. In an unreplicated database,
 // lastUsed must be inside the recorded range. Each range starts above the highest used number of
 // all earlier ranges, so a repeated or late request cannot match a newer range with the same High.
-func (a HiLoAllocator) Return(tx *storage.WriteTx, tag string, last, end int64) error {
+func (a HiLoAllocator) Return(tx *storage.WriteTx, tag string, lastUsed, rangeHigh int64) error {
 	h, err := a.load(tx, tag)
 	if err != nil || !h.exists {
 		return err
@@ -97,13 +97,13 @@ func (a HiLoAllocator) Return(tx *storage.WriteTx, tag string, last, end int64) 
 	if err != nil {
 		return err
 	}
-	if issued.etag != h.etag || issued.high != end || last < issued.low || last >= end {
+	if issued.etag != h.etag || issued.high != rangeHigh || lastUsed < issued.low || lastUsed >= rangeHigh {
 		return nil
 	}
 	if replicated, err := a.isReplicated(tx); err != nil || replicated {
 		return err
 	}
-	return a.putIssued(tx, h, last+1, last) // An empty range cannot be returned again.
+	return a.putIssued(tx, h, lastUsed+1, lastUsed) // An empty range cannot be returned again.
 }
 
 // Raise adopts the maximum of an external HiLo document if it is higher than the local one. It
@@ -111,7 +111,7 @@ func (a HiLoAllocator) Return(tx *storage.WriteTx, tag string, last, end int64) 
 // would make their change vectors name all groups.
 func (a HiLoAllocator) Raise(tx *storage.WriteTx, id string, data jsondoc.Doc) error {
 	h, err := a.load(tx, id[len(hiLoPrefix):])
-	if highest := hiLoMaxIssued(id, data); err == nil && highest > h.max {
+	if highest := hiLoMaxIssued(id, data); err == nil && highest > h.maxIssued {
 		return a.put(tx, h, highest)
 	}
 	if _, invalid := errors.AsType[*HiLoError](err); invalid {
@@ -213,11 +213,11 @@ func nextHiLoSize(r HiLoRequest, now time.Time) int64 {
 
 // hiLoDocument is the HiLo document of one tag.
 type hiLoDocument struct {
-	id     string
-	exists bool
-	max    int64
-	etag   int64
-	data   jsondoc.Doc // points into a page
+	id        string
+	exists    bool
+	maxIssued int64
+	etag      int64
+	data      jsondoc.Doc // points into a page
 }
 
 // load reads the HiLo document of tag. If the document does not exist, maxIssued is 0.
@@ -232,7 +232,7 @@ func (a HiLoAllocator) load(tx storage.Tx, tag string) (hiLoDocument, error) {
 	}
 	h.exists, h.etag, h.data = true, d.Etag, d.Data
 	value, _ := d.Data.Root().Field(hiLoMaxProperty)
-	if h.max, ok = value.Int64(); !ok {
+	if h.maxIssued, ok = value.Int64(); !ok {
 		return h, &HiLoError{ID: h.id, Reason: "its property Max must be an integer; without it, IDs could be issued twice"}
 	}
 	return h, nil

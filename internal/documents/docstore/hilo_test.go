@@ -32,9 +32,9 @@ func (f *fixture) wantRange(r docstore.HiLoRequest, low, high int64) docstore.Hi
 	return got
 }
 
-func (f *fixture) returnHiLo(tag string, last, end int64) {
+func (f *fixture) returnHiLo(tag string, lastUsed, rangeHigh int64) {
 	f.t.Helper()
-	f.MustUpdate(f.t, func(tx *storage.WriteTx) error { return f.store.HiLo().Return(tx, tag, last, end) })
+	f.MustUpdate(f.t, func(tx *storage.WriteTx) error { return f.store.HiLo().Return(tx, tag, lastUsed, rangeHigh) })
 }
 
 func TestNextHiLo_PreservesOtherProperties(t *testing.T) {
@@ -52,7 +52,7 @@ func TestNextHiLo_PreservesOtherProperties(t *testing.T) {
 	}
 }
 
-func TestNextHiLo_GrowsWhenUsedUpQuickly(t *testing.T) {
+func TestNextHiLo_AdaptsSizeToUsage(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
 	f.mustPut("Raven/Hilo/users", `{"Max":64,"@metadata":{"@collection":"@hilo"}}`)
@@ -65,7 +65,7 @@ func TestNextHiLo_GrowsWhenUsedUpQuickly(t *testing.T) {
 	f.wantRange(docstore.HiLoRequest{Tag: "users", LastSize: r.Size, LastRangeAt: r.At, LastMax: r.High}, 225, 256)
 }
 
-func TestNextHiLo_NeverGoesBack(t *testing.T) {
+func TestNextHiLo_StartsAboveClientMaxAndZero(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 1, 32)
@@ -112,15 +112,15 @@ func TestReturnHiLo_AcceptsOnlyLastIssuedRange(t *testing.T) {
 	defer f.checkAndClose()
 	f.mustPut("Raven/Hilo/users", `{"Max":32,"note":1,"@metadata":{"@collection":"@hilo"}}`)
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 33, 64)
-	checkReturn := func(last, end int64, wantMax string) {
+	checkReturn := func(lastUsed, rangeHigh int64, wantMax string) {
 		t.Helper()
 		before := f.stats().LastEtag
-		f.returnHiLo("users", last, end)
+		f.returnHiLo("users", lastUsed, rangeHigh)
 		if wrote := f.stats().LastEtag > before; wrote != (wantMax == "34") {
-			t.Errorf("Return(%d, %d): wrote = %v, want a write only if Max changes", last, end, wrote)
+			t.Errorf("Return(%d, %d): wrote = %v, want a write only if Max changes", lastUsed, rangeHigh, wrote)
 		}
 		if got := f.documentJSON("Raven/Hilo/users"); !strings.HasPrefix(got, `{"Max":`+wantMax+`,"note":1,`) {
-			t.Errorf("return %d of %d: got %s, want Max %s", last, end, got, wantMax)
+			t.Errorf("return %d of %d: got %s, want Max %s", lastUsed, rangeHigh, got, wantMax)
 		}
 	}
 	checkReturn(34, 96, "64") // the range is not the last one issued

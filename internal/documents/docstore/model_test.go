@@ -22,14 +22,14 @@ import (
 
 // model is the expected content of a store, kept in plain maps.
 type model struct {
-	etag       int64
-	documents  map[string]docstore.Document // by lowercase ID
-	tombstones map[string]docstore.Tombstone
-	names      map[string]string // collection names, by their lowercase form
+	etag            int64
+	documents       map[string]docstore.Document // by lowercase ID
+	tombstones      map[string]docstore.Tombstone
+	collectionNames map[string]string // collection names, by their lowercase form
 }
 
 func (m model) clone() model {
-	m.documents, m.tombstones, m.names = maps.Clone(m.documents), maps.Clone(m.tombstones), maps.Clone(m.names)
+	m.documents, m.tombstones, m.collectionNames = maps.Clone(m.documents), maps.Clone(m.tombstones), maps.Clone(m.collectionNames)
 	return m
 }
 
@@ -47,7 +47,7 @@ var (
 
 // currentVector returns the change vector of the write with the model's last etag. In the model, no
 // other replica writes.
-func (m *model) nextVector() string { return localVector(strconv.FormatInt(m.etag, 10)) }
+func (m *model) currentVector() string { return localVector(strconv.FormatInt(m.etag, 10)) }
 
 func (m *storeMachine) put(t *rapid.T, tx *storage.WriteTx) {
 	id, collection := idGen.Draw(t, "id"), collectionGen.Draw(t, "collection")
@@ -79,21 +79,21 @@ func (m *storeMachine) put(t *rapid.T, tx *storage.WriteTx) {
 		t.Fatalf("put %q: %v", id, err)
 	}
 	m.etag++
-	named := `"@collection":"` + name + `"`
+	collectionProperty := `"@collection":"` + name + `"`
 	if name == docstore.EmptyCollection {
-		named = ""
+		collectionProperty = ""
 	}
 	want := docstore.Document{
 		Flags: old.Flags, Extensions: old.Extensions,
-		ID: cmp.Or(old.ID, id), Etag: m.etag, ChangeVector: m.nextVector(), LastModified: m.now.Truncate(100 * time.Nanosecond), Collection: name,
-		Data: mustParse(t, strings.Replace(text, `"@collection":"`+collection+`"`, named, 1)),
+		ID: cmp.Or(old.ID, id), Etag: m.etag, ChangeVector: m.currentVector(), LastModified: m.now.Truncate(100 * time.Nanosecond), Collection: name,
+		Data: mustParse(t, strings.Replace(text, `"@collection":"`+collection+`"`, collectionProperty, 1)),
 	}
 	if !reflect.DeepEqual(got, want) {
 		t.Fatalf("put %q (-got +want):\n%s", id, gocmp.Diff(got, want))
 	}
 	m.documents[key] = want
 	delete(m.tombstones, key)
-	m.names[strings.ToLower(name)] = name
+	m.collectionNames[strings.ToLower(name)] = name
 	m.dropUnusedCollections()
 }
 
@@ -114,7 +114,7 @@ func (m *storeMachine) updateExtensions(t *rapid.T, tx *storage.WriteTx) {
 	m.etag++
 	set(&want.Extensions)
 	want.Flags = want.Extensions.Flags()
-	want.Etag, want.ChangeVector, want.LastModified = m.etag, m.nextVector(), m.now.Truncate(100*time.Nanosecond)
+	want.Etag, want.ChangeVector, want.LastModified = m.etag, m.currentVector(), m.now.Truncate(100*time.Nanosecond)
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Fatalf("extend %q: %v (-got +want):\n%s", id, err, gocmp.Diff(got, want))
 	}
@@ -124,7 +124,7 @@ func (m *storeMachine) updateExtensions(t *rapid.T, tx *storage.WriteTx) {
 // allocateEtag allocates an etag for a row that another store writes.
 func (m *storeMachine) allocateEtag(t *rapid.T, tx *storage.WriteTx) {
 	m.etag++
-	if etag, vector, err := m.store.AllocateEtag(tx); etag != m.etag || string(vector) != m.nextVector() || err != nil {
+	if etag, vector, err := m.store.AllocateEtag(tx); etag != m.etag || string(vector) != m.currentVector() || err != nil {
 		t.Fatalf("allocate an etag: got %d, %q, %v, want %d", etag, vector, err, m.etag)
 	}
 }
@@ -134,7 +134,7 @@ func (m *model) storedCollectionName(given string) string {
 	if given == "" {
 		given = docstore.EmptyCollection
 	}
-	return cmp.Or(m.names[strings.ToLower(given)], given)
+	return cmp.Or(m.collectionNames[strings.ToLower(given)], given)
 }
 
 // dropUnusedCollections drops the collections that have neither documents nor tombstones.
@@ -146,7 +146,7 @@ func (m *model) dropUnusedCollections() {
 	for _, d := range m.tombstones {
 		used[strings.ToLower(d.Collection)] = d.Collection
 	}
-	m.names = used
+	m.collectionNames = used
 }
 
 // drawExpected draws a precondition for a write of the document old, and reports whether the
@@ -190,7 +190,7 @@ func (m *storeMachine) deleteFromModel(key string) {
 	m.etag++
 	delete(m.documents, key)
 	m.tombstones[key] = docstore.Tombstone{
-		ID: old.ID, Etag: m.etag, ChangeVector: m.nextVector(), Collection: old.Collection, DeletedAt: m.now.Truncate(100 * time.Nanosecond),
+		ID: old.ID, Etag: m.etag, ChangeVector: m.currentVector(), Collection: old.Collection, DeletedAt: m.now.Truncate(100 * time.Nanosecond),
 	}
 }
 
@@ -222,9 +222,9 @@ func byEtagDescending(a, b docstore.Document) int { return cmp.Compare(b.Etag, a
 func byID(a, b docstore.Document) int {
 	return cmp.Compare(strings.ToLower(a.ID), strings.ToLower(b.ID))
 }
-func allDocuments(docstore.Document) bool { return true }
-func head[T any](list []T, n int) []T     { return list[:min(n, len(list))] }
-func tail[T any](list []T, n int) []T     { return list[min(n, len(list)):] }
+func allDocuments(docstore.Document) bool  { return true }
+func takeFirst[T any](list []T, n int) []T { return list[:min(n, len(list))] }
+func dropFirst[T any](list []T, n int) []T { return list[min(n, len(list)):] }
 func inCollection(c string) func(docstore.Document) bool {
 	return func(d docstore.Document) bool { return strings.EqualFold(d.Collection, c) }
 }
@@ -252,15 +252,15 @@ func (m *storeMachine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
 	since := func(d docstore.Document) bool { return d.Etag > after }
 	wantSeq(t, "newest", m.store.Newest(tx), m.sortedDocuments(allDocuments, byEtagDescending))
 	skip := rapid.IntRange(0, 4).Draw(t, "skip")
-	wantSeq(t, "newest with skip", m.store.NewestSkipping(tx, "", skip), tail(m.sortedDocuments(allDocuments, byEtagDescending), skip))
+	wantSeq(t, "newest with skip", m.store.NewestSkipping(tx, "", skip), dropFirst(m.sortedDocuments(allDocuments, byEtagDescending), skip))
 	wantSeq(t, "since", m.store.Since(tx, after, 0), m.sortedDocuments(since, byEtag))
-	wantSeq(t, "since, 2 at most", m.store.Since(tx, after, 2), head(m.sortedDocuments(since, byEtag), 2))
+	wantSeq(t, "since, 2 at most", m.store.Since(tx, after, 2), takeFirst(m.sortedDocuments(since, byEtag), 2))
 	wantSeq(t, "all by id", m.store.ByPrefix(tx, docstore.PrefixQuery{}), m.sortedDocuments(allDocuments, byID))
 	users := func(d docstore.Document) bool { return strings.HasPrefix(strings.ToLower(d.ID), "users/") }
 	wantSeq(t, "users by id", m.store.ByPrefix(tx, docstore.PrefixQuery{Prefix: "Users/"}), m.sortedDocuments(users, byID))
 	for _, c := range []string{"USERS", "orders", "@empty", "none"} {
 		wantSeq(t, "newest of "+c, m.store.NewestSkipping(tx, c, 0), m.sortedDocuments(inCollection(c), byEtagDescending))
-		wantSeq(t, "newest of "+c+" with skip", m.store.NewestSkipping(tx, c, skip), tail(m.sortedDocuments(inCollection(c), byEtagDescending), skip))
+		wantSeq(t, "newest of "+c+" with skip", m.store.NewestSkipping(tx, c, skip), dropFirst(m.sortedDocuments(inCollection(c), byEtagDescending), skip))
 		in := func(d docstore.Document) bool { return since(d) && inCollection(c)(d) }
 		wantSeq(t, "collection "+c, m.store.InCollection(tx, c, after), m.sortedDocuments(in, byEtag))
 		wantSeq(t, "tombstones of "+c, m.store.TombstonesInCollection(tx, c, after), m.sortedTombstones(c, after))
@@ -297,7 +297,7 @@ func (m *storeMachine) checkCounts(t *rapid.T, tx storage.Tx) {
 	}
 	want := docstore.Stats{Documents: int64(len(m.documents)), Tombstones: int64(len(m.tombstones)), LastEtag: m.etag}
 	if m.etag > 0 {
-		want.ChangeVector = m.nextVector()
+		want.ChangeVector = m.currentVector()
 	}
 	for _, d := range m.documents {
 		want.LastDocumentEtag = max(want.LastDocumentEtag, d.Etag)
@@ -306,14 +306,14 @@ func (m *storeMachine) checkCounts(t *rapid.T, tx storage.Tx) {
 		t.Fatalf("stats: got %+v, want %+v", stats, want)
 	}
 	collections, err := m.store.Collections(tx)
-	if err != nil || len(collections) != len(m.names) {
-		t.Fatalf("got collections %+v, %v, want %v", collections, err, m.names)
+	if err != nil || len(collections) != len(m.collectionNames) {
+		t.Fatalf("got collections %+v, %v, want %v", collections, err, m.collectionNames)
 	}
 	for _, c := range collections {
 		all := m.sortedDocuments(inCollection(c.Name), byEtagDescending)
 		documents, tombstones := len(all), len(m.sortedTombstones(c.Name, 0))
-		if c.Documents != int64(documents) || c.Tombstones != int64(tombstones) || m.names[strings.ToLower(c.Name)] != c.Name {
-			t.Fatalf("collection = %+v, want %d documents, %d tombstones and the name %q", c, documents, tombstones, m.names[strings.ToLower(c.Name)])
+		if c.Documents != int64(documents) || c.Tombstones != int64(tombstones) || m.collectionNames[strings.ToLower(c.Name)] != c.Name {
+			t.Fatalf("collection = %+v, want %d documents, %d tombstones and the name %q", c, documents, tombstones, m.collectionNames[strings.ToLower(c.Name)])
 		}
 		lastEtag := int64(0)
 		if documents > 0 {
@@ -344,7 +344,7 @@ func TestStore_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	runPlainAndCompressed(t, func(t *rapid.T, f *fixture) {
 		m := &storeMachine{fixture: f, model: model{
-			documents: map[string]docstore.Document{}, tombstones: map[string]docstore.Tombstone{}, names: map[string]string{},
+			documents: map[string]docstore.Document{}, tombstones: map[string]docstore.Tombstone{}, collectionNames: map[string]string{},
 		}}
 		defer m.MustClose(t)
 		applyWrites := func(t *rapid.T, tx *storage.WriteTx) {

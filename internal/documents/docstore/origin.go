@@ -37,10 +37,10 @@ const (
 
 // SetOrigins sets whether writes store origins. Builds before cluster version 6 cannot read rows
 // that have one.
-func (s *Store) SetOrigins(enabled bool) { s.origins.Store(enabled) }
+func (s *Store) SetOrigins(enabled bool) { s.storesOrigins.Store(enabled) }
 
 // StoresOrigins reports whether writes store origins.
-func (s *Store) StoresOrigins() bool { return s.origins.Load() }
+func (s *Store) StoresOrigins() bool { return s.storesOrigins.Load() }
 
 // effectiveOrigin returns the stored origin of a version, or else the version itself.
 func effectiveOrigin(stored Origin, vector string, ticks int64) Origin {
@@ -112,7 +112,7 @@ func (w *write) replacesReplicated() bool {
 
 // rankTicksMin returns the lowest rank that a user's write may have if replacesReplicated is true.
 func (w *write) rankTicksMin() int64 {
-	if w.store.origins.Load() {
+	if w.store.storesOrigins.Load() {
 		return w.oldRankTicks + userTicks
 	}
 	return w.oldRankTicks + 1
@@ -125,19 +125,19 @@ func (w *write) previousOrigin() Origin {
 
 // stampOrigin sets the origin of a write whose change vector and time are set.
 func (w *write) stampOrigin() {
-	if !w.store.origins.Load() {
+	if !w.store.storesOrigins.Load() {
 		return
 	}
-	derives := w.exists && !w.wasIndexOutput // other replicas have never seen the output of an index
+	canDerive := w.exists && !w.wasIndexOutput // other replicas have never seen the output of an index
 	switch {
 	case w.clusterTx.Index != 0:
 		w.origin = w.clusterTxOrigin()
 	case w.automatic && w.conflicted:
 		w.origin = w.resolutionOrigin()
-	case w.automatic && derives:
+	case w.automatic && canDerive:
 		w.origin = w.previousOrigin()
 		w.origin.Ticks += automaticTicks
-	case (w.verb == verbUpdateExtensions || w.verb == verbSave) && derives:
+	case (w.verb == verbUpdateExtensions || w.verb == verbSave) && canDerive:
 		w.origin = w.previousOrigin()
 	case w.replacesReplicated() && timeToTicks(w.at) < w.rankTicksMin():
 		// An import keeps the document's old time, but the user wrote it now.
@@ -165,19 +165,19 @@ func ordinaryWrites(text string) changevector.Vector {
 // resolutionOrigin returns the origin of the server's resolution of a conflict: the origin of the
 // version that it picked, or the origins of all versions if it made a new body.
 func (w *write) resolutionOrigin() Origin {
-	var all, picked string
+	var allOrigins, pickedOrigins string
 	for v, err := range w.store.decodeVersions(w.tx, w.versions()) {
 		if w.err = err; err != nil {
 			return Origin{}
 		}
 		vector := versionOrigin(&v).Vector
-		all = mergeVectorTexts(all, vector)
+		allOrigins = mergeVectorTexts(allOrigins, vector)
 		if bytes.Equal(v.Data, w.input.data) {
-			picked = mergeVectorTexts(picked, vector)
+			pickedOrigins = mergeVectorTexts(pickedOrigins, vector)
 		}
 	}
-	if picked == "" {
-		picked = all
+	if pickedOrigins == "" {
+		pickedOrigins = allOrigins
 	}
-	return Origin{Vector: picked, Ticks: w.oldRankTicks + resolutionTicks}
+	return Origin{Vector: pickedOrigins, Ticks: w.oldRankTicks + resolutionTicks}
 }

@@ -106,19 +106,19 @@ func TestHiLoSize(t *testing.T) {
 			t.Errorf("NextHiLoSize after a range of %d issued %v ago = %d, want %d", lastSize, ago, got, want)
 		}
 	}
-	const never = 50000 * time.Hour
-	check(0, never, 32) // the first range
+	const longAgo = 50000 * time.Hour
+	check(0, longAgo, 32) // the first range
 	check(0, 0, 32)
 	check(32, time.Second, 64) // the last range was used up quickly
 	check(64, docstore.HiLoGrowThreshold-1, 128)
 	check(64, docstore.HiLoGrowThreshold, 64) // between the thresholds
 	check(64, docstore.HiLoShrinkThreshold, 64)
 	check(64, docstore.HiLoShrinkThreshold+1, 32)
-	check(32, never, 32)       // never below the initial size
-	check(5, time.Second, 64)  // a smaller size is raised to the initial size first
-	check(-7, time.Second, 32) // a negative size counts as none
-	check(1<<20, 0, 1<<20)     // never above the maximum
-	check(1<<62, 0, 1<<20)     // a larger size is capped
-	check(1<<62, never, 1<<19) // the cap applies before the size is halved
-	check(64, -time.Hour, 128) // the clock was set back
+	check(32, longAgo, 32)       // never below the initial size
+	check(5, time.Second, 64)    // a smaller size is raised to the initial size first
+	check(-7, time.Second, 32)   // a negative size counts as none
+	check(1<<20, 0, 1<<20)       // never above the maximum
+	check(1<<62, 0, 1<<20)       // a larger size is capped
+	check(1<<62, longAgo, 1<<19) // the cap applies before the size is halved
+	check(64, -time.Hour, 128)   // the clock was set back
 }

@@ -22,7 +22,7 @@ type PurgeCounts struct{ Tombstones, Departures int }
 type deletionMarker struct {
 	key, collectionKey []byte // key is the lower-case document ID
 	etag               int64
-	bytes              int64 // the row size of a tombstone
+	rowBytes           int64 // the row size of a tombstone
 	deletePending      bool  // the tombstone is kept for now, because its tentative delete must be completed first
 }
 
@@ -75,7 +75,7 @@ func (s *Store) PurgeTombstones(tx *storage.WriteTx, upto int64, limit int) (Pur
 				return PurgeCounts{}, err
 			}
 		}
-		if err := w.addCollectionCounts(marker.collectionKey, counts{tombstones: -1, tombstoneBytes: -marker.bytes}); err != nil {
+		if err := w.addCollectionCounts(marker.collectionKey, counts{tombstones: -1, tombstoneBytes: -marker.rowBytes}); err != nil {
 			return PurgeCounts{}, err
 		}
 	}
@@ -202,7 +202,7 @@ func (s *Store) purgeableTombstones(tx storage.Tx, upto int64, limit int) (list 
 		list = append(list, deletionMarker{
 			deletePending: remains.DeletePending,
 			key:           bytes.Clone(row.Field(fieldKey)), collectionKey: bytes.Clone(row.Field(fieldCollectionKey)),
-			etag: etag, bytes: int64(row.FieldBytes()),
+			etag: etag, rowBytes: int64(row.FieldBytes()),
 		})
 	}
 	return list, nil

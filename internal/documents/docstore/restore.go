@@ -143,17 +143,17 @@ func (s *Store) RestoreRevision(tx *storage.WriteTx, in RestoredRevision) (store
 	} else if removed { // other replicas would reject a removed revision, so give it a new change vector
 		vector, w.err = s.appendVector(nil, vector, w.state.etag+1)
 	}
-	existing, known, err := s.findRevision(tx, w.key, vector)
-	var replaced []byte
-	if known && err == nil && in.FromReplica {
-		replaced, known = mergeRevision(&in, existing)
+	existing, isStored, err := s.findRevision(tx, w.key, vector)
+	var replacedKey []byte
+	if isStored && err == nil && in.FromReplica {
+		replacedKey, isStored = mergeRevision(&in, existing)
 	}
-	if err != nil || known {
+	if err != nil || isStored {
 		w.err = err
 		return false, w.finish()
 	}
 	w.addRestored(&in, vector)
-	w.dropRevision(replaced)
+	w.dropRevision(replacedKey)
 	w.at = s.now()
 	if in.FromReplica {
 		w.purgeAfterMerge()

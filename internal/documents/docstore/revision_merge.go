@@ -15,7 +15,7 @@ import (
 // mergeRevision merges the stored revision into in: the union of the flags, and of each extension
 // list the one that is greater in byte order, so that all replicas agree. same is true if in adds
 // nothing. Otherwise the caller must replace the stored revision, whose key is replacedKey.
-func mergeRevision(in *RestoredRevision, stored *table.Row) (replaced []byte, same bool) {
+func mergeRevision(in *RestoredRevision, stored *table.Row) (replacedKey []byte, same bool) {
 	field := stored.Field(fieldFlags)
 	_, lists, _ := docrow.DecodeFlags(field)
 	const ignored = docrow.HasExtensions | docrow.BeginsCommand
@@ -40,11 +40,11 @@ func mergeRevision(in *RestoredRevision, stored *table.Row) (replaced []byte, sa
 }
 
 // dropRevision removes the replaced revision with the given key. It does nothing if the key is nil.
-func (w *write) dropRevision(replaced []byte) {
-	if w.err != nil || replaced == nil {
+func (w *write) dropRevision(replacedKey []byte) {
+	if w.err != nil || replacedKey == nil {
 		return
 	}
-	row, ok, err := w.store.revisions.Get(w.tx, replaced)
+	row, ok, err := w.store.revisions.Get(w.tx, replacedKey)
 	if w.err = err; err == nil && ok {
 		w.removeRevision(&row)
 	}

@@ -34,7 +34,7 @@ type RevisionPolicies struct {
 
 // SetRevisionPolicies sets the policies for all writes that start afterwards. nil disables
 // revisions. The caller must not modify p afterwards.
-func (s *Store) SetRevisionPolicies(p *RevisionPolicies) { s.policies.Store(p) }
+func (s *Store) SetRevisionPolicies(p *RevisionPolicies) { s.revisionPolicies.Store(p) }
 
 // SetConflictPolicy sets the policy for the revisions that are saved from conflicts, starting with
 // the next resolution. nil selects the default, which saves all versions and keeps up to 1024 per
@@ -59,7 +59,7 @@ func (s *Store) revisionPolicy(key []byte) *RevisionPolicy {
 // configuredPolicy returns the policy of a collection even if it is disabled, or nil if there is
 // none. key includes the trailing zero byte.
 func (s *Store) configuredPolicy(key []byte) *RevisionPolicy {
-	p := s.policies.Load()
+	p := s.revisionPolicies.Load()
 	if p == nil {
 		return nil
 	}

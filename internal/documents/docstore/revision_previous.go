@@ -65,7 +65,7 @@ func (s *Store) hasRevision(tx storage.Tx, likelyKey, vector []byte) (bool, erro
 		return ok, err
 	}
 	// a removed revision must not be created again
-	return s.isRemoved(tx, likelyKey[:len(likelyKey)-9], vector, currentTicks)
+	return s.isRemoved(tx, likelyKey[:len(likelyKey)-9], vector, currentVersionTicks)
 }
 
 // isSavedOrRemoved reports whether the document's revision with the given change vector exists or
@@ -83,17 +83,17 @@ func (w *write) isSavedOrRemoved(vector []byte, ticks int64) (found bool) {
 // findRevision returns the revision with the given change vector of the document with the given
 // lower-case ID. It must compare the ID, because documents written by one cluster-wide transaction
 // can share a vector.
-func (s *Store) findRevision(tx storage.Tx, id, vector []byte) (found *table.Row, ok bool, err error) {
+func (s *Store) findRevision(tx storage.Tx, lowerID, vector []byte) (found *table.Row, ok bool, err error) {
 	for row, err := range s.revisions.AscendPrefix(tx, vectorIndex, vector) {
 		if err != nil {
 			return nil, false, err
 		}
-		if bytes.Equal(row.Field(fieldVector), vector) && bytes.Equal(bytes.TrimSuffix(row.Field(fieldKey), []byte{0}), id) {
+		if bytes.Equal(row.Field(fieldVector), vector) && bytes.Equal(bytes.TrimSuffix(row.Field(fieldKey), []byte{0}), lowerID) {
 			return &row, true, nil
 		}
 	}
 	if s.external.Load() || changevector.IsReceived(vector) {
-		return s.findRevisionByVersion(tx, id, vector)
+		return s.findRevisionByVersion(tx, lowerID, vector)
 	}
 	return nil, false, nil
 }
@@ -101,7 +101,7 @@ func (s *Store) findRevision(tx storage.Tx, id, vector []byte) (found *table.Row
 // NeedsRevision reports whether the next write of d must first save its current version, because no
 // revision of it exists.
 func (s *Store) NeedsRevision(tx storage.Tx, d *Document) (bool, error) {
-	if s.restoring || s.policies.Load() == nil || d.Flags&Artificial != 0 || !s.revisionPolicy(collectionKey(d.Collection)).keepsAny() {
+	if s.restoring || s.revisionPolicies.Load() == nil || d.Flags&Artificial != 0 || !s.revisionPolicy(collectionKey(d.Collection)).keepsAny() {
 		return false, nil
 	}
 	saved, err := s.hasRevision(tx, etagKey(revisionKey(d.ID), d.Etag+1), []byte(d.ChangeVector))
@@ -112,15 +112,15 @@ func (s *Store) NeedsRevision(tx storage.Tx, d *Document) (bool, error) {
 // force is true, it acts like a put with SaveBefore. It is for callers that change an extension and
 // then always write the document. It does nothing if the document does not exist.
 func (s *Store) EnsureRevision(tx *storage.WriteTx, id string, force bool) error {
-	if !force && (s.restoring || s.policies.Load() == nil) { // the common case
+	if !force && (s.restoring || s.revisionPolicies.Load() == nil) { // the common case
 		return nil
 	}
 	w := s.startWrite(tx, "SaveState", Any())
 	w.setID(id)
 	w.load()
 	w.savesPrevious = w.err == nil && w.exists && s.revisionPolicy(w.oldCollectionKey).keepsAny()
-	before := w.state.etag
-	if w.savePreviousRevision(force); w.state.etag > before {
+	etagBefore := w.state.etag
+	if w.savePreviousRevision(force); w.state.etag > etagBefore {
 		w.putState()
 	}
 	return w.finish()

@@ -48,7 +48,7 @@ func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, opts EnforceOption
 	}
 	policy := s.configuredPolicy(collection)
 	if policy == nil {
-		return s.removeRevisions(tx, id, opts.Limit, func(row *table.Row) bool {
+		return s.removeMatchingRevisions(tx, id, opts.Limit, func(row *table.Row) bool {
 			return opts.IncludeForced || !docrow.HasAnyFlag(row.Field(fieldFlags), docrow.Forced)
 		})
 	}
@@ -79,7 +79,7 @@ type RevisionFilter struct {
 // DeleteRevisions removes up to limit revisions of a document that match filter, and returns their
 // number.
 func (s *Store) DeleteRevisions(tx *storage.WriteTx, id string, filter RevisionFilter, limit int) (int, error) {
-	return s.removeRevisions(tx, id, limit, func(row *table.Row) bool {
+	return s.removeMatchingRevisions(tx, id, limit, func(row *table.Row) bool {
 		at := ticksToTime(int64(binary.BigEndian.Uint64(row.Field(fieldTime))))
 		return !at.Before(filter.From) && !at.After(filter.To) &&
 			(filter.ChangeVectors == nil || slices.Contains(filter.ChangeVectors, string(row.Field(fieldVector))))
@@ -87,7 +87,7 @@ func (s *Store) DeleteRevisions(tx *storage.WriteTx, id string, filter RevisionF
 }
 
 // removeMatchingRevisions removes the first limit revisions for which shouldRemove returns true.
-func (s *Store) removeRevisions(tx *storage.WriteTx, id string, limit int, shouldRemove func(*table.Row) bool) (int, error) {
+func (s *Store) removeMatchingRevisions(tx *storage.WriteTx, id string, limit int, shouldRemove func(*table.Row) bool) (int, error) {
 	w := s.startWrite(tx, "DeleteRevisions", Any())
 	w.setID(id)
 	w.recordsRemovals = true

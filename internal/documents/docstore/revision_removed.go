@@ -34,13 +34,13 @@ type RemovedRevision struct {
 
 // removalScope describes the revisions of a document that must not come back.
 type removalScope struct {
-	revision []byte // the change vector of the explicitly removed revision
-	before   int64  // older revisions are removed too, if known includes their version
-	known    changevector.Vector
+	revisionVector []byte // the change vector of the explicitly removed revision
+	beforeTicks    int64  // older revisions are removed too, if known includes their version
+	known          changevector.Vector
 }
 
 func (s *removalScope) append(dst []byte) []byte {
-	dst = binary.BigEndian.AppendUint64(append(append(dst, s.revision...), 0), uint64(s.before))
+	dst = binary.BigEndian.AppendUint64(append(append(dst, s.revisionVector...), 0), uint64(s.beforeTicks))
 	return append(dst, s.known.String()...)
 }
 
@@ -49,17 +49,17 @@ func decodeRemovalScope(field []byte) (scope removalScope, err error) {
 	if !ok || len(revision) == 0 || len(rest) < 8 {
 		return scope, &CorruptDocumentError{Where: removedTable, Reason: "it does not say which revision was removed"}
 	}
-	scope.revision, scope.before = revision, int64(binary.BigEndian.Uint64(rest))
+	scope.revisionVector, scope.beforeTicks = revision, int64(binary.BigEndian.Uint64(rest))
 	scope.known, err = changevector.Parse(string(rest[8:]))
 	return scope, err
 }
 
 // covers reports whether the revision with the given change vector and time is in the scope.
 func (s *removalScope) covers(vector []byte, ticks int64) (bool, error) {
-	if isSameVersion(vector, s.revision) {
+	if isSameVersion(vector, s.revisionVector) {
 		return true, nil
 	}
-	if ticks >= s.before {
+	if ticks >= s.beforeTicks {
 		return false, nil
 	}
 	v, err := changevector.Parse(string(vector))
@@ -67,18 +67,18 @@ func (s *removalScope) covers(vector []byte, ticks int64) (bool, error) {
 }
 
 // removedKey returns the primary key of the removal record for a revision.
-func removedKey(id, vector []byte) []byte {
+func removedKey(lowerID, vector []byte) []byte {
 	sum := sha256.Sum256(vector)
-	return append(append(bytes.Clone(id), 0), sum[:16]...)
+	return append(append(bytes.Clone(lowerID), 0), sum[:16]...)
 }
 
 // isRemoved reports whether a removal record covers a revision of the document with the given
 // lower-case ID, because that revision or a newer one was explicitly removed.
-func (s *Store) isRemoved(tx storage.Tx, id, vector []byte, ticks int64) (bool, error) {
-	if s.removed.Count(tx) == 0 { // the common case
+func (s *Store) isRemoved(tx storage.Tx, lowerID, vector []byte, ticks int64) (bool, error) {
+	if s.removalRecords.Count(tx) == 0 { // the common case
 		return false, nil
 	}
-	for row, err := range s.removed.AscendPrefix(tx, "", append(bytes.Clone(id), 0)) {
+	for row, err := range s.removalRecords.AscendPrefix(tx, "", append(bytes.Clone(lowerID), 0)) {
 		if err != nil {
 			return false, err
 		}
@@ -94,11 +94,11 @@ func (s *Store) isRemoved(tx storage.Tx, id, vector []byte, ticks int64) (bool, 
 }
 
 // currentVersionTicks is the time used for a document's current version: later than any revision.
-const currentTicks = math.MaxInt64
+const currentVersionTicks = math.MaxInt64
 
 // recordRemoval writes the removal record for a revision that is removed locally, if one is needed.
 func (w *write) recordRemoval(revision *table.Row) {
-	if w.err != nil || !w.recordsRemovals || !w.store.hasPeers() && !w.store.recordRemovals {
+	if w.err != nil || !w.recordsRemovals || !w.store.hasPeers() && !w.store.forceRemovalRecords {
 		return
 	}
 	if w.removalScope == nil {
@@ -106,21 +106,21 @@ func (w *write) recordRemoval(revision *table.Row) {
 			return
 		}
 	}
-	w.removalScope.revision = revision.Field(fieldVector)
+	w.removalScope.revisionVector = revision.Field(fieldVector)
 	r := RemovedRevision{
 		ID: string(revision.Field(fieldID)), Collection: string(revision.Field(fieldCollection)), At: w.store.now(),
 		Scope: w.removalScope.append(nil),
 	}
 	vector, err := w.store.appendVector(nil, nil, w.state.etag+1)
 	if r.ChangeVector, w.err = string(vector), err; err == nil {
-		w.putRemoved(r, bytes.Clone(w.removalScope.revision))
+		w.putRemoved(r, bytes.Clone(w.removalScope.revisionVector))
 	}
 }
 
 // newRemovalScope returns a scope with the time of the oldest revision and all versions that this
 // replica has. It must run before the first revision is removed.
 func (w *write) newRemovalScope() *removalScope {
-	scope := &removalScope{before: currentTicks}
+	scope := &removalScope{beforeTicks: currentVersionTicks}
 	add := func(row *table.Row) {
 		var v changevector.Vector
 		if v, w.err = changevector.Parse(string(row.Field(fieldVector))); w.err == nil {
@@ -129,7 +129,7 @@ func (w *write) newRemovalScope() *removalScope {
 	}
 	for row, err := range w.store.revisions.AscendPrefix(w.tx, "", append(bytes.Clone(w.key), 0)) {
 		if w.err = err; err == nil {
-			scope.before = min(scope.before, int64(binary.BigEndian.Uint64(row.Field(fieldTime))))
+			scope.beforeTicks = min(scope.beforeTicks, int64(binary.BigEndian.Uint64(row.Field(fieldTime))))
 			add(&row)
 		}
 		if w.err != nil {
@@ -147,13 +147,13 @@ func (w *write) newRemovalScope() *removalScope {
 }
 
 // putRemoved stores r under the next etag.
-func (w *write) putRemoved(r RemovedRevision, revision []byte) {
+func (w *write) putRemoved(r RemovedRevision, revisionVector []byte) {
 	w.state.etag++
 	var etag, ticks [8]byte
 	binary.BigEndian.PutUint64(etag[:], uint64(w.state.etag))
 	binary.BigEndian.PutUint64(ticks[:], uint64(timeToTicks(r.At)))
-	w.err = w.store.removed.Put(w.tx, [][]byte{
-		fieldKey: removedKey(appendFolded(nil, r.ID), revision), fieldID: []byte(r.ID), fieldEtag: etag[:],
+	w.err = w.store.removalRecords.Put(w.tx, [][]byte{
+		fieldKey: removedKey(appendFolded(nil, r.ID), revisionVector), fieldID: []byte(r.ID), fieldEtag: etag[:],
 		fieldVector: []byte(r.ChangeVector), fieldTime: ticks[:],
 		fieldFlags:         docrow.AppendFlags(nil, w.store.takeBeginsFlag(), Extensions{}),
 		fieldCollectionKey: collectionKey(r.Collection), fieldCollection: []byte(r.Collection), fieldData: r.Scope,
@@ -174,7 +174,7 @@ func (s *Store) ApplyRemovedRevision(tx *storage.WriteTx, r RemovedRevision) err
 	if w.setID(r.ID); w.err != nil {
 		return w.finish()
 	}
-	if _, known, err := s.removed.Get(tx, removedKey(w.key, scope.revision)); known || err != nil {
+	if _, known, err := s.removalRecords.Get(tx, removedKey(w.key, scope.revisionVector)); known || err != nil {
 		w.err = err
 		return w.finish()
 	}
@@ -186,7 +186,7 @@ func (s *Store) ApplyRemovedRevision(tx *storage.WriteTx, r RemovedRevision) err
 		w.removeRevision(&row)
 	}
 	if w.err == nil {
-		w.putRemoved(r, scope.revision)
+		w.putRemoved(r, scope.revisionVector)
 	}
 	w.putState()
 	return w.finish()
@@ -219,7 +219,7 @@ func RemovedRevisionOfRow(row *table.Row) (RemovedRevision, error) {
 // CountRemovedRevisions counts the removal records written after the given etag, without reading
 // them.
 func (s *Store) CountRemovedRevisions(tx storage.Tx, after int64) (int64, error) {
-	return s.removed.CountFrom(tx, etagIndex, uint64(after)+1)
+	return s.removalRecords.CountFrom(tx, etagIndex, uint64(after)+1)
 }
 
 // HasPurgeableRemovals reports whether PurgeRemovals would remove anything.
@@ -234,7 +234,7 @@ func (s *Store) PurgeRemovals(tx *storage.WriteTx, upto int64, limit int, canPur
 	keys, err := s.purgeableRemovals(tx, upto, limit, canPurge)
 	for _, key := range keys {
 		if err == nil {
-			_, err = s.removed.Delete(tx, key)
+			_, err = s.removalRecords.Delete(tx, key)
 		}
 	}
 	return len(keys), err
@@ -243,10 +243,10 @@ func (s *Store) PurgeRemovals(tx *storage.WriteTx, upto int64, limit int, canPur
 func (s *Store) purgeableRemovals(
 	tx storage.Tx, upto int64, limit int, canPurge func(vector []byte) (bool, error),
 ) (keys [][]byte, err error) {
-	if s.removed.Count(tx) == 0 {
+	if s.removalRecords.Count(tx) == 0 {
 		return nil, nil
 	}
-	for row, err := range s.removed.Ascend(tx, etagIndex, etagKey(nil, 0)) {
+	for row, err := range s.removalRecords.Ascend(tx, etagIndex, etagKey(nil, 0)) {
 		if err != nil {
 			return nil, err
 		}
@@ -270,22 +270,22 @@ func (s *Store) purgeableRemovals(
 // isVersionReplaced reports whether a document has moved past the version whose revision was
 // removed. Until then the record must be kept, or the document's next write would create that
 // revision again.
-func (s *Store) isVersionReplaced(tx storage.Tx, removed *table.Row) (bool, error) {
-	id := appendFolded(nil, string(removed.Field(fieldID)))
+func (s *Store) isVersionReplaced(tx storage.Tx, record *table.Row) (bool, error) {
+	id := appendFolded(nil, string(record.Field(fieldID)))
 	versions, err := loadCount(tx, conflictCountsTree, id)
 	if err != nil || versions > 0 {
 		return false, err
 	}
-	scope, err := decodeRemovalScope(removed.Field(fieldData))
+	scope, err := decodeRemovalScope(record.Field(fieldData))
 	if err != nil {
 		return false, err
 	}
 	doc, ok, err := s.documents.Get(tx, id)
-	return err == nil && (!ok || !isSameVersion(doc.Field(fieldVector), scope.revision)), err
+	return err == nil && (!ok || !isSameVersion(doc.Field(fieldVector), scope.revisionVector)), err
 }
 
 func (c *checker) checkRemovals() {
-	for row, err := range c.store.removed.Ascend(c.tx, "", nil) {
+	for row, err := range c.store.removalRecords.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
 			return // the table's Check has reported the error
 		}
@@ -298,13 +298,13 @@ func (c *checker) checkRemovals() {
 			c.report(err)
 			continue
 		}
-		if !bytes.Equal(removedKey(appendFolded(nil, r.ID), scope.revision), row.Field(fieldKey)) {
+		if !bytes.Equal(removedKey(appendFolded(nil, r.ID), scope.revisionVector), row.Field(fieldKey)) {
 			c.report(corruptRow(removedTable, &row, "its key is not that of its revision"))
 		}
 		if etag := docrow.Etag(&row); etag <= 0 || etag > c.state.etag {
 			c.report(corruptRow(removedTable, &row, fmt.Sprintf("etag %d was never given, the last one is %d", etag, c.state.etag)))
 		}
-		if _, exists, err := c.store.findRevision(c.tx, appendFolded(nil, r.ID), scope.revision); exists || err != nil {
+		if _, exists, err := c.store.findRevision(c.tx, appendFolded(nil, r.ID), scope.revisionVector); exists || err != nil {
 			c.report(corruptRow(removedTable, &row, "the revision is there"))
 		}
 	}

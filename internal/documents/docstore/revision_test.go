@@ -90,8 +90,8 @@ func (m *revisionMachine) purge(id string) {
 		if p.Keep != nil {
 			excess = int64(i) < int64(len(list))-*p.Keep
 		}
-		old := p.KeepAge == 0 || r.at.Before(m.now.Add(-p.KeepAge).Truncate(100*time.Nanosecond))
-		if !excess || !old || p.DeletesMax > 0 && removed == p.DeletesMax {
+		expired := p.KeepAge == 0 || r.at.Before(m.now.Add(-p.KeepAge).Truncate(100*time.Nanosecond))
+		if !excess || !expired || p.DeletesMax > 0 && removed == p.DeletesMax {
 			break
 		}
 		removed++

@@ -67,7 +67,7 @@ func (w *write) putRevision() {
 			flags |= docrow.Forced
 		}
 		w.addRevision(revision{
-			vector: w.vector, ticks: w.ticks, flags: flags, extensions: w.extensions, body: w.input.data, stored: w.stored,
+			vector: w.vector, ticks: w.ticksBytes, flags: flags, extensions: w.extensions, body: w.input.data, stored: w.stored,
 		})
 		w.purgeRevisions(w.policy)
 	}
@@ -94,7 +94,7 @@ func (w *write) putDeleteRevision() {
 			return // completeDelete removes the revisions, once the delete is final
 		}
 		w.recordsRemovals = true
-		w.removeRevisions(func(*table.Row) bool { return true })
+		w.removeOldestRevisions(func(*table.Row) bool { return true })
 	default:
 		w.text = append(w.text[:0], `{}`...)
 		if string(w.collection) != EmptyCollection {
@@ -104,7 +104,7 @@ func (w *write) putDeleteRevision() {
 		if w.data, w.err = w.parser.Append(w.data[:0], w.text); w.err != nil {
 			return
 		}
-		w.addRevision(revision{vector: w.vector, ticks: w.ticks, flags: DeleteRevision, body: w.data})
+		w.addRevision(revision{vector: w.vector, ticks: w.ticksBytes, flags: DeleteRevision, body: w.data})
 		if w.policy != nil {
 			w.purgeRevisions(w.policy)
 		}
@@ -237,7 +237,7 @@ func (w *write) purgeRevisions(p *RevisionPolicy) {
 		excess = count - 1 // the newest revision never expires
 	}
 	cutoff := timeToTicks(w.at.Add(-p.KeepAge))
-	w.removeRevisions(func(row *table.Row) bool {
+	w.removeOldestRevisions(func(row *table.Row) bool {
 		if removed >= excess || p.DeletesMax > 0 && removed >= p.DeletesMax {
 			return false
 		}
@@ -251,7 +251,7 @@ func (w *write) purgeRevisions(p *RevisionPolicy) {
 
 // removeOldestRevisions removes revisions of the document, oldest first, until shouldRemove returns
 // false.
-func (w *write) removeRevisions(shouldRemove func(*table.Row) bool) {
+func (w *write) removeOldestRevisions(shouldRemove func(*table.Row) bool) {
 	for w.err == nil {
 		row, found, err := w.oldestRevision()
 		if w.err = err; err != nil || !found || !shouldRemove(&row) {

@@ -48,9 +48,9 @@ func (w *write) stampRewrite() {
 	w.documentEtag = w.state.etag
 	w.vector = append(w.vector, w.oldVector...)
 	w.at = ticksToTime(int64(binary.BigEndian.Uint64(w.oldTicks[:])))
-	w.ticks = w.oldTicks
+	w.ticksBytes = w.oldTicks
 	w.origin = w.oldOrigin
-	binary.BigEndian.PutUint64(w.etag[:], uint64(w.state.etag))
+	binary.BigEndian.PutUint64(w.etagBytes[:], uint64(w.state.etag))
 	w.idBytes = append(w.idBytes[:0], w.id...)
 }
 

@@ -56,9 +56,9 @@ func (s *Step) Time() time.Time {
 }
 
 // InCollection reports whether the row is in the collection with the given lower-case name.
-func (s *Step) InCollection(folded string) bool {
+func (s *Step) InCollection(lowerName string) bool {
 	key := s.field(fieldCollectionKey)
-	return len(key) == len(folded)+1 && string(key[:len(folded)]) == folded
+	return len(key) == len(lowerName)+1 && string(key[:len(lowerName)]) == lowerName
 }
 
 // InSystemCollection reports whether the row is in a system collection: one whose name starts with

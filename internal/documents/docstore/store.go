@@ -28,34 +28,34 @@ type Options struct {
 // Store stores the documents of one database. It holds only its configuration and scratch buffers.
 // The data is in the environment of the transaction that each method receives.
 type Store struct {
-	tag, databaseID   string
-	epochs            epochs
-	now               func() time.Time
-	rand              *rand.Rand
-	documents         *table.Table
-	tombstones        *table.Table
-	revisions         *table.Table
-	conflicts         *table.Table
-	removed           *table.Table // records of explicitly removed revisions
-	policies          atomic.Pointer[RevisionPolicies]
-	conflictPolicy    atomic.Pointer[RevisionPolicy]
-	keptConflicts     atomic.Pointer[KeptConflicts] // nil if no conflicts are kept
-	names             nameCache
-	scratch           write             // reused by the writer
-	events            *[]changes.Change // where the writer records change events; may be nil
-	restoring         bool              // see WithRestoreMode
-	verbatim          bool              // see WithVerbatimWrites
-	recordRemovals    bool              // see WithRemovalRecords
-	extensionStore    ExtensionStore
-	compression       *compression.Service // nil if no dictionaries are used
-	compressionPolicy atomic.Pointer[CompressionPolicy]
-	grouped           atomic.Bool // see SetGrouped
-	external          atomic.Bool // see SetExternal
-	origins           atomic.Bool // see SetOrigins
-	commandPending    bool        // see BeginCommand; used only by the writer
-	touched           touchedSet
-	session           *compression.Session // the writer's most recent compression session; may be nil
-	sessionTx         *storage.WriteTx     // the transaction of session
+	tag, databaseID     string
+	epochs              epochs
+	now                 func() time.Time
+	rand                *rand.Rand
+	documents           *table.Table
+	tombstones          *table.Table
+	revisions           *table.Table
+	conflicts           *table.Table
+	removalRecords      *table.Table // records of explicitly removed revisions
+	revisionPolicies    atomic.Pointer[RevisionPolicies]
+	conflictPolicy      atomic.Pointer[RevisionPolicy]
+	keptConflicts       atomic.Pointer[KeptConflicts] // nil if no conflicts are kept
+	names               nameCache
+	scratch             write             // reused by the writer
+	events              *[]changes.Change // where the writer records change events; may be nil
+	restoring           bool              // see WithRestoreMode
+	verbatim            bool              // see WithVerbatimWrites
+	forceRemovalRecords bool              // see WithRemovalRecords
+	extensionStore      ExtensionStore
+	compression         *compression.Service // nil if no dictionaries are used
+	compressionPolicy   atomic.Pointer[CompressionPolicy]
+	grouped             atomic.Bool // see SetGrouped
+	external            atomic.Bool // see SetExternal
+	storesOrigins       atomic.Bool // see SetOrigins
+	atCommandStart      bool        // see BeginCommand; used only by the writer
+	touched             touchedSet
+	session             *compression.Session // the writer's most recent compression session; may be nil
+	sessionTx           *storage.WriteTx     // the transaction of session
 }
 
 // New returns a store. It panics if a required option is missing.
@@ -65,7 +65,7 @@ func New(o Options) *Store {
 	s := &Store{
 		tag: o.NodeTag, databaseID: o.DatabaseID, now: o.Now, rand: o.Rand,
 		documents: newDocumentsTable(), tombstones: newTombstonesTable(), revisions: newRevisionsTable(), conflicts: newConflictsTable(),
-		removed: newRemovedTable(), extensionStore: o.Extensions,
+		removalRecords: newRemovedTable(), extensionStore: o.Extensions,
 		compression: o.Compression,
 	}
 	s.epochs.resume(o.DatabaseID)
@@ -76,15 +76,15 @@ func New(o Options) *Store {
 
 // BeginCommand marks the start of a group of writes that other replicas must apply atomically
 // (docrow.BeginsCommand).
-func (s *Store) BeginCommand() { s.commandPending = s.hasPeers() }
+func (s *Store) BeginCommand() { s.atCommandStart = s.hasPeers() }
 
 // takeBeginsFlag returns docrow.BeginsCommand for the first row that a command writes, and 0 for
 // later rows.
 func (s *Store) takeBeginsFlag() Flags {
-	if !s.commandPending {
+	if !s.atCommandStart {
 		return 0
 	}
-	s.commandPending = false
+	s.atCommandStart = false
 	return docrow.BeginsCommand
 }
 

@@ -34,12 +34,12 @@ type inputDocument struct {
 }
 
 // emptyCollectionName is EmptyCollection as bytes, allocated once.
-var emptyName = []byte(EmptyCollection)
+var emptyCollectionName = []byte(EmptyCollection)
 
 // collectionName returns the document's collection, in the casing of the input.
 func (d *inputDocument) collectionName() []byte {
 	if d.collection == nil {
-		return emptyName
+		return emptyCollectionName
 	}
 	return d.collection
 }
@@ -93,7 +93,7 @@ func (d *inputDocument) readCollection(id string, value jsondoc.Value) error {
 		return &InvalidDocumentError{ID: id, Reason: "@collection must be a string, this is a " + value.Kind().String()}
 	}
 	name := value.Bytes(nil)
-	if len(name) == 0 || bytes.EqualFold(name, emptyName) {
+	if len(name) == 0 || bytes.EqualFold(name, emptyCollectionName) {
 		d.needsStrip = true
 		return nil
 	}
@@ -121,11 +121,11 @@ func checkCollection(id string, name []byte) error {
 // appendStripped appends the JSON text to store: the document without server-owned metadata, and
 // with collection as its @collection. If the metadata is the last property, where the server adds
 // its own, and is empty after stripping, it is omitted.
-func (d *inputDocument) appendStripped(dst []byte, name string) []byte {
+func (d *inputDocument) appendStripped(dst []byte, collection string) []byte {
 	text := d.data.Text()
 	start, end := d.meta.Span()
 	dst = append(dst, text[:start+1]...)
-	first := true
+	noneWritten := true
 	for i := range d.meta.Len() {
 		key, value := d.meta.Entry(i)
 		raw := key.Raw()
@@ -133,18 +133,18 @@ func (d *inputDocument) appendStripped(dst []byte, name string) []byte {
 		if isServerOwned(string(raw[1:len(raw)-1])) || isCollection && d.collection == nil {
 			continue
 		}
-		if !first {
+		if !noneWritten {
 			dst = append(dst, ',')
 		}
-		first = false
+		noneWritten = false
 		dst = append(append(dst, raw...), ':')
 		if isCollection {
-			dst = jsondoc.AppendString(dst, name)
+			dst = jsondoc.AppendString(dst, collection)
 		} else {
 			dst = append(dst, value.Raw()...)
 		}
 	}
-	if first && end == len(text)-1 {
+	if noneWritten && end == len(text)-1 {
 		dst = bytes.TrimSuffix(dst[:len(dst)-len(`"@metadata":{`)], []byte{','})
 		return append(dst, '}')
 	}

@@ -54,7 +54,7 @@ func (w *write) completeDelete() {
 	w.deleteExtensions()
 	if w.store.purgesOnDelete(w.oldCollectionKey) {
 		w.recordsRemovals = true
-		w.removeRevisions(func(*table.Row) bool { return true })
+		w.removeOldestRevisions(func(*table.Row) bool { return true })
 		w.recordsRemovals = false
 	}
 }

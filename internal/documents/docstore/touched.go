@@ -3,8 +3,8 @@ package docstore
 // touchedSet holds the lower-case names of the collections that were written to, or only the empty
 // name if there were more than touchedMax. Only the writer uses it.
 type touchedSet struct {
-	names []string
-	last  string // the first name of the previous set; it usually recurs, and reusing it saves an allocation
+	names         []string
+	previousFirst string // the first name of the previous set; it usually recurs, and reusing it saves an allocation
 }
 
 // add adds a collection to the set. key includes the trailing zero byte.
@@ -18,8 +18,8 @@ func (t *touchedSet) add(key []byte) {
 	switch {
 	case len(t.names) == touchedMax:
 		t.names = append(t.names[:0], "")
-	case t.last == string(name):
-		t.names = append(t.names, t.last)
+	case t.previousFirst == string(name):
+		t.names = append(t.names, t.previousFirst)
 	default:
 		t.names = append(t.names, string(name))
 	}
@@ -38,7 +38,7 @@ func (s *Store) MarkTouched(collection string) {
 func (s *Store) TakeTouched(dst []string) []string {
 	dst = append(dst, s.touched.names...)
 	if len(s.touched.names) > 0 {
-		s.touched.last = s.touched.names[0]
+		s.touched.previousFirst = s.touched.names[0]
 	}
 	s.touched.names = s.touched.names[:0]
 	return dst

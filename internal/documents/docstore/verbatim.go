@@ -66,7 +66,7 @@ func (s *Store) PutTombstoneVerbatim(tx *storage.WriteTx, t *Tombstone) error {
 	if w.err == nil {
 		w.newFlags, w.extensions = 0, Extensions{}
 		fields := w.buildRow(w.collectionKey, nil)[:tombstoneFields]
-		w.added = counts{tombstones: 1, tombstoneBytes: sumLengths(fields)}
+		w.addedCounts = counts{tombstones: 1, tombstoneBytes: sumLengths(fields)}
 		w.err = s.tombstones.Put(tx, fields)
 	}
 	if w.err == nil && (w.exists || w.wasDeleted) && !bytes.Equal(w.collectionKey, w.oldCollectionKey) {
@@ -117,8 +117,8 @@ func (s *Store) WithVerbatimWrites(fn func() error) error {
 // WithRemovalRecords runs fn in a mode in which explicitly removed revisions leave removal records,
 // even if the database has no other replicas. Only the writer may call it.
 func (s *Store) WithRemovalRecords(fn func() error) error {
-	s.recordRemovals = true
-	defer func() { s.recordRemovals = false }()
+	s.forceRemovalRecords = true
+	defer func() { s.forceRemovalRecords = false }()
 	return fn()
 }
 
@@ -145,7 +145,7 @@ func (s *Store) RevisionVectors(tx storage.Tx, id string, upto int64) iter.Seq2[
 func (s *Store) KeepRevisions(tx *storage.WriteTx, id string, keep func(vector []byte) bool) error {
 	count, err := s.RevisionCount(tx, id)
 	if err == nil && count > 0 {
-		_, err = s.removeRevisions(tx, id, int(count), func(row *table.Row) bool { return !keep(row.Field(fieldVector)) })
+		_, err = s.removeMatchingRevisions(tx, id, int(count), func(row *table.Row) bool { return !keep(row.Field(fieldVector)) })
 	}
 	return err
 }

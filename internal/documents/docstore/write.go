@@ -135,11 +135,11 @@ func (s *Store) SaveRevision(tx *storage.WriteTx, id string) (d Document, saved 
 	w.load()
 	w.requireRevisionSource()
 	w.requireDocument("")
-	removed := false
+	revisionWasRemoved := false
 	if w.err == nil {
-		removed, w.err = s.isRemoved(tx, w.key, w.oldVector, currentTicks)
+		revisionWasRemoved, w.err = s.isRemoved(tx, w.key, w.oldVector, currentVersionTicks)
 	}
-	if w.err == nil && (w.newFlags&HasRevisions == 0 || removed) {
+	if w.err == nil && (w.newFlags&HasRevisions == 0 || revisionWasRemoved) {
 		w.policy = &RevisionPolicy{}
 		w.newFlags |= HasRevisions
 		w.changeListsOnly(func(*Extensions) {})
@@ -151,9 +151,9 @@ func (s *Store) SaveRevision(tx *storage.WriteTx, id string) (d Document, saved 
 		d, err = w.finishPut()
 		return d, err == nil, err
 	}
-	before := w.state.etag
+	etagBefore := w.state.etag
 	w.savePreviousRevision(true)
-	if saved = w.state.etag > before; saved {
+	if saved = w.state.etag > etagBefore; saved {
 		if w.store.hasPeers() { // other replicas enforce the limits when the revision reaches them
 			w.at = s.now()
 			w.purgeAfterMerge()

@@ -35,10 +35,10 @@ type write struct {
 	isMerged     bool // the write merges two versions in a way that other replicas may not reproduce
 	wasDeleted   bool // a tombstone is stored, which a put removes
 	// the change to the counts of oldCollectionKey from removing that document or tombstone
-	removed       counts
+	removedCounts counts
 	oldDictionary uint32     // the dictionary of the stored document; 0 for none
 	stored        storedBody // the new body in its stored form
-	added         counts     // the change to the counts of collectionKey
+	addedCounts   counts     // the change to the counts of collectionKey
 
 	policy        *RevisionPolicy // the collection's revision policy; nil if the write creates no revision
 	savesPrevious bool            // save the stored version as a revision, unless it has one
@@ -59,9 +59,9 @@ type write struct {
 
 	dates, oldDates dates // the schedule times of the new and of the stored document
 
-	etag, ticks  [8]byte
-	documentEtag int64 // the etag of the document; its revision takes the next one
-	fields       [documentFields][]byte
+	etagBytes, ticksBytes [8]byte
+	documentEtag          int64 // the etag of the document; its revision takes the next one
+	fields                [documentFields][]byte
 
 	buffers
 }
@@ -162,7 +162,7 @@ func (w *write) reset() {
 	w.savesPrevious, w.previousSnapshot = false, nil
 	w.automatic, w.wasIndexOutput = false, false
 	w.origin, w.oldOrigin = Origin{}, Origin{}
-	w.needsOldBody, w.exists, w.wasDeleted, w.removed, w.added = false, false, false, counts{}, counts{}
+	w.needsOldBody, w.exists, w.wasDeleted, w.removedCounts, w.addedCounts = false, false, false, counts{}, counts{}
 	w.dates, w.oldDates, w.conflicted, w.isMerged = dates{}, dates{}, false, false
 	w.id, w.input, w.newFlags, w.extensions, w.err = "", inputDocument{}, 0, docrow.Extensions{}, nil
 }

@@ -96,16 +96,16 @@ func (w *write) loadDocument(row *table.Row) error {
 	w.oldEtag = docrow.Etag(row)
 	body := row.Field(fieldData)
 	dictionary, savedBytes, err := inspectBody(body)
-	dated := docrow.HasAnyFlag(w.oldFlagsField, docrow.HasSchedule)
-	if err == nil && (w.needsOldBody || dated) {
+	hasSchedule := docrow.HasAnyFlag(w.oldFlagsField, docrow.HasSchedule)
+	if err == nil && (w.needsOldBody || hasSchedule) {
 		w.oldBody, err = w.store.appendBody(w.oldBody, w.tx, body)
 	}
-	if err == nil && dated {
+	if err == nil && hasSchedule {
 		w.oldDates = parseDates(w.oldBody)
 	}
 	w.loadOld(row)
 	w.oldDictionary = dictionary
-	w.removed = counts{documents: -1, documentBytes: -int64(row.FieldBytes()), savedBytes: -savedBytes}
+	w.removedCounts = counts{documents: -1, documentBytes: -int64(row.FieldBytes()), savedBytes: -savedBytes}
 	return err
 }
 
@@ -119,7 +119,7 @@ func (w *write) loadTombstone() error {
 	}
 	w.wasDeleted = true
 	w.loadOld(&row)
-	w.removed = counts{tombstones: -1, tombstoneBytes: -int64(row.FieldBytes())}
+	w.removedCounts = counts{tombstones: -1, tombstoneBytes: -int64(row.FieldBytes())}
 	return nil
 }
 
@@ -203,8 +203,8 @@ func (w *write) stamp() {
 		return
 	}
 	w.stampOrigin()
-	binary.BigEndian.PutUint64(w.etag[:], uint64(w.state.etag))
-	binary.BigEndian.PutUint64(w.ticks[:], uint64(timeToTicks(w.at)))
+	binary.BigEndian.PutUint64(w.etagBytes[:], uint64(w.state.etag))
+	binary.BigEndian.PutUint64(w.ticksBytes[:], uint64(timeToTicks(w.at)))
 	w.idBytes = append(w.idBytes[:0], w.id...)
 }
 
@@ -245,7 +245,7 @@ func (w *write) putRow() {
 		return
 	}
 	fields := w.buildRow(w.collectionKey, w.stored.bytes)
-	w.added = counts{documents: 1, documentBytes: sumLengths(fields), savedBytes: w.stored.savedBytes}
+	w.addedCounts = counts{documents: 1, documentBytes: sumLengths(fields), savedBytes: w.stored.savedBytes}
 	if w.exists {
 		w.err = w.store.documents.Put(w.tx, fields)
 	} else {
@@ -281,7 +281,7 @@ func (w *write) putTombstone() {
 	w.newFlags, w.extensions = w.newFlags&(Artificial|FromIndex), docrow.Extensions{}
 	w.collectionKey = append(w.collectionKey, w.oldCollectionKey...)
 	fields := w.buildRow(w.collectionKey, nil)[:tombstoneFields]
-	w.added = counts{tombstones: 1, tombstoneBytes: sumLengths(fields)}
+	w.addedCounts = counts{tombstones: 1, tombstoneBytes: sumLengths(fields)}
 	w.err = w.store.tombstones.Put(w.tx, fields)
 }
 
@@ -297,7 +297,7 @@ func (w *write) buildRow(collectionKey, data []byte) [][]byte {
 	w.flagsField = docrow.AppendFlags(w.flagsField[:0], flags|w.store.takeBeginsFlag(), w.extensions)
 	w.flagsField = docrow.WithOrigin(w.flagsField, w.origin)
 	w.fields = [documentFields][]byte{
-		fieldKey: w.key, fieldID: w.idBytes, fieldEtag: w.etag[:], fieldVector: w.vector, fieldTime: w.ticks[:],
+		fieldKey: w.key, fieldID: w.idBytes, fieldEtag: w.etagBytes[:], fieldVector: w.vector, fieldTime: w.ticksBytes[:],
 		fieldFlags: w.flagsField, fieldCollectionKey: collectionKey, fieldCollection: w.collection, fieldData: data,
 	}
 	return w.fields[:]
@@ -317,15 +317,15 @@ func (w *write) updateCounts() {
 		return
 	}
 	if !w.exists && !w.wasDeleted {
-		w.err = w.addCollectionCounts(w.collectionKey, w.added)
+		w.err = w.addCollectionCounts(w.collectionKey, w.addedCounts)
 		return
 	}
 	if bytes.Equal(w.collectionKey, w.oldCollectionKey) {
-		w.err = w.addCollectionCounts(w.collectionKey, w.added.plus(w.removed))
+		w.err = w.addCollectionCounts(w.collectionKey, w.addedCounts.plus(w.removedCounts))
 		return
 	}
-	if w.err = w.addCollectionCounts(w.collectionKey, w.added); w.err == nil {
-		w.err = w.addCollectionCounts(w.oldCollectionKey, w.removed)
+	if w.err = w.addCollectionCounts(w.collectionKey, w.addedCounts); w.err == nil {
+		w.err = w.addCollectionCounts(w.oldCollectionKey, w.removedCounts)
 	}
 }
 

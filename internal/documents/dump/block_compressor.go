@@ -27,7 +27,7 @@ type blockCompressor struct {
 	started bool
 	// filling is the block that receives the next text. It is nil if no block is partly filled.
 	filling *block
-	running []*block // submitted but not yet written, oldest first
+	pending []*block // submitted but not yet written, oldest first
 	spare   []*block
 	crc     uint32 // CRC-32 of the text
 	length  uint32 // length of the text, modulo 2^32
@@ -51,7 +51,7 @@ func (c *blockCompressor) Write(p []byte) (n int, err error) {
 		size := min(len(p)-n, blockBytes-len(blk.text))
 		if blk.text, n = append(blk.text, p[n:n+size]...), n+size; len(blk.text) == blockBytes {
 			c.start(false)
-			err = c.writeUntil(min(runtime.GOMAXPROCS(0), blocksMax))
+			err = c.drainTo(min(runtime.GOMAXPROCS(0), blocksMax))
 		}
 	}
 	return n, err
@@ -62,7 +62,7 @@ func (c *blockCompressor) Flush() error {
 	if c.filling != nil {
 		c.start(false)
 	}
-	return c.writeUntil(0)
+	return c.drainTo(0)
 }
 
 // Close writes the remaining blocks, and for gzip the trailer. A deflate stream always needs a
@@ -71,7 +71,7 @@ func (c *blockCompressor) Close() error {
 	if c.gzip || c.filling != nil || !c.started {
 		c.start(true)
 	}
-	if err := c.writeUntil(0); err != nil || !c.gzip {
+	if err := c.drainTo(0); err != nil || !c.gzip {
 		return err
 	}
 	_, err := c.out.Write(binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(nil, c.crc), c.length))
@@ -98,7 +98,7 @@ func (c *blockCompressor) start(last bool) {
 	if blk.compressed.Reset(); c.gzip && !c.started {
 		blk.compressed.Write(gzipHeader)
 	}
-	blk.done, c.started, c.filling, c.running = make(chan struct{}), true, nil, append(c.running, blk)
+	blk.done, c.started, c.filling, c.pending = make(chan struct{}), true, nil, append(c.pending, blk)
 	go func(gzip bool) {
 		defer close(blk.done)
 		err := blk.compress(gzip, last)
@@ -107,11 +107,11 @@ func (c *blockCompressor) start(last bool) {
 }
 
 // drainTo waits for the oldest pending blocks and writes them, until at most pendingMax are left.
-func (c *blockCompressor) writeUntil(remaining int) error {
-	for len(c.running) > remaining {
-		blk := c.running[0]
+func (c *blockCompressor) drainTo(pendingMax int) error {
+	for len(c.pending) > pendingMax {
+		blk := c.pending[0]
 		<-blk.done
-		blk.text, c.running, c.spare = blk.text[:0], c.running[1:], append(c.spare, blk)
+		blk.text, c.pending, c.spare = blk.text[:0], c.pending[1:], append(c.spare, blk)
 		if _, err := c.out.Write(blk.compressed.Bytes()); err != nil {
 			return err
 		}

@@ -43,7 +43,7 @@ func (w *Writer) AddAttachment(hash string, size int64, content io.Reader) error
 	for off := int64(0); ; {
 		n, err := io.ReadFull(content, w.chunk[:min(ChunkBytes, size-off)])
 		if err != nil {
-			return w.abandon(fmt.Errorf("read attachment %s: %w", quote(hash), err))
+			return w.fail(fmt.Errorf("read attachment %s: %w", quote(hash), err))
 		}
 		if err := w.addChunk(Chunk{Hash: hash, Size: size, Off: off, Data: w.chunk[:n]}); err != nil {
 			return err
@@ -53,7 +53,7 @@ func (w *Writer) AddAttachment(hash string, size int64, content io.Reader) error
 		}
 	}
 	if n, err := io.ReadFull(content, w.chunk[:1]); n > 0 || !errors.Is(err, io.EOF) {
-		return w.abandon(&ChunkError{
+		return w.fail(&ChunkError{
 			Hash: hash, Msg: fmt.Sprintf("its content goes on behind %d bytes, or could not be read to its end: %v", size, err),
 		})
 	}
@@ -61,7 +61,7 @@ func (w *Writer) AddAttachment(hash string, size int64, content io.Reader) error
 }
 
 // fail makes err the writer's sticky error, unless it has one, and returns err.
-func (w *Writer) abandon(err error) error {
+func (w *Writer) fail(err error) error {
 	if w.out.err == nil {
 		w.out.err = err
 	}

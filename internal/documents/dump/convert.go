@@ -91,7 +91,7 @@ type formatHints struct {
 	active        bool
 	pathGiven     bool // the user has set ReadOptions.Path
 	documentCount int64
-	shape         foreign.Shape // shape of the first document
+	firstShape    foreign.Shape // shape of the first document
 	hasMongoID    bool          // the first document has _id, so any later one may reveal a MongoDB export
 	maybeDoubled  bool          // the backslashes seen so far may have been doubled by COPY
 	notDoubled    bool          // some backslashes cannot have come from COPY
@@ -109,7 +109,7 @@ func (h *formatHints) observe(item *Item, doc jsondoc.Value, origin Origin, log 
 		_, h.hasMongoID = doc.Field("_id")
 	}
 	if item.Ordinal == 0 && origin == PlainJSON && !h.pathGiven {
-		h.shape, _ = foreign.DetectShape(doc)
+		h.firstShape, _ = foreign.DetectShape(doc)
 	}
 	if !h.notDoubled {
 		var suspect bool
@@ -133,7 +133,7 @@ func (h *formatHints) observe(item *Item, doc jsondoc.Value, origin Origin, log 
 // to parse, so that observe never sees its shape.
 func (h *formatHints) observeBadItem(item *Item, err error) {
 	if _, large := errors.AsType[*TooLargeError](err); large && item.Ordinal == 0 && h.active && !h.pathGiven {
-		h.shape.Finding = foreign.Finding{
+		h.firstShape.Finding = foreign.Finding{
 			What:   "the file is one object that is too large for a document",
 			Remedy: "if it holds a list of documents, set the path to that list",
 		}
@@ -143,8 +143,8 @@ func (h *formatHints) observeBadItem(item *Item, err error) {
 // warnings appends the hints to list. items is the number of items read so far.
 func (h *formatHints) warnings(list []string, items int64) []string {
 	var log foreign.Log
-	if h.shape.What != "" && (h.shape.Certain || items == 1) {
-		log.Add(h.shape.Finding)
+	if h.firstShape.What != "" && (h.firstShape.Certain || items == 1) {
+		log.Add(h.firstShape.Finding)
 	}
 	if h.maybeDoubled && !h.notDoubled {
 		log.Add(doubledBackslashes)

@@ -22,9 +22,9 @@ type csvDecoder struct {
 	dialect
 	layout tableLayout
 
-	root    fieldNode
-	columns []*column // nil until the header has been read
-	end     int64     // offset at which the rows end and a footer begins; 0 if there is no footer
+	root      fieldNode
+	columns   []*column // nil until the header has been read
+	footerOff int64     // offset at which the rows end and a footer begins; 0 if there is no footer
 
 	row        row // the current row
 	json       []byte
@@ -78,7 +78,7 @@ func (d *csvDecoder) next() (Kind, Position, error) {
 	}
 	for d.skipBlank() {
 		at := d.text.position(0)
-		if (d.end == 0 || at.Off < d.end) && !d.atFooter() {
+		if (d.footerOff == 0 || at.Off < d.footerOff) && !d.atFooter() {
 			d.row.line = at.Line
 			return Documents, at, nil
 		}
@@ -155,7 +155,7 @@ func (d *csvDecoder) measureRow(keep bool) (n int, tooBig bool, err error) {
 	switch {
 	case d.text.readError() != nil:
 		return n, tooBig, &truncation{"a row"}
-	case scanner.quoted:
+	case scanner.inQuotes:
 		return n, tooBig, &SyntaxError{
 			At: d.text.position(n), Msg: fmt.Sprintf("the file ends in a quoted cell of the row that begins in line %d", start.Line),
 			Hint: "the file is incomplete, or a quote inside a cell is not doubled",

@@ -64,7 +64,7 @@ func (c *Columns) observeValues(v jsondoc.Value, path []string) {
 		}
 		if i, ok := c.indexByName[formatColumn(childPath)]; ok && value.Kind() != jsondoc.Null {
 			check := c.roundTrip
-			typ := check.detectedType(value)
+			typ := check.inferredType(value)
 			check.misread = check.misread || typ == Mixed || typ == Number && check.isCode[i] || check.types[i] != AutoType && check.types[i] != typ
 			check.types[i] = typ
 		}
@@ -75,7 +75,7 @@ func (c *Columns) observeValues(v jsondoc.Value, path []string) {
 // values, and read v back unchanged. Otherwise it returns Mixed: for example, for a string that
 // looks like a number, has surrounding spaces, or could be taken for a formula, a null or the label
 // of a row of totals.
-func (c *roundTripCheck) detectedType(v jsondoc.Value) ColumnType {
+func (c *roundTripCheck) inferredType(v jsondoc.Value) ColumnType {
 	switch v.Kind() {
 	case jsondoc.String:
 		text := v.Bytes(nil)

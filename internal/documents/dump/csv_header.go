@@ -15,12 +15,12 @@ import (
 type column struct {
 	// the header as in the file, or a position such as "#3" if the header is empty or repeats an
 	// earlier one
-	header    string
-	index     int
-	name      string     // path of the field
-	unnamed   bool       // neither the header nor the user has named the column
-	duplicate string     // the header, if an earlier column maps to the same field
-	givenType ColumnType // the type that the user has set
+	header          string
+	index           int
+	name            string     // path of the field
+	unnamed         bool       // neither the header nor the user has named the column
+	duplicateHeader string     // the header, if an earlier column maps to the same field
+	givenType       ColumnType // the type that the user has set
 	// renamed is true if the user has set the name.
 	renamed bool
 	isKey   bool // the column is @id or @collection
@@ -32,7 +32,7 @@ type column struct {
 	conversion  conversion // chosen from sampleKinds
 	stats       columnStats
 
-	unguarded bool // an apostrophe was removed from the start of some cell; see isGuarded
+	apostropheRemoved bool // an apostrophe was removed from the start of some cell; see isGuarded
 }
 
 // readHeader consumes the header, if there is one, and returns the columns.
@@ -49,7 +49,7 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 		return nil, &SyntaxError{At: at, Msg: "the header is larger than an item may be"}
 	}
 	text := d.text.buffered()[:n]
-	d.spaced = !d.escaped && hasSpaceAfterDelimiters(text, d.delimiter)
+	d.skipsSpaces = !d.copyEscapes && hasSpaceAfterDelimiters(text, d.delimiter)
 	if reason := d.row.split(text, d.dialect); reason != "" {
 		return nil, &SyntaxError{At: at, Msg: "the header: " + reason}
 	}
@@ -110,9 +110,9 @@ func (d *csvDecoder) nameColumns(headers []string) ([]*column, error) {
 	if err != nil {
 		return nil, err
 	}
-	fields := fieldNames{all: map[string]bool{}, taken: map[string]bool{}, lastSuffix: map[string]int{}}
+	fields := fieldNames{inHeaders: map[string]bool{}, assigned: map[string]bool{}, lastSuffix: map[string]int{}}
 	for _, path := range paths {
-		fields.all[pathText(path)] = true
+		fields.inHeaders[pathText(path)] = true
 	}
 	seen := map[string]bool{"": true}
 	for i, c := range columns {
@@ -129,8 +129,8 @@ func (d *csvDecoder) nameColumns(headers []string) ([]*column, error) {
 
 // fieldNames generates unique field names for columns whose name is missing or already taken.
 type fieldNames struct {
-	all, taken map[string]bool // the fields that any header names, and the fields that columns have got so far
-	lastSuffix map[string]int  // the last suffix used for each field
+	inHeaders, assigned map[string]bool // the fields that any header names, and the fields that columns have got so far
+	lastSuffix          map[string]int  // the last suffix used for each field
 }
 
 // withUniqueSuffix appends to the last name of path the next numeric suffix that no column uses.
@@ -142,7 +142,7 @@ func (f *fieldNames) withUniqueSuffix(path []pathStep) []pathStep {
 	for name := path[last].name; ; {
 		f.lastSuffix[base] = max(f.lastSuffix[base], 1) + 1
 		path[last].name = name + "_" + strconv.Itoa(f.lastSuffix[base])
-		if text := pathText(path); !f.all[text] && !f.taken[text] {
+		if text := pathText(path); !f.inHeaders[text] && !f.assigned[text] {
 			return path
 		}
 	}
@@ -154,18 +154,18 @@ func (d *csvDecoder) addColumn(c *column, path []pathStep, fields *fieldNames) e
 		return nil
 	}
 	if c.unnamed = path == nil; c.unnamed {
-		if path = []pathStep{{name: "Column" + strconv.Itoa(c.index+1)}}; fields.all[pathText(path)] {
+		if path = []pathStep{{name: "Column" + strconv.Itoa(c.index+1)}}; fields.inHeaders[pathText(path)] {
 			path = fields.withUniqueSuffix(path)
 		}
 	}
-	if fields.taken[pathText(path)] {
+	if fields.assigned[pathText(path)] {
 		if c.renamed || path[0].name == metadataName {
 			return &HeaderError{Column: c.name, Msg: fmt.Sprintf("is listed twice (rename or skip column #%d)", c.index+1)}
 		}
-		c.duplicate, path = c.header, fields.withUniqueSuffix(path)
+		c.duplicateHeader, path = c.header, fields.withUniqueSuffix(path)
 	}
 	c.name = pathText(path)
-	fields.taken[c.name] = true
+	fields.assigned[c.name] = true
 	c.isKey, c.codeBytesMin = c.name == idName || c.name == collectionName, minCodeLength(c.name)
 	return d.root.add(path, c)
 }

@@ -11,10 +11,10 @@ import (
 // tableLayout holds the properties that were detected for a CSV file, as opposed to its individual
 // columns.
 type tableLayout struct {
-	headerLine     int64  // -1 if there is no header
-	title          string // the first line that was skipped above the header
-	firstRowIsData bool   // the first line looks like data
-	width          int    // number of cells in the header
+	headerLine            int64  // -1 if there is no header
+	title                 string // the first line that was skipped above the header
+	firstRowLooksLikeData bool   // the first line looks like data
+	width                 int    // number of cells in the header
 
 	exact           bool // the file is a Rookery export with all columns; see csv_exact.go
 	quotedHeader    bool // every header cell is quoted
@@ -67,7 +67,7 @@ func (d *csvDecoder) findLayout() error {
 	if d.layout.exact {
 		return nil
 	}
-	d.escaped = d.isCopyText(sample)
+	d.copyEscapes = d.isCopyText(sample)
 	shapes := d.rowShapes(d.dialect, sample, reachesEOF)
 	if header := d.findHeader(shapes); header > 0 {
 		title, _, _ := bytes.Cut(sample[shapes[0].off:], newline)
@@ -76,8 +76,8 @@ func (d *csvDecoder) findLayout() error {
 		return nil
 	}
 	likely, certain := firstRowLooksLikeData(shapes)
-	d.layout.firstRowIsData = likely && d.opts.HeaderLine == 0
-	if d.opts.HeaderLine < 0 || d.layout.firstRowIsData && (certain || d.escaped) {
+	d.layout.firstRowLooksLikeData = likely && d.opts.HeaderLine == 0
+	if d.opts.HeaderLine < 0 || d.layout.firstRowLooksLikeData && (certain || d.copyEscapes) {
 		d.layout.headerLine = -1
 	}
 	return nil
@@ -159,9 +159,9 @@ func (d *csvDecoder) rowShapes(dial dialect, sample []byte, reachesEOF bool) []r
 // the first line wins if it qualifies with that line as the header. Otherwise the qualifying
 // candidate with the widest header wins, or the most frequent one if none qualifies.
 func (d *csvDecoder) findDelimiter(sample []byte, reachesEOF bool) byte {
-	first := mostFrequentDelimiter(sample)
-	best, bestWidth := first, 1
-	for _, c := range append([]byte{first}, delimiters...) {
+	mostFrequent := mostFrequentDelimiter(sample)
+	best, bestWidth := mostFrequent, 1
+	for _, c := range append([]byte{mostFrequent}, delimiters...) {
 		shapes := d.rowShapes(dialect{delimiter: c}, sample, reachesEOF)
 		if len(shapes) == 0 {
 			continue
@@ -176,7 +176,7 @@ func (d *csvDecoder) findDelimiter(sample []byte, reachesEOF bool) byte {
 		if width <= bestWidth || 2*sameWidth < len(shapes)-header-1 {
 			continue
 		}
-		if best, bestWidth = c, width; c == first && header == 0 {
+		if best, bestWidth = c, width; c == mostFrequent && header == 0 {
 			break
 		}
 	}
@@ -224,25 +224,25 @@ func (d *csvDecoder) findHeader(shapes []rowShape) int {
 	if d.opts.HeaderLine != 0 {
 		return 0
 	}
-	filledMax, title := 0, false // summary of the rows above row i
+	filledAboveMax, hasTitle := 0, false // summary of the rows above row i
 	for i := 1; i < min(len(shapes)-1, titleRowsMax+1); i++ {
 		above, s := shapes[i-1], shapes[i]
-		filledMax, title = max(filledMax, above.nonEmptyCells), title || above.looksLikeTitle
-		gap := s.line > above.line+1
-		if s.nonEmptyCells < 2 || s.nonEmptyCells <= filledMax || 2*filledMax > s.nonEmptyCells && !gap {
+		filledAboveMax, hasTitle = max(filledAboveMax, above.nonEmptyCells), hasTitle || above.looksLikeTitle
+		afterBlankLine := s.line > above.line+1
+		if s.nonEmptyCells < 2 || s.nonEmptyCells <= filledAboveMax || 2*filledAboveMax > s.nonEmptyCells && !afterBlankLine {
 			continue
 		}
 		var candidate, below kindSummary
 		candidate.add(s)
-		widest := 0
+		filledBelowMax := 0
 		for _, r := range shapes[i+1:] {
 			below.add(r)
-			widest = max(widest, r.nonEmptyCells)
+			filledBelowMax = max(filledBelowMax, r.nonEmptyCells)
 		}
-		if s.integersAreYears && (gap || title) {
+		if s.integersAreYears && (afterBlankLine || hasTitle) {
 			candidate.all &^= cell.Integer
 		}
-		if !candidate.all.Has(valueKinds) && 2*s.nonEmptyCells > widest && (gap || title && filledMax == 1 || below.all.Has(valueKinds)) {
+		if !candidate.all.Has(valueKinds) && 2*s.nonEmptyCells > filledBelowMax && (afterBlankLine || hasTitle && filledAboveMax == 1 || below.all.Has(valueKinds)) {
 			return i
 		}
 	}

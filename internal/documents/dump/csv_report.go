@@ -42,10 +42,10 @@ func (d *csvDecoder) describe(report *Report) {
 		if note := d.columnNote(c); note != "" {
 			notes = append(notes, prefix+note)
 		}
-		if c.duplicate != "" {
+		if c.duplicateHeader != "" {
 			warnings = append(warnings,
 				fmt.Sprintf("column %s is in the header more than once: column #%d was imported as %s (rename or skip it to change that)",
-					quote(c.duplicate), c.index+1, c.name))
+					quote(c.duplicateHeader), c.index+1, c.name))
 		}
 		if warning := d.columnWarning(c, column.Suggested); warning != "" {
 			warnings = append(warnings, prefix+warning)
@@ -69,7 +69,7 @@ func truncateMessages(all []string) []string {
 func (d *csvDecoder) describeFile() (notes, warnings []string) {
 	layout := &d.layout
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
-	if d.escaped {
+	if d.copyEscapes {
 		notes = append(notes, `the file was read as the text format of COPY: \N is null, and escapes such as \n were decoded`)
 	}
 	if layout.title != "" {
@@ -77,13 +77,13 @@ func (d *csvDecoder) describeFile() (notes, warnings []string) {
 			layout.headerLine, quote(layout.title))
 	}
 	switch {
-	case layout.firstRowIsData && layout.headerLine < 0:
+	case layout.firstRowLooksLikeData && layout.headerLine < 0:
 		warn("the first line looks like data, so the fields are named Column1, Column2 and so on: rename the " +
 			"columns, export the table with a header, or set the header line if it is one")
-	case layout.firstRowIsData:
+	case layout.firstRowLooksLikeData:
 		warn("line %d was read as the header, but looks like data: if the file has no header, set the header line to none", layout.headerLine)
 	}
-	if short := d.rowStats.short; short.count > 0 {
+	if short := d.rowStats.shortRows; short.count > 0 {
 		warn("rows with fewer cells than the header were imported without their last fields (%d, the first in "+
 			"line %d): check that no cell is missing in the middle",
 			short.count, short.line)
@@ -99,26 +99,26 @@ func (d *csvDecoder) describeFile() (notes, warnings []string) {
 
 func (d *csvDecoder) describeColumn(c *column) Column {
 	stats := &c.stats
-	column := Column{
-		Header: c.header, Name: c.name, Type: c.conversion.typ, Samples: slices.Clip(stats.samples), Empty: stats.empty, Misfits: stats.misfits.count,
+	described := Column{
+		Header: c.header, Name: c.name, Type: c.conversion.typ, Samples: slices.Clip(stats.samples), Empty: stats.emptyCells, Misfits: stats.misfits.count,
 		Suggested: d.chooseConversion(c, stats.kinds).typ,
 	}
 	switch {
 	case c.givenType != AutoType:
-	case column.Type == Mixed:
-		column.Type = mixedType(stats)
-		if column.Suggested = column.Type; column.Type == Mixed {
-			column.Reason = "the file gives each cell its own type"
+	case described.Type == Mixed:
+		described.Type = mixedType(stats)
+		if described.Suggested = described.Type; described.Type == Mixed {
+			described.Reason = "the file gives each cell its own type"
 		}
-	case column.Type == AutoType && stats.types == 1<<Text:
+	case described.Type == AutoType && stats.lateTypes == 1<<Text:
 		// all values became strings; suggesting a type would only turn null into a string
-		column.Type = Text
-	case column.Type == AutoType && stats.kinds&^noValue != 0:
-		column.Reason = "its first rows are empty"
-	case column.Type == Text && !c.isKey:
-		column.Reason = textReason(c)
+		described.Type = Text
+	case described.Type == AutoType && stats.kinds&^noValue != 0:
+		described.Reason = "its first rows are empty"
+	case described.Type == Text && !c.isKey:
+		described.Reason = textReason(c)
 	}
-	return column
+	return described
 }
 
 // mixedType returns the common type of a column's individually typed cells, or Mixed if they
@@ -184,7 +184,7 @@ func (d *csvDecoder) columnNote(c *column) string {
 	if c.unnamed && !c.isPadding() && d.layout.headerLine > 0 {
 		notes = append(notes, "it has no name, and was imported as "+c.name)
 	}
-	if c.unguarded {
+	if c.apostropheRemoved {
 		notes = append(notes, "an apostrophe in front of =, +, - or @ was removed, as it only keeps a spreadsheet from running a formula")
 	}
 	switch conv := c.conversion; {
@@ -218,7 +218,7 @@ func (d *csvDecoder) columnWarning(c *column, suggested ColumnType) string {
 		return fmt.Sprintf("the first rows gave it the type %s, but %s does not fit; such cells were kept as "+
 			"they are (%d): for one type in all documents, import the file again and set the column's type to %s",
 			typ, stats.misfits, stats.misfits.count, suggested)
-	case stats.types&(stats.types-1) != 0:
+	case stats.lateTypes&(stats.lateTypes-1) != 0:
 		return fmt.Sprintf("its first rows are empty, and later cells have different types: for one type in all "+
 			"documents, import the file again and set the column's type to %s",
 			suggested)

@@ -9,16 +9,16 @@ import (
 
 // dialect describes how the cells of a file are separated and quoted.
 type dialect struct {
-	delimiter byte
-	spaced    bool // spaces after a delimiter are not part of the cell
-	escaped   bool // the text format of PostgreSQL's COPY, with backslash escapes instead of quotes
+	delimiter   byte
+	skipsSpaces bool // spaces after a delimiter are not part of the cell
+	copyEscapes bool // the text format of PostgreSQL's COPY, with backslash escapes instead of quotes
 }
 
 // rowScanner finds the end of a row in text that arrives in pieces.
 type rowScanner struct {
 	dialect
 	atCellStart bool // at the start of a cell, where a quote opens a quoted cell
-	quoted      bool // inside a quoted cell; a doubled quote closes and reopens it
+	inQuotes    bool // inside a quoted cell; a doubled quote closes and reopens it
 	afterQuote  bool // directly after a closing quote
 }
 
@@ -27,16 +27,16 @@ type rowScanner struct {
 func (s *rowScanner) scan(b []byte) (n int, done bool) {
 	for i, c := range b {
 		switch {
-		case s.quoted:
-			s.quoted, s.afterQuote = c != '"', c == '"'
+		case s.inQuotes:
+			s.inQuotes, s.afterQuote = c != '"', c == '"'
 			continue
-		case c == '"' && (s.atCellStart || s.afterQuote) && !s.escaped:
-			s.quoted = true
+		case c == '"' && (s.atCellStart || s.afterQuote) && !s.copyEscapes:
+			s.inQuotes = true
 		case c == '\n':
 			return i, true
 		}
 		s.afterQuote = false
-		s.atCellStart = c == s.delimiter || s.spaced && s.atCellStart && c == ' '
+		s.atCellStart = c == s.delimiter || s.skipsSpaces && s.atCellStart && c == ' '
 	}
 	return len(b), false
 }
@@ -85,7 +85,7 @@ func (r *row) split(text []byte, dial dialect) string {
 	r.cells, r.quoted, r.decoded = r.cells[:0], r.quoted[:0], resetBuffer(r.decoded, len(text))
 	for {
 		var cell []byte
-		quoted := len(text) > 0 && text[0] == '"' && !dial.escaped
+		quoted := len(text) > 0 && text[0] == '"' && !dial.copyEscapes
 		if quoted {
 			var reason string
 			if cell, text, reason = r.unquote(text[1:], dial.delimiter); reason != "" {
@@ -96,7 +96,7 @@ func (r *row) split(text []byte, dial dialect) string {
 			if end < 0 {
 				end = len(text)
 			}
-			if cell, text = text[:end], text[end:]; dial.escaped {
+			if cell, text = text[:end], text[end:]; dial.copyEscapes {
 				cell, quoted = r.unescape(cell)
 			}
 		}
@@ -108,7 +108,7 @@ func (r *row) split(text []byte, dial dialect) string {
 		if len(text) == 0 {
 			return ""
 		}
-		if text = text[1:]; dial.spaced {
+		if text = text[1:]; dial.skipsSpaces {
 			text = bytes.TrimLeft(text, " ")
 		}
 	}
@@ -158,8 +158,8 @@ func (r *row) unescape(text []byte) (cell []byte, literal bool) {
 	for i := 0; i < len(text); i++ {
 		c := text[i]
 		if c == '\\' && i+1 < len(text) {
-			if known := bytes.IndexByte([]byte(`\bfnrtv`), text[i+1]); known >= 0 {
-				c = "\\\b\f\n\r\t\v"[known]
+			if escapeIndex := bytes.IndexByte([]byte(`\bfnrtv`), text[i+1]); escapeIndex >= 0 {
+				c = "\\\b\f\n\r\t\v"[escapeIndex]
 				i++
 			}
 		}

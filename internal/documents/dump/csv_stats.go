@@ -24,13 +24,13 @@ type columnStats struct {
 	kinds    cell.Kinds
 	examples []cellExample // the first cell of each kind, in file order
 	// samples holds the first distinct cells, at most samplesMax.
-	samples []string
-	empty   int64
+	samples    []string
+	emptyCells int64
 
-	misfits      cellExample // the first cell that did not fit the column's type, and the count of all such cells
-	types        uint        // if the sample had no values, one bit for each ColumnType that later cells were given
-	emptyString  bool        // the sample contains ""
-	pointAssumed bool        // a cell like 1.234 was read with a decimal point, without evidence for that
+	misfits        cellExample // the first cell that did not fit the column's type, and the count of all such cells
+	lateTypes      uint        // if the sample had no values, one bit for each ColumnType that later cells were given
+	hasEmptyString bool        // the sample contains ""
+	pointAssumed   bool        // a cell like 1.234 was read with a decimal point, without evidence for that
 }
 
 // recordKind returns the example for kind, and stores the cell as that example if it is the first
@@ -47,7 +47,7 @@ func (c *columnStats) recordKind(kind cell.Kinds, text []byte, line int64) *cell
 	return &c.examples[len(c.examples)-1]
 }
 
-func (c *columnStats) count(kind cell.Kinds, text []byte, line int64) {
+func (c *columnStats) countCell(kind cell.Kinds, text []byte, line int64) {
 	c.recordKind(kind, text, line).count++
 }
 
@@ -88,7 +88,7 @@ func shorten(text []byte) string {
 
 // rowStats summarizes the rows that were read so far.
 type rowStats struct {
-	short      cellExample // the first row with fewer cells than the header, and the count of all such rows
+	shortRows  cellExample // the first row with fewer cells than the header, and the count of all such rows
 	totalsLine int64       // line of the latest row if it has a totals label, otherwise 0
 	reachedEOF bool
 }
@@ -98,8 +98,8 @@ type rowStats struct {
 // header.
 func (d *csvDecoder) recordRow() {
 	if n := len(d.row.cells); n < d.layout.width && !d.columns[n].unnamed {
-		if d.rowStats.short.count++; d.rowStats.short.count == 1 {
-			d.rowStats.short.line = d.row.line
+		if d.rowStats.shortRows.count++; d.rowStats.shortRows.count == 1 {
+			d.rowStats.shortRows.line = d.row.line
 		}
 	}
 	if d.rowStats.totalsLine = 0; !d.layout.exact && d.layout.width > 1 && d.row.hasTotalsLabel() {

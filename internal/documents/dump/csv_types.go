@@ -34,25 +34,25 @@ func (d *csvDecoder) findTypes() error {
 	layout.quotesStrings, layout.quotesAll, layout.dateOrder = layout.quotedHeader, true, dateOrders[d.opts.DateOrder]
 	// The latest row, if it has a totals label. It is held back from the evidence until another row
 	// follows, because only the last row of the file can be a row of totals.
-	var totals *row
+	var heldRow *row
 	for r := range d.rows(sample, d.text.line, reachesEOF) {
 		if reachesEOF && d.isFooter(sample[r.off:]) {
 			break
 		}
-		if totals != nil {
-			d.sampleRow(totals)
+		if heldRow != nil {
+			d.sampleRow(heldRow)
 		}
-		if totals = nil; reachesEOF && !layout.exact && r.hasTotalsLabel() {
-			totals = r.clone()
+		if heldRow = nil; reachesEOF && !layout.exact && r.hasTotalsLabel() {
+			heldRow = r.clone()
 		} else {
 			d.sampleRow(r)
 		}
 	}
 	d.findConventions()
-	if totals != nil && !layout.quotesStrings && d.isTotalsRow(totals, sample[:totals.off]) {
-		d.end, layout.totalsLine = d.text.off+int64(totals.off), totals.line
-	} else if totals != nil {
-		d.sampleRow(totals)
+	if heldRow != nil && !layout.quotesStrings && d.isTotalsRow(heldRow, sample[:heldRow.off]) {
+		d.footerOff, layout.totalsLine = d.text.off+int64(heldRow.off), heldRow.line
+	} else if heldRow != nil {
+		d.sampleRow(heldRow)
 		d.findConventions()
 	}
 	for _, c := range d.columns {
@@ -80,7 +80,7 @@ func (d *csvDecoder) sampleRow(r *row) {
 	for i, text := range r.cells[:min(len(r.cells), len(d.columns))] {
 		c, quoted := d.columns[i], r.quoted[i]
 		if len(text) == 0 {
-			c.stats.emptyString = c.stats.emptyString || quoted
+			c.stats.hasEmptyString = c.stats.hasEmptyString || quoted
 			continue
 		}
 		d.layout.quotesAll = d.layout.quotesAll && quoted
@@ -103,7 +103,7 @@ func (d *csvDecoder) sampleRow(r *row) {
 func (d *csvDecoder) findConventions() {
 	layout := &d.layout
 	comma, point := layout.decimalComma, false
-	layout.postgres = d.opts.Origin == PostgreSQL || d.escaped
+	layout.postgres = d.opts.Origin == PostgreSQL || d.copyEscapes
 	var orders cell.Kinds
 	for _, c := range d.columns {
 		k := c.sampleKinds &^ noValue
@@ -141,7 +141,7 @@ func (d *csvDecoder) chooseConversion(c *column, k cell.Kinds) conversion {
 		conv.typ = Date
 	case d.layout.exact || d.layout.quotesStrings:
 		conv.typ = Mixed
-	case c.isKey || k == 0 && c.stats.emptyString && d.keepsEmptyStrings():
+	case c.isKey || k == 0 && c.stats.hasEmptyString && d.keepsEmptyStrings():
 		conv.typ = Text
 	default:
 		conv.typ, conv.decimal = d.inferType(k)
@@ -161,7 +161,7 @@ func (d *csvDecoder) inferType(k cell.Kinds) (_ ColumnType, decimal byte) {
 	decimal, numbers := d.numberKinds(k)
 	postgres := d.layout.postgres
 	// Braces alone do not indicate a PostgreSQL array, because Windows writes GUIDs in braces.
-	arrays := postgres && (k.Has(cell.MultiElement|cell.EmptyBraces|cell.NumberArray) || d.opts.Origin == PostgreSQL || d.escaped)
+	bracesMeanArray := postgres && (k.Has(cell.MultiElement|cell.EmptyBraces|cell.NumberArray) || d.opts.Origin == PostgreSQL || d.copyEscapes)
 	switch {
 	case k == 0:
 		return AutoType, 0
@@ -171,7 +171,7 @@ func (d *csvDecoder) inferType(k cell.Kinds) (_ ColumnType, decimal byte) {
 		return Boolean, 0
 	case k == cell.ISODate, postgres && k.Within(postgresTimes) && k != cell.InfiniteTime:
 		return Date, 0
-	case arrays && k.Within(cell.Arrays|cell.EmptyBraces) && k != cell.EmptyBraces:
+	case bracesMeanArray && k.Within(cell.Arrays|cell.EmptyBraces) && k != cell.EmptyBraces:
 		return List, 0
 	case k.Has(jsonOnlyKinds) && k != cell.JSONString && k.Within(jsonOnlyKinds|cell.JSONNumbers|cell.Boolean):
 		return JSON, 0
@@ -230,9 +230,9 @@ func (d *csvDecoder) knownDecimal(k cell.Kinds) byte {
 // These patterns match the names of columns whose digits are codes, not quantities. wordStart finds
 // the word boundaries in a camel-case name.
 var (
-	postalName = regexp.MustCompile(`(^|[^a-z])(zip|plz|post(al)?[ _-]?code|zip[ _-]?code|postleitzahl)[ _-]?\d?$`)
-	serialName = regexp.MustCompile(`(^|[^a-z])((tele)?phone|telefon|tel|fax|ean|gtin|upc|isbn|imei|(mobile|account|card)[ _-]?(no|number))[ _-]?(no|number|\d+)?$`)
-	wordStart  = regexp.MustCompile(`([a-z])([A-Z])`)
+	postalName        = regexp.MustCompile(`(^|[^a-z])(zip|plz|post(al)?[ _-]?code|zip[ _-]?code|postleitzahl)[ _-]?\d?$`)
+	phoneOrSerialName = regexp.MustCompile(`(^|[^a-z])((tele)?phone|telefon|tel|fax|ean|gtin|upc|isbn|imei|(mobile|account|card)[ _-]?(no|number))[ _-]?(no|number|\d+)?$`)
+	wordStart         = regexp.MustCompile(`([a-z])([A-Z])`)
 )
 
 // minCodeLength returns the length from which integers in a column of this name are treated as
@@ -242,7 +242,7 @@ func minCodeLength(name string) int {
 	switch {
 	case postalName.Match(words):
 		return len("1010")
-	case serialName.Match(words):
+	case phoneOrSerialName.Match(words):
 		return len("5550123")
 	}
 	return 0

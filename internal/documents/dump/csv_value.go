@@ -35,7 +35,7 @@ func (d *csvDecoder) classify(c *column, text []byte, quoted bool) (cell.Kinds, 
 			return cell.Word | cell.Quoted, inner
 		}
 		if d.layout.formulasEscaped && isGuarded(text) {
-			c.unguarded = true
+			c.apostropheRemoved = true
 			return cell.Word | cell.Quoted, text[1:]
 		}
 	}
@@ -53,7 +53,7 @@ func (d *csvDecoder) classify(c *column, text []byte, quoted bool) (cell.Kinds, 
 // non-empty reason rejects the row.
 func (d *csvDecoder) appendCell(c *column) (hasValue bool, reason string) {
 	if c.index >= len(d.row.cells) {
-		c.stats.empty++
+		c.stats.emptyCells++
 		return false, ""
 	}
 	raw, quoted := d.row.cells[c.index], d.row.quoted[c.index]
@@ -61,7 +61,7 @@ func (d *csvDecoder) appendCell(c *column) (hasValue bool, reason string) {
 		return d.appendEmpty(c, quoted), ""
 	}
 	if d.isNull(raw, quoted) {
-		c.stats.empty++
+		c.stats.emptyCells++
 		d.json = append(d.json, "null"...)
 		return true, ""
 	}
@@ -70,7 +70,7 @@ func (d *csvDecoder) appendCell(c *column) (hasValue bool, reason string) {
 		return true, ""
 	}
 	kind, text := d.classify(c, raw, quoted)
-	c.stats.count(kind, raw, d.row.line)
+	c.stats.countCell(kind, raw, d.row.line)
 	conv := c.conversion
 	if c.givenType == AutoType && kind&^(c.sampleKinds|noValue) != 0 && conv.typ != Text {
 		conv = d.lateConversion(c, kind, raw)
@@ -80,7 +80,7 @@ func (d *csvDecoder) appendCell(c *column) (hasValue bool, reason string) {
 		d.appendText(c, kind, text)
 		return true, ""
 	case kind&^cell.Quoted == cell.Blank:
-		c.stats.empty++
+		c.stats.emptyCells++
 		return false, ""
 	case kind&^cell.Quoted == cell.Null:
 		d.json = append(d.json, "null"...)
@@ -98,7 +98,7 @@ func (d *csvDecoder) appendCell(c *column) (hasValue bool, reason string) {
 // appendEmpty appends the value of an empty cell, and reports whether there is one. There is none
 // unless the file distinguishes the empty string from NULL, as PostgreSQL does.
 func (d *csvDecoder) appendEmpty(c *column, quoted bool) bool {
-	c.stats.empty++
+	c.stats.emptyCells++
 	switch typ := c.conversion.typ; {
 	case c.isKey || c.unnamed && c.sampleKinds == 0:
 		return false
@@ -122,7 +122,7 @@ func (d *csvDecoder) lateConversion(c *column, kind cell.Kinds, text []byte) con
 	conv := d.chooseConversion(c, c.sampleKinds|kind)
 	switch {
 	case c.conversion.typ == AutoType:
-		c.stats.types |= 1 << conv.typ
+		c.stats.lateTypes |= 1 << conv.typ
 	case conv.typ != c.conversion.typ:
 		c.stats.addMisfit(text, d.row.line)
 		if conv.typ != JSON && conv.typ != List {
@@ -198,16 +198,16 @@ func (d *csvDecoder) appendNumber(c *column, decimal byte, kind cell.Kinds, text
 		d.json, ok = cell.AppendAmount(d.json, text, decimal)
 		return ok
 	}
-	withPoint, point := cell.AppendAmount(nil, text, '.')
-	withComma, comma := cell.AppendAmount(nil, text, ',')
-	if point && comma && !bytes.Equal(withPoint, withComma) {
+	withPoint, validWithPoint := cell.AppendAmount(nil, text, '.')
+	withComma, validWithComma := cell.AppendAmount(nil, text, ',')
+	if validWithPoint && validWithComma && !bytes.Equal(withPoint, withComma) {
 		return false
 	}
-	if !point {
+	if !validWithPoint {
 		withPoint = withComma
 	}
 	d.json = append(d.json, withPoint...)
-	return point || comma
+	return validWithPoint || validWithComma
 }
 
 // appendMixed appends a cell typed by its own text: as JSON if it is valid JSON, and otherwise as a
@@ -225,7 +225,7 @@ func (d *csvDecoder) appendMixed(c *column, text []byte, quoted bool) {
 	if isText {
 		kind |= cell.Quoted
 	}
-	c.stats.count(kind, text, d.row.line)
+	c.stats.countCell(kind, text, d.row.line)
 	var ok bool
 	if decimal := d.opts.Decimal; decimal != 0 && !isText {
 		d.json, ok = cell.AppendNumber(d.json, text, decimal)

@@ -190,7 +190,7 @@ func (d *dumpDecoder) readNull(member string) error {
 
 func (d *dumpDecoder) recordUnknown(m UnknownMember) {
 	d.report.UnknownCount++
-	if len(d.report.Unknown) < UnknownKept {
+	if len(d.report.Unknown) < UnknownMembersKept {
 		d.report.Unknown = append(d.report.Unknown, m)
 	}
 }

@@ -20,10 +20,10 @@ const (
 // textEncoding describes the encoding that the text is decoded from. Positions count bytes of the
 // decoded text.
 type textEncoding struct {
-	name        string // empty means UTF-8, unless the text turns out not to be
-	hasBOM      bool   // the file starts with a byte order mark
-	guessedFrom string // if the encoding was guessed: a decoded word that was not valid UTF-8
-	replaced    int    // number of characters that could not be decoded
+	name          string // empty means UTF-8, unless the text turns out not to be
+	hasBOM        bool   // the file starts with a byte order mark
+	guessedFrom   string // if the encoding was guessed: a decoded word that was not valid UTF-8
+	replacedCount int    // number of characters that could not be decoded
 }
 
 // initEncoding consumes a byte order mark, and sets up decoding according to that mark, or else to
@@ -68,7 +68,7 @@ func (wi *window) initEncoding(given string) error {
 // decode converts all unconsumed input to UTF-8.
 func (wi *window) decode() {
 	if e, err := htmlindex.Get(wi.encoding.name); err == nil && wi.encoding.name != utf8Name {
-		wi.transform(&countingDecoder{e.NewDecoder(), &wi.encoding.replaced})
+		wi.transform(&countingDecoder{e.NewDecoder(), &wi.encoding.replacedCount})
 	}
 }
 
@@ -104,9 +104,9 @@ func (c *countingDecoder) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int
 }
 
 // crToNewline replaces each carriage return that is not followed by a newline with a newline.
-type returnsToNewlines struct{ transform.NopResetter }
+type crToNewline struct{ transform.NopResetter }
 
-func (returnsToNewlines) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err error) {
+func (crToNewline) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err error) {
 	n := copy(dst, src)
 	for i, c := range src[:n] {
 		switch {
@@ -139,8 +139,8 @@ func (d *csvDecoder) findEncoding() error {
 			w.decode()
 		}
 	}
-	if b, _ := d.sample(); endsLineWithReturn(b) {
-		w.transform(returnsToNewlines{})
+	if b, _ := d.sample(); endsLineWithCR(b) {
+		w.transform(crToNewline{})
 	}
 	if b, _ := d.sample(); d.sampleIsTruncated() && !bytes.Contains(b, newline) {
 		return &truncation{"the header"}
@@ -176,7 +176,7 @@ func firstCodePageByte(b []byte) int {
 }
 
 // endsLineWithCR reports whether the first line ends with a lone carriage return.
-func endsLineWithReturn(b []byte) bool {
+func endsLineWithCR(b []byte) bool {
 	quoted := false
 	for i, c := range b {
 		switch {
@@ -199,9 +199,9 @@ func (wi *window) describe(report *Report) {
 		report.Warnings = append(slices.Clip(report.Warnings),
 			fmt.Sprintf("the file is not UTF-8 and was read as %s: if %s looks wrong, set the encoding", e.name, quote(e.guessedFrom)))
 	}
-	if e.replaced > 0 {
+	if e.replacedCount > 0 {
 		report.Warnings = append(slices.Clip(report.Warnings),
 			fmt.Sprintf("characters that are not valid in %s were replaced by \ufffd (%d): set the encoding that the file was saved in",
-				e.name, e.replaced))
+				e.name, e.replacedCount))
 	}
 }

@@ -29,15 +29,15 @@ func TestNext_ReportsErrorPositions(t *testing.T) {
 			t.Errorf("%s: error kind = %s, want fault.Invalid", file, fault.Of(err))
 		}
 	}
-	const head = "{\"BuildVersion\":1,\"Docs\":[\n"
+	const dumpStart = "{\"BuildVersion\":1,\"Docs\":[\n"
 	// Errors between items.
-	checkError(dump.Dump, head+`{"a":1} {"b":2}]}`, "line 2, column 9 (byte 35): a comma or ] was expected behind an item of Docs", 1)
-	checkError(dump.Dump, head+`{"a":1}] "x":1}`, "line 2, column 10 (byte 36): a comma or } was expected behind a member", 1)
-	checkError(dump.Dump, head+`{"a":1}],x:1}`, "column 10 (byte 36): the name of a member was expected", 1)
-	checkError(dump.Dump, head+`{"a":1}],"x" 1}`, "column 14 (byte 40): a colon was expected", 1)
-	checkError(dump.Dump, head+`{"a":1}]}x`, "column 10 (byte 36): something follows the end of a dump", 1)
-	checkError(dump.Dump, head+`{"a":[1}]}`, "column 8 (byte 34): a bracket of another kind is open", 0)
-	checkError(dump.Dump, head+`,]}`, "a value was expected", 0)
+	checkError(dump.Dump, dumpStart+`{"a":1} {"b":2}]}`, "line 2, column 9 (byte 35): a comma or ] was expected behind an item of Docs", 1)
+	checkError(dump.Dump, dumpStart+`{"a":1}] "x":1}`, "line 2, column 10 (byte 36): a comma or } was expected behind a member", 1)
+	checkError(dump.Dump, dumpStart+`{"a":1}],x:1}`, "column 10 (byte 36): the name of a member was expected", 1)
+	checkError(dump.Dump, dumpStart+`{"a":1}],"x" 1}`, "column 14 (byte 40): a colon was expected", 1)
+	checkError(dump.Dump, dumpStart+`{"a":1}]}x`, "column 10 (byte 36): something follows the end of a dump", 1)
+	checkError(dump.Dump, dumpStart+`{"a":[1}]}`, "column 8 (byte 34): a bracket of another kind is open", 0)
+	checkError(dump.Dump, dumpStart+`,]}`, "a value was expected", 0)
 	checkError(dump.Dump, `[]`, "a dump begins with {", 0)
 	checkError(dump.Dump, `{"Docs":5}`, "column 9 (byte 8): the value of Docs must be an array", 0)
 	checkError(dump.Dump, `{"Docs":{}}`, "the value of Docs must be an array", 0)
@@ -46,12 +46,12 @@ func TestNext_ReportsErrorPositions(t *testing.T) {
 	checkError(dump.Dump, `{"BuildVersion":-1}`, "BuildVersion must be an integer", 0)
 	checkError(dump.Dump, `{"`+strings.Repeat("x", 2000)+`":1}`, "longer than 1,024 bytes", 0)
 	checkError(dump.Dump, "{\"a\x01\":1}", "the name of a member: ", 0)
-	checkError(dump.Dump, head+strings.Repeat("[", 200), "too deep", 0)
+	checkError(dump.Dump, dumpStart+strings.Repeat("[", 200), "too deep", 0)
 	// Errors inside items. Positions are relative to the file.
-	checkError(dump.Dump, head+`{"a":1},{"b":2,`+"\n"+`"b":3}]}`, `line 3, column 1 (byte 43): item 1 (Documents): property "b" appears twice`, 1)
-	checkError(dump.Dump, head+`{"a":1},  {"b":tru}]}`, "line 2, column 16 (byte 42): item 1 (Documents)", 1)
-	checkError(dump.Dump, head+`{"a":1},7]}`, "item 1 (Documents): an object was expected, and this is a number", 1)
-	checkError(dump.Dump, head+`{"a":1},null]}`, "an object was expected, and this is null", 1)
+	checkError(dump.Dump, dumpStart+`{"a":1},{"b":2,`+"\n"+`"b":3}]}`, `line 3, column 1 (byte 43): item 1 (Documents): property "b" appears twice`, 1)
+	checkError(dump.Dump, dumpStart+`{"a":1},  {"b":tru}]}`, "line 2, column 16 (byte 42): item 1 (Documents)", 1)
+	checkError(dump.Dump, dumpStart+`{"a":1},7]}`, "item 1 (Documents): an object was expected, and this is a number", 1)
+	checkError(dump.Dump, dumpStart+`{"a":1},null]}`, "an object was expected, and this is null", 1)
 	checkError(dump.Lines, "{\"a\":1}\n\n {\"b\":}\n{}", "line 3, column 7 (byte 15): item 1 (Documents)", 1)
 	checkError(dump.Lines, "{\"a\":1} {\"b\":2}\n", "line 1, column 9 (byte 8): item 0", 0)
 	checkError(dump.Array, `[{"a":1},{"a":1}x]`, "column 17 (byte 16): a comma or ] was expected", 2)
@@ -59,10 +59,10 @@ func TestNext_ReportsErrorPositions(t *testing.T) {
 	checkError(dump.Array, `{}`, "an array was expected", 0)
 	checkError(dump.Single, "{}\n[]", "line 2, column 1 (byte 3): something follows the end of the document", 1)
 	// Truncated files.
-	checkError(dump.Dump, head+`{"a":1},{"b":2},{"c"`, "line 2, column 21 (byte 47): the file is incomplete: it ends in the middle of Docs (complete items: 2)", 2)
-	checkError(dump.Dump, head+`{"a":1}`, "ends in the middle of Docs (complete items: 1)", 1)
-	checkError(dump.Dump, head+`{"a":1},`, "ends in the middle of Docs", 1)
-	checkError(dump.Dump, head+`{"a":1}],"X":[1`, "ends in the middle of the dump", 1)
+	checkError(dump.Dump, dumpStart+`{"a":1},{"b":2},{"c"`, "line 2, column 21 (byte 47): the file is incomplete: it ends in the middle of Docs (complete items: 2)", 2)
+	checkError(dump.Dump, dumpStart+`{"a":1}`, "ends in the middle of Docs (complete items: 1)", 1)
+	checkError(dump.Dump, dumpStart+`{"a":1},`, "ends in the middle of Docs", 1)
+	checkError(dump.Dump, dumpStart+`{"a":1}],"X":[1`, "ends in the middle of the dump", 1)
 	checkError(dump.Dump, `{"DatabaseRecord":{`, "ends in the middle of DatabaseRecord", 0)
 	for _, part := range []string{`{`, `{"D`, `{"Docs"`, `{"Docs":`, `{"Docs":[`, `{"Docs":[]`, `{"Docs":[],`, `{"BuildVersion":1`} {
 		checkError(dump.Dump, part, "the file is incomplete: it ends in the middle of ", 0)

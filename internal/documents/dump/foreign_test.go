@@ -45,7 +45,7 @@ func formatItem(item dump.Item) string {
 
 // readFromMark reads file from the given mark on, and calls afterItem with the mark and the number
 // of documents after each item.
-func convertFrom(file io.Reader, opts dump.ReadOptions, from dump.Mark, afterItem func(m dump.Mark, docs int)) (c readResult) {
+func readFromMark(file io.Reader, opts dump.ReadOptions, from dump.Mark, afterItem func(m dump.Mark, docs int)) (c readResult) {
 	r, err := dump.Open(file, opts)
 	if err != nil {
 		return readResult{err: err}
@@ -69,17 +69,17 @@ func convertFrom(file io.Reader, opts dump.ReadOptions, from dump.Mark, afterIte
 
 // readAndCheckResume reads a file. It also checks that reading byte by byte, and resuming at each
 // mark, yield the same documents.
-func convert(t *testing.T, file string, opts dump.ReadOptions) readResult {
+func readAndCheckResume(t *testing.T, file string, opts dump.ReadOptions) readResult {
 	t.Helper()
 	marks := map[dump.Mark]int{}
-	uninterrupted := convertFrom(strings.NewReader(file), opts, dump.Mark{}, func(m dump.Mark, docs int) { marks[m] = docs })
+	uninterrupted := readFromMark(strings.NewReader(file), opts, dump.Mark{}, func(m dump.Mark, docs int) { marks[m] = docs })
 	marks[dump.Mark{}] = 0
 	for mark, done := range marks {
 		var in io.Reader = strings.NewReader(file)
 		if len(file) < 10_000 {
 			in = iotest.OneByteReader(in)
 		}
-		resumed := convertFrom(in, opts, mark, func(dump.Mark, int) {})
+		resumed := readFromMark(in, opts, mark, func(dump.Mark, int) {})
 		if got, want := strings.Join(resumed.docs, "\n"), strings.Join(uninterrupted.docs[done:], "\n"); got != want || errorText(resumed.err) != errorText(uninterrupted.err) {
 			t.Errorf("%.300s\nfrom %s: got %.300s and %v, want %.300s and %v", file, mark, got, resumed.err, want, uninterrupted.err)
 		}
@@ -91,7 +91,7 @@ func convert(t *testing.T, file string, opts dump.ReadOptions) readResult {
 // the documents want, in the notation of readResult.docs.
 func wantDocs(t *testing.T, file string, opts dump.ReadOptions, origin dump.Origin, want ...string) readResult {
 	t.Helper()
-	c := convert(t, file, opts)
+	c := readAndCheckResume(t, file, opts)
 	if diff := cmp.Diff(c.docs, want); diff != "" || c.err != nil || c.report.Origin != origin {
 		t.Errorf("%.300s\ngot %s and %v, want %s (-got +want)\n%s", file, c.report.Origin, c.err, origin, diff)
 	}
@@ -111,7 +111,7 @@ func wantReported(t *testing.T, c readResult, want ...string) {
 
 func wantRejected(t *testing.T, file string, opts dump.ReadOptions, want string) {
 	t.Helper()
-	if c := convert(t, file, opts); !strings.Contains(errorText(c.err), want) {
+	if c := readAndCheckResume(t, file, opts); !strings.Contains(errorText(c.err), want) {
 		t.Errorf("%.300s\ngot %v, want %s", file, c.err, want)
 	}
 }
@@ -248,7 +248,7 @@ func TestPostgres_RemovesToolWrapping(t *testing.T) {
 	wantDocs(t, `{"id":"`+uuid+`"}`+"\n{\"j\":[\n]}", dump.ReadOptions{Origin: dump.PostgreSQL}, dump.PostgreSQL, uuid+` {"id":"`+uuid+`"}`, `{"j":[]}`)
 	wantDocs(t, " row_to_json\n-----\n(0 rows)\n", autoDetect, dump.PostgreSQL)
 	wantRejected(t, " row_to_json\n-----\n {\"id\":1}\n {\"id\":x}\n", autoDetect, "line 4, column 8")
-	late := convertFrom(strings.NewReader(strings.Repeat(`{"s":"`+strings.Repeat("x", 999)+"\"}\n", 70)+`{"s":"\\"a"}`), autoDetect, dump.Mark{}, func(dump.Mark, int) {})
+	late := readFromMark(strings.NewReader(strings.Repeat(`{"s":"`+strings.Repeat("x", 999)+"\"}\n", 70)+`{"s":"\\"a"}`), autoDetect, dump.Mark{}, func(dump.Mark, int) {})
 	if !strings.Contains(errorText(late.err), "postgresql-copy") {
 		t.Errorf("an escaped quote after the sample: got %v, want an error that suggests postgresql-copy", late.err)
 	}
@@ -272,13 +272,13 @@ func TestOpen_LeavesPlainJSONAlone(t *testing.T) {
 	wantDocs(t, "{\"BuildVersion\":54117,\n\"Docs\":["+doc+`],"Identities":[{"Value":"1"}]}`, autoDetect, dump.AnyOrigin, doc, `{"Value":"1"}`)
 
 	late := strings.Repeat(`{"_id":"a"}`+"\n", 1100) + doc
-	wantReported(t, convertFrom(strings.NewReader(late), autoDetect, dump.Mark{}, func(dump.Mark, int) {}), "first in line 1101")
+	wantReported(t, readFromMark(strings.NewReader(late), autoDetect, dump.Mark{}, func(dump.Mark, int) {}), "first in line 1101")
 }
 
 func TestOpen_SuggestsOptionsForUnknownShape(t *testing.T) {
 	checkSuggestion := func(file, remedy string, opts dump.ReadOptions, origin dump.Origin, want ...string) {
 		t.Helper()
-		if c := convert(t, file, autoDetect); len(c.report.Warnings) != 1 || !strings.HasSuffix(c.report.Warnings[0], remedy) {
+		if c := readAndCheckResume(t, file, autoDetect); len(c.report.Warnings) != 1 || !strings.HasSuffix(c.report.Warnings[0], remedy) {
 			t.Errorf("%s: got %s, want %s", file, c.messages(), remedy)
 		}
 		wantDocs(t, file, opts, origin, want...)
@@ -298,7 +298,7 @@ func TestOpen_SuggestsOptionsForUnknownShape(t *testing.T) {
 
 	wantReported(t, wantDocs(t, `[{"a":{"b":[{},],"c":1}},{"a":{"b":[]}}]`, withPath("a.b"), dump.PlainJSON, `{}`), `properties outside of "a.b" skipped: 1 ("a.c")`)
 	wantRejected(t, `{"a":{"b":[]},"c":1}`, withPath("a.B"), `nothing at the path "a.B" (the object that ends here has "a.b", "c")`)
-	wantReported(t, convert(t, `{"data":[{"a":1}]}`, dump.ReadOptions{ItemBytesMax: 10}), "set the path to that list")
+	wantReported(t, readAndCheckResume(t, `{"data":[{"a":1}]}`, dump.ReadOptions{ItemBytesMax: 10}), "set the path to that list")
 	wantDocs(t, `{"":{},"b":{}}`, withPath("."), dump.PlainJSON, `{}`, `~b {}`)
 	wantRejected(t, `{"a":1}`, withPath("a"), "neither an array nor an object")
 	wantRejected(t, `{"a":[{} {}]}`, withPath("a"), "a comma or ] was expected")
@@ -331,7 +331,7 @@ func TestRaven_ReadsRawBytesBetweenItems(t *testing.T) {
 		`warnings: items of "Counters" skipped: 2`, `format is unknown: 1 ("a")`, `binary format: 1 ("a Heart")`)
 	for size, wantChunks := range map[int]int{0: 1, dump.ChunkBytes: 1, dump.ChunkBytes + 1: 2} {
 		file := ravenDump(strings.Repeat("{", size))
-		if c := convertFrom(strings.NewReader(file), autoDetect, dump.Mark{}, func(dump.Mark, int) {}); c.err != nil || c.report.Read[dump.Attachments] != int64(wantChunks) {
+		if c := readFromMark(strings.NewReader(file), autoDetect, dump.Mark{}, func(dump.Mark, int) {}); c.err != nil || c.report.Read[dump.Attachments] != int64(wantChunks) {
 			t.Errorf("%d bytes: got %d chunks and error %v, want one chunk per started ChunkBytes, at least one, and no error", size, c.report.Read[dump.Attachments], c.err)
 		}
 	}
@@ -352,7 +352,7 @@ func FuzzForeign(f *testing.F) {
 	f.Add([]byte(`[{"a":{"b":{"c":{}}}}]`), uint8(0), "a.b")
 	f.Fuzz(func(t *testing.T, file []byte, origin uint8, path string) {
 		if bytes.Count(file, []byte("{")) < 100 {
-			convert(t, string(file), dump.ReadOptions{Origin: dump.Origin(origin % 9), Path: path, Compression: dump.Plain, BadMax: 1 << 20})
+			readAndCheckResume(t, string(file), dump.ReadOptions{Origin: dump.Origin(origin % 9), Path: path, Compression: dump.Plain, BadMax: 1 << 20})
 		}
 	})
 }

@@ -9,8 +9,8 @@ import (
 // linesDecoder reads JSON Lines: one document per line. Blank lines are skipped, and the last line
 // need not end with a newline.
 type linesDecoder struct {
-	text  *window
-	limit int
+	text         *window
+	itemBytesMax int
 }
 
 func (d *linesDecoder) next() (Kind, Position, error) {
@@ -29,10 +29,10 @@ func (d *linesDecoder) consume(keep bool) ([]byte, error) {
 	for {
 		buffered := d.text.buffered()
 		if i := bytes.IndexByte(buffered[n:], '\n'); i >= 0 {
-			return d.consumeLine(n+i, tooBig || n+i > d.limit, keep)
+			return d.consumeLine(n+i, tooBig || n+i > d.itemBytesMax, keep)
 		}
 		n = len(buffered)
-		if tooBig = tooBig || n > d.limit; tooBig || !keep {
+		if tooBig = tooBig || n > d.itemBytesMax; tooBig || !keep {
 			d.text.advance(n)
 			n = 0
 		}
@@ -51,16 +51,16 @@ func (d *linesDecoder) consumeLine(n int, tooBig, keep bool) ([]byte, error) {
 	body := d.text.buffered()[:n:n]
 	d.text.advance(n)
 	if tooBig && keep {
-		return nil, tooLarge(d.limit)
+		return nil, tooLarge(d.itemBytesMax)
 	}
 	return body, nil
 }
 
 // arrayDecoder reads JSON arrays of documents. A comma may follow the last one.
 type arrayDecoder struct {
-	text  *window
-	limit int
-	state arrayState
+	text         *window
+	itemBytesMax int
+	state        arrayState
 }
 
 // arrayState is the token that an arrayDecoder expects next.
@@ -108,16 +108,16 @@ func (d *arrayDecoder) next() (Kind, Position, error) {
 }
 
 func (d *arrayDecoder) consume(keep bool) ([]byte, error) {
-	body, err := consumeValue(d.text, d.limit, keep)
+	body, err := consumeValue(d.text, d.itemBytesMax, keep)
 	return body, wrapTruncation(arrayLocation, err)
 }
 
 // sequenceDecoder reads one or more consecutive objects that may span several lines, as mongoexport
 // --pretty and jq write them.
 type sequenceDecoder struct {
-	text    *window
-	limit   int
-	started bool
+	text         *window
+	itemBytesMax int
+	started      bool
 }
 
 // documentLocation names the part that a sequenceDecoder reads, in error messages.
@@ -140,7 +140,7 @@ func (d *sequenceDecoder) next() (Kind, Position, error) {
 
 func (d *sequenceDecoder) consume(keep bool) ([]byte, error) {
 	d.started = true
-	body, err := consumeValue(d.text, d.limit, keep)
+	body, err := consumeValue(d.text, d.itemBytesMax, keep)
 	return body, wrapTruncation(documentLocation, err)
 }
 

@@ -15,10 +15,10 @@ const (
 	ColumnsMax = 4096
 	// BadItemsKept limits the errors of bad items that a report keeps. Further ones are only
 	// counted.
-	BadKept = 1000
+	BadItemsKept = 1000
 	// UnknownMembersKept limits the names of unknown members that a report keeps. Further ones are
 	// only counted.
-	UnknownKept = 100
+	UnknownMembersKept = 100
 	// OptionsBytesMax limits the JSON text of Options, which may contain scripts.
 	OptionsBytesMax = 4 << 20
 

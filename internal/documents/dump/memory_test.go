@@ -53,7 +53,7 @@ func measureAllocatedBytes(fn func()) uint64 {
 	return after.TotalAlloc - before.TotalAlloc
 }
 
-const heapMax = 20 << 20
+const heapBytesMax = 20 << 20
 
 // A reader's memory depends on its largest item, not on the length of the stream.
 func TestReader_MemoryIsBounded(t *testing.T) {
@@ -76,7 +76,7 @@ func TestReader_MemoryIsBounded(t *testing.T) {
 			items++
 			return err == nil
 		})
-		if r.Progress().TextBytes < size || grown > heapMax/2 {
+		if r.Progress().TextBytes < size || grown > heapBytesMax/2 {
 			t.Errorf("%s: read %d bytes, the heap grew by %d, want the entire dump read with a growth of at most heapBytesMax/2", c, r.Progress().TextBytes, grown)
 		}
 		t.Logf("%s: %d items, %d MiB of text, heap + %d KiB", c, items, r.Progress().TextBytes>>20, grown>>10)
@@ -121,7 +121,7 @@ func TestReader_UnterminatedValuesUseBoundedMemory(t *testing.T) {
 				t.Errorf("%s: got %v, want an error", format, err)
 			}
 		})
-		if used > heapMax {
+		if used > heapBytesMax {
 			t.Errorf("%s: allocated %d bytes, want at most heapBytesMax", format, used)
 		}
 	}
@@ -136,7 +136,7 @@ func TestReader_UnterminatedValuesUseBoundedMemory(t *testing.T) {
 				t.Errorf("%q: got %v, want an error", head, err)
 			}
 		})
-		if used > heapMax {
+		if used > heapBytesMax {
 			t.Errorf("%q: allocated %d bytes, want at most heapBytesMax", head, used)
 		}
 	}

@@ -145,8 +145,8 @@ func (r *Reader) chooseDecoder() error {
 	case Lines, Array, Single:
 		r.decoder = r.jsonDecoder()
 	case CSV:
-		r.table = newCSVDecoder(r.text, &r.opts)
-		r.decoder, r.converter = r.table, r.tableConverter()
+		r.csv = newCSVDecoder(r.text, &r.opts)
+		r.decoder, r.converter = r.csv, r.csvConverter()
 		if err := rejectOtherFormats(r.text); err != nil {
 			return err
 		}

@@ -48,13 +48,13 @@ var recordParts = []string{
 
 // defaultRecordPartCount is the number of leading recordParts, up to "Refresh", that clients send
 // by default.
-const recordPartsDefault = 27
+const defaultRecordPartCount = 27
 
 // DefaultOptions returns the options that an empty JSON object represents.
 func DefaultOptions() Options {
 	return Options{
 		OperateOnTypes:              KindsDefault,
-		OperateOnDatabaseRecordType: slices.Clone(recordParts[:recordPartsDefault]),
+		OperateOnDatabaseRecordType: slices.Clone(recordParts[:defaultRecordPartCount]),
 		MaxStepsForTransformScript:  10_000,
 		IncludeExpired:              true,
 		IncludeArchived:             true,
@@ -119,7 +119,7 @@ func (o *Options) set(name string, v jsondoc.Value) error {
 	case "MaxReadOpsPerSecond":
 		o.MaxReadOpsPerSecond = value.count()
 	default:
-		if len(o.Unknown) < UnknownKept {
+		if len(o.Unknown) < UnknownMembersKept {
 			o.Unknown = append(o.Unknown, name)
 		}
 	}

@@ -57,18 +57,18 @@ func ParseOrigin(name string) (Origin, error) {
 // checkOrigin rejects options that would have no effect on a file of the detected format.
 func (r *Reader) checkOrigin() error {
 	o := &r.opts
-	file := map[Format]string{Dump: "a dump", CSV: "CSV"}[r.format]
+	formatName := map[Format]string{Dump: "a dump", CSV: "CSV"}[r.format]
 	switch {
 	case r.isJSON() && o.Origin == RavenDB:
 		return &OptionError{Option: "From", Msg: "the file is not a dump of RavenDB 4.0 or later, which begins with " + buildVersionMember}
 	case r.isJSON():
 	case o.Path != "":
-		return &OptionError{Option: "Path", Msg: "it is for JSON, and the file is " + file}
+		return &OptionError{Option: "Path", Msg: "it is for JSON, and the file is " + formatName}
 	case len(o.Keys) > 0 && r.format == Dump:
-		return &OptionError{Option: "Key", Msg: "it is for JSON and CSV, and the file is " + file}
+		return &OptionError{Option: "Key", Msg: "it is for JSON and CSV, and the file is " + formatName}
 	case o.Origin == AnyOrigin, o.Origin == PlainJSON, o.Origin == RavenDB && r.format == Dump, r.report.Origin == PostgreSQL && r.format == CSV:
 	default:
-		return &OptionError{Option: "From", Msg: fmt.Sprintf("%s is for JSON, and the file is %s", o.Origin, file)}
+		return &OptionError{Option: "From", Msg: fmt.Sprintf("%s is for JSON, and the file is %s", o.Origin, formatName)}
 	}
 	return nil
 }

@@ -73,12 +73,12 @@ func rejectBinary(w *window) error {
 	if w.endErr != nil && !errors.Is(w.endErr, io.EOF) && len(b) == 0 {
 		return asTruncated(w.endErr)
 	}
-	controls, firstLine := 0, bytes.IndexAny(b, "\r\n")
+	controls, firstLineEnd := 0, bytes.IndexAny(b, "\r\n")
 	for i, c := range b {
 		if c >= ' ' || c == '\t' || c == '\n' || c == '\r' || c == '\f' {
 			continue
 		}
-		if controls++; firstLine < 0 || i < firstLine || controls > 4+len(b)/32 {
+		if controls++; firstLineEnd < 0 || i < firstLineEnd || controls > 4+len(b)/32 {
 			if err := rejectOtherFormats(w); err != nil {
 				return err
 			}

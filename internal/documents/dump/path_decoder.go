@@ -15,25 +15,25 @@ import (
 // is either an array of documents, or an object that maps keys to documents. Everything else is
 // skipped without being buffered.
 type pathDecoder struct {
-	text      *window
-	limit     int
-	path      []string
-	givenPath string   // the path as the user gave it
-	expected  []string // members outside of the path that are skipped without a note
-	log       *foreign.Log
+	text            *window
+	itemBytesMax    int
+	path            []string
+	givenPath       string   // the path as the user gave it
+	expectedMembers []string // members outside of the path that are skipped without a note
+	log             *foreign.Log
 
-	open    []container // stack of open arrays and objects
-	depth   int         // number of open objects, including the list if it is an object
-	found   bool        // the current page contains the path
-	skipped []string    // the first members of the current page that are not on the path
-	key     string      // key of the current document
+	open      []container // stack of open arrays and objects
+	depth     int         // number of open objects, including the list if it is an object
+	pathFound bool        // the current page contains the path
+	skipped   []string    // the first members of the current page that are not on the path
+	key       string      // key of the current document
 }
 
 // container is an array or object that a pathDecoder has entered.
 type container struct {
-	closer     byte
-	list       bool // the container holds the documents
-	afterValue bool // a value was just read, so a comma or the closer must follow
+	closer         byte
+	holdsDocuments bool // the container holds the documents
+	afterValue     bool // a value was just read, so a comma or the closer must follow
 }
 
 // splitPath splits a path into names. It also accepts the notation of jq and JSONPath: $.a.b[]
@@ -90,8 +90,8 @@ func (d *pathDecoder) step() (found bool, err error) {
 	top.afterValue, d.key = true, ""
 	switch {
 	case top.closer == '}':
-		return d.enterMember(top.list)
-	case top.list:
+		return d.enterMember(top.holdsDocuments)
+	case top.holdsDocuments:
 		return true, nil
 	}
 	return false, d.beginPage(c)
@@ -105,14 +105,14 @@ func (d *pathDecoder) beginPage(c byte) error {
 	if c != '{' {
 		return &SyntaxError{At: d.text.position(0), Msg: "an object was expected"}
 	}
-	d.found, d.skipped = len(d.path) == 0, d.skipped[:0]
-	d.push('}', d.found)
+	d.pathFound, d.skipped = len(d.path) == 0, d.skipped[:0]
+	d.push('}', d.pathFound)
 	return nil
 }
 
 func (d *pathDecoder) push(closer byte, list bool) {
 	d.text.advance(1)
-	d.open = append(d.open, container{closer: closer, list: list})
+	d.open = append(d.open, container{closer: closer, holdsDocuments: list})
 	if closer == '}' {
 		d.depth++
 	}
@@ -125,7 +125,7 @@ func (d *pathDecoder) pop() error {
 	if d.open = d.open[:len(d.open)-1]; closer == '}' {
 		d.depth--
 	}
-	if closer == '}' && d.depth == 0 && !d.found {
+	if closer == '}' && d.depth == 0 && !d.pathFound {
 		names := make([]string, len(d.skipped))
 		for i, name := range d.skipped {
 			names[i] = quote(name)
@@ -148,18 +148,18 @@ func (d *pathDecoder) enterMember(inList bool) (found bool, err error) {
 		d.key = name
 		return inList, err
 	}
-	c, last := d.text.buffered()[0], d.depth == len(d.path)
+	c, isLastName := d.text.buffered()[0], d.depth == len(d.path)
 	switch {
 	case name != d.path[d.depth-1]:
 		d.recordSkipped(strings.Join(append(d.path[:d.depth-1:d.depth-1], name), "."))
 		_, _, err = d.text.scanValue(0, false)
 	case c == '{':
-		d.push('}', last)
-		d.found = d.found || last
-	case c == '[' && last:
+		d.push('}', isLastName)
+		d.pathFound = d.pathFound || isLastName
+	case c == '[' && isLastName:
 		d.push(']', true)
-		d.found = true
-	case last:
+		d.pathFound = true
+	case isLastName:
 		err = &SyntaxError{
 			At: d.text.position(0), Msg: "the value at the path " + quote(d.givenPath) + " is neither an array nor an object",
 		}
@@ -173,7 +173,7 @@ func (d *pathDecoder) recordSkipped(name string) {
 	if len(d.skipped) < skippedNamesMax {
 		d.skipped = append(d.skipped, name)
 	}
-	if !slices.Contains(d.expected, name) {
+	if !slices.Contains(d.expectedMembers, name) {
 		d.log.CountNamed(foreign.Finding{What: "properties outside of " + quote(d.givenPath) + " skipped"}, name)
 	}
 }
@@ -190,6 +190,6 @@ func (d *pathDecoder) end() error {
 }
 
 func (d *pathDecoder) consume(keep bool) ([]byte, error) {
-	body, err := consumeValue(d.text, d.limit, keep)
+	body, err := consumeValue(d.text, d.itemBytesMax, keep)
 	return body, wrapTruncation(pathLocation, err)
 }

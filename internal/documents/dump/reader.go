@@ -34,7 +34,7 @@ type Reader struct {
 	input   *decompressor
 	text    *window
 	decoder decoder
-	table   *csvDecoder // nil unless the format is CSV
+	csv     *csvDecoder // nil unless the format is CSV
 
 	originDetected bool
 	wrapping       wrapping
@@ -113,7 +113,7 @@ func (r *Reader) Next() (Item, error) {
 		if err == nil && item.Doc == nil {
 			continue // the item's kind is not selected
 		}
-		if bad, ok := errors.AsType[*ItemError](err); ok && r.collect(bad) {
+		if bad, ok := errors.AsType[*ItemError](err); ok && r.collectBadItem(bad) {
 			continue
 		}
 		return item, err
@@ -171,12 +171,12 @@ func (r *Reader) parse(body []byte) error {
 // finish counts a consumed item, and converts a *badItemError to an *ItemError. Any other error
 // ends the stream.
 func (r *Reader) finish(item Item, err error) (Item, error) {
-	bad, ok := errors.AsType[*badItemError](err)
-	if err != nil && !ok {
+	bad, isBadItem := errors.AsType[*badItemError](err)
+	if err != nil && !isBadItem {
 		return Item{}, r.fail(err)
 	}
 	r.mark = Mark{Items: item.Ordinal + 1, Off: r.text.off}
-	if ok {
+	if isBadItem {
 		r.report.Bad++
 		r.hints.observeBadItem(&item, bad.err)
 		return Item{}, &ItemError{At: r.errorPosition(item.At, bad.err), Item: item.Kind, Ordinal: item.Ordinal, Err: bad.err}
@@ -212,11 +212,11 @@ func (r *Reader) countSkipped(item Item) {
 
 // collectBadItem adds the error of a bad item to the report. It returns false, and adds nothing, if
 // there have been more than BadMax bad items.
-func (r *Reader) collect(bad *ItemError) bool {
+func (r *Reader) collectBadItem(bad *ItemError) bool {
 	if r.report.Bad > int64(r.opts.BadMax) {
 		return false
 	}
-	if len(r.report.Errors) < BadKept {
+	if len(r.report.Errors) < BadItemsKept {
 		r.report.Errors = append(r.report.Errors, bad)
 	}
 	return true
@@ -278,8 +278,8 @@ func (r *Reader) Progress() Progress {
 func (r *Reader) Report() Report {
 	report := r.report
 	report.Notes, report.Warnings = r.log.Append(slices.Clip(report.Notes), r.hints.warnings(slices.Clip(report.Warnings), r.mark.Items))
-	if r.table != nil {
-		r.table.describe(&report)
+	if r.csv != nil {
+		r.csv.describe(&report)
 	}
 	r.text.describe(&report)
 	return report

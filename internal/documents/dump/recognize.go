@@ -33,16 +33,16 @@ func (r *Reader) jsonDecoder() decoder {
 	w, opts := r.text, &r.opts
 	if opts.Path != "" {
 		r.format = Array
-		return &pathDecoder{text: w, limit: opts.ItemBytesMax, path: splitPath(opts.Path), givenPath: opts.Path, log: &r.log}
+		return &pathDecoder{text: w, itemBytesMax: opts.ItemBytesMax, path: splitPath(opts.Path), givenPath: opts.Path, log: &r.log}
 	}
 	if r.format == Array {
-		return &arrayDecoder{text: w, limit: opts.ItemBytesMax}
+		return &arrayDecoder{text: w, itemBytesMax: opts.ItemBytesMax}
 	}
 	w.peek()
 	b := peekHead(w)
 	if e, ok := detectEnvelope(b, r.report.Origin); ok {
 		r.format, r.report.Origin = Array, e.origin
-		return &pathDecoder{text: w, limit: opts.ItemBytesMax, path: []string{e.listMember}, givenPath: e.listMember, expected: e.otherMembers, log: &r.log}
+		return &pathDecoder{text: w, itemBytesMax: opts.ItemBytesMax, path: []string{e.listMember}, givenPath: e.listMember, expectedMembers: e.otherMembers, log: &r.log}
 	}
 	first, rest, _ := cutValue(b)
 	if opts.Origin == Elasticsearch {
@@ -52,19 +52,19 @@ func (r *Reader) jsonDecoder() decoder {
 		}
 		action, _ := jsondoc.Parse(first) // invalid JSON yields no verb
 		if verb, _ := foreign.BulkAction(action.Root()); verb != "" {
-			return &bulkDecoder{linesDecoder{text: w, limit: opts.ItemBytesMax}}
+			return &bulkDecoder{linesDecoder{text: w, itemBytesMax: opts.ItemBytesMax}}
 		}
 	}
 	// PostgreSQL's output is not read line by line, because a column of type json keeps its line
 	// breaks.
 	if r.format == Lines && r.report.Origin != PostgreSQL {
-		return &linesDecoder{text: w, limit: opts.ItemBytesMax}
+		return &linesDecoder{text: w, itemBytesMax: opts.ItemBytesMax}
 	}
 	if hasPrefix(bytes.TrimLeft(rest, blanks+","), []byte("{")) {
 		r.format = Lines
 	}
 	// A PostgreSQL table may have no rows, so an empty input is not truncated.
-	return &sequenceDecoder{text: w, limit: opts.ItemBytesMax, started: r.format == Lines && len(b) == 0}
+	return &sequenceDecoder{text: w, itemBytesMax: opts.ItemBytesMax, started: r.format == Lines && len(b) == 0}
 }
 
 var dialects = map[Origin]foreign.Dialect{
@@ -91,7 +91,7 @@ func (r *Reader) recognize() {
 // csvConverter returns the converter that assigns IDs to CSV rows, as for JSON. It returns nil
 // unless the user has set the keys or the origin PostgreSQL. An origin detected from the cells is
 // not enough, because it is only a guess.
-func (r *Reader) tableConverter() *foreign.Converter {
+func (r *Reader) csvConverter() *foreign.Converter {
 	c := &foreign.Converter{Dialect: foreign.Plain, Log: &r.log, Keys: r.opts.Keys, NoIDs: r.opts.NoIDs}
 	switch {
 	case r.report.Origin == PostgreSQL:

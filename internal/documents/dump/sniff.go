@@ -19,9 +19,9 @@ const hintFormat = "dumps, JSON and CSV are read, plain or compressed with gzip 
 // sniff consumes only leading white space. For CSV it consumes only whole blank lines, because the
 // first column may have no name.
 func sniff(w *window) (Format, error) {
-	blank := w.leadingSpace(sniffBytes)
-	if len(w.buffered()) > blank && w.buffered()[blank] != '[' && w.buffered()[blank] != '{' {
-		w.advance(bytes.LastIndexByte(w.buffered()[:blank], '\n') + 1)
+	spaceBytes := w.leadingSpace(sniffBytes)
+	if len(w.buffered()) > spaceBytes && w.buffered()[spaceBytes] != '[' && w.buffered()[spaceBytes] != '{' {
+		w.advance(bytes.LastIndexByte(w.buffered()[:spaceBytes], '\n') + 1)
 		return CSV, rejectBinary(w)
 	}
 	c, ok := w.peek()

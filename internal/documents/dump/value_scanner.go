@@ -6,11 +6,11 @@ import "github.com/rookerydb/rookery/internal/base/jsondoc"
 // quotes and brackets, and leaves validation to jsondoc. The zero value is ready for the first byte
 // of a value.
 type valueScanner struct {
-	depth   int
-	objects [jsondoc.DepthMax / 64]uint64 // bit d is set if the open bracket at depth d is a brace
-	started bool
-	quoted  bool // inside a string
-	escaped bool // after a backslash in a string
+	depth    int
+	objects  [jsondoc.DepthMax / 64]uint64 // bit d is set if the open bracket at depth d is a brace
+	started  bool
+	inString bool // inside a string
+	escaped  bool // after a backslash in a string
 	// description of the syntax error, or ""
 	problem string
 }
@@ -34,8 +34,8 @@ var byteClasses = [256]uint8{
 func (s *valueScanner) scan(b []byte) (n int, done bool) {
 	i := 0
 	for i < len(b) {
-		if s.quoted {
-			if i = s.scanString(b, i); s.quoted {
+		if s.inString {
+			if i = s.scanString(b, i); s.inString {
 				break
 			}
 			if s.depth == 0 {
@@ -59,7 +59,7 @@ func (s *valueScanner) scan(b []byte) (n int, done bool) {
 		}
 		s.started = true
 		if class == classQuote {
-			s.quoted = true
+			s.inString = true
 			i++
 			continue
 		}
@@ -84,7 +84,7 @@ func (s *valueScanner) scanString(b []byte, i int) int {
 	for i < len(b) {
 		switch b[i] {
 		case '"':
-			s.quoted = false
+			s.inString = false
 			return i + 1
 		case '\\':
 			i++
@@ -101,7 +101,7 @@ func (s *valueScanner) scanString(b []byte, i int) int {
 // trackBracket tracks an opening or closing bracket. It returns false if the bracket is invalid
 // here.
 func (s *valueScanner) trackBracket(c byte) bool {
-	object := c == '{' || c == '}'
+	isBrace := c == '{' || c == '}'
 	if c == '{' || c == '[' {
 		if s.depth == jsondoc.DepthMax {
 			s.problem = "arrays and objects lie too deep inside each other"
@@ -109,7 +109,7 @@ func (s *valueScanner) trackBracket(c byte) bool {
 		}
 		word, bit := s.depth/64, uint(s.depth%64)
 		s.objects[word] &^= 1 << bit
-		if object {
+		if isBrace {
 			s.objects[word] |= 1 << bit
 		}
 		s.depth++
@@ -120,7 +120,7 @@ func (s *valueScanner) trackBracket(c byte) bool {
 		return false
 	}
 	s.depth--
-	if open := s.objects[s.depth/64]>>uint(s.depth%64)&1 == 1; open != object {
+	if openIsBrace := s.objects[s.depth/64]>>uint(s.depth%64)&1 == 1; openIsBrace != isBrace {
 		s.problem = "a bracket of another kind is open"
 		return false
 	}
@@ -151,7 +151,7 @@ func (wi *window) scanValue(limit int, keep bool) (n int, tooBig bool, err error
 			return n, tooBig, nil
 		}
 		if !wi.fill() {
-			if scanner.started && scanner.depth == 0 && !scanner.quoted { // a number at the end of the text
+			if scanner.started && scanner.depth == 0 && !scanner.inString { // a number at the end of the text
 				return n, tooBig, nil
 			}
 			return n, tooBig, errTruncated

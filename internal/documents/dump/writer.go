@@ -26,10 +26,10 @@ type Writer struct {
 	out  *sink
 	kind Kind // kind of the open member; Unknown if no member is open
 	// startedKinds is the set of kinds whose member has been opened.
-	written     Kinds
-	memberEmpty bool // the open member has no items yet
-	count       [kindCount]int64
-	chunk       []byte
+	startedKinds Kinds
+	memberEmpty  bool // the open member has no items yet
+	count        [kindCount]int64
+	chunk        []byte
 }
 
 // NewWriter returns a writer of a dump. It does not write to out yet: errors surface with the first
@@ -80,14 +80,14 @@ func (w *Writer) openMember(kind Kind) {
 		return
 	}
 	invariant.Assert(kind.Member() != "", "dumps have no member for items of kind %s", kind)
-	invariant.Assert(!w.written.Has(kind), "items of kind %s are not consecutive", kind)
+	invariant.Assert(!w.startedKinds.Has(kind), "items of kind %s are not consecutive", kind)
 	w.closeMember()
 	w.out.buf = append(w.out.buf, ",\n\""+kind.Member()+`":`...)
 	if kind != DatabaseRecord {
 		w.out.buf = append(w.out.buf, '[')
 	}
 	w.kind, w.memberEmpty = kind, true
-	w.written |= 1 << kind
+	w.startedKinds |= 1 << kind
 }
 
 // closeMember ends the open member, if there is one.

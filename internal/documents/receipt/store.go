@@ -53,13 +53,13 @@ func (s *Store) Expired(tx storage.Tx, now time.Time, limit int) (writers []stri
 		if err != nil {
 			return nil, err
 		}
-		stored := int64(binary.BigEndian.Uint64(row.Field(fieldStoredAt)))
-		if stored > now.Unix() {
+		storedAt := int64(binary.BigEndian.Uint64(row.Field(fieldStoredAt)))
+		if storedAt > now.Unix() {
 			// The row is from the future, because the clock was set back since. Rows with higher
 			// etags may be older, so the scan must not stop here.
 			continue
 		}
-		if stored >= cutoff || len(writers) == limit {
+		if storedAt >= cutoff || len(writers) == limit {
 			break
 		}
 		writers = append(writers, r.Writer)

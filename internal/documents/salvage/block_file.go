@@ -18,7 +18,7 @@ type blockFile struct {
 	windowBytes int
 	buf         []byte
 	start       int64           // offset of buf in the file
-	bad         map[int64]error // unreadable page-sized blocks in buf, by file offset
+	unreadable  map[int64]error // unreadable page-sized blocks in buf, by file offset
 }
 
 // openBlockFile opens the named file for reading.
@@ -49,8 +49,8 @@ func (f *blockFile) readAt(off int64, n int) ([]byte, error) {
 	if off < f.start || off+int64(n) > f.start+int64(len(f.buf)) {
 		f.fill(off&^(page.SizeBytes-1), n+int(off&(page.SizeBytes-1)))
 	}
-	for at := off &^ (page.SizeBytes - 1); len(f.bad) > 0 && at < off+int64(n); at += page.SizeBytes {
-		if err := f.bad[at]; err != nil {
+	for at := off &^ (page.SizeBytes - 1); len(f.unreadable) > 0 && at < off+int64(n); at += page.SizeBytes {
+		if err := f.unreadable[at]; err != nil {
 			return nil, err
 		}
 	}
@@ -65,16 +65,16 @@ func (f *blockFile) fill(off int64, n int) {
 	if cap(f.buf) < want || cap(f.buf) > reusedBufferBytesMax && want <= reusedBufferBytesMax {
 		f.buf = make([]byte, want)
 	}
-	f.buf, f.start, f.bad = f.buf[:want], off, nil
+	f.buf, f.start, f.unreadable = f.buf[:want], off, nil
 	if f.readFull(f.buf, off) == nil {
 		return
 	}
-	f.bad = map[int64]error{}
+	f.unreadable = map[int64]error{}
 	for at := 0; at < want; at += page.SizeBytes {
 		block := f.buf[at:min(at+page.SizeBytes, want)]
 		if err := f.readFull(block, off+int64(at)); err != nil {
 			clear(block)
-			f.bad[off+int64(at)] = err
+			f.unreadable[off+int64(at)] = err
 		}
 	}
 }

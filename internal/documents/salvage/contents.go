@@ -66,9 +66,9 @@ func (c *contentIndex) hashAll() error {
 		if ref.samePart(&last) {
 			return nil // an older version of the previous chunk
 		}
-		if last = *ref; ref.group.Lo != current.number {
+		if last = *ref; ref.object.Lo != current.number {
 			finishContent()
-			current, chunkCount = content{number: ref.group.Lo}, 0
+			current, chunkCount = content{number: ref.object.Lo}, 0
 			hash.Reset()
 		}
 		if ref.position != chunkCount {
@@ -139,10 +139,10 @@ func (c *contentIndex) write(outputs map[outputSet]*output) error {
 			return nil
 		}
 		last = *ref
-		for len(c.contents) > 0 && c.contents[0].number < ref.group.Lo {
+		for len(c.contents) > 0 && c.contents[0].number < ref.object.Lo {
 			c.contents = c.contents[1:]
 		}
-		if len(c.contents) == 0 || c.contents[0].number != ref.group.Lo || c.contents[0].wantedBy == 0 {
+		if len(c.contents) == 0 || c.contents[0].number != ref.object.Lo || c.contents[0].wantedBy == 0 {
 			return nil
 		}
 		r, err := c.finder.readRow(ref)

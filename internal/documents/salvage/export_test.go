@@ -40,7 +40,7 @@ func ClassifyPage(seen [][]byte, no page.No, data []byte) string {
 	for _, b := range seen {
 		tracker.observe(page.Number(b), b)
 	}
-	return [...]string{unknown: "unknown", inUse: "in use", unused: "unused"}[tracker.classify(no, data)]
+	return [...]string{usageUnknown: "unknown", inUse: "in use", unused: "unused"}[tracker.classify(no, data)]
 }
 
 // TempFile names the spill file of a versionResolver.
@@ -59,7 +59,7 @@ type Version struct {
 
 // Resolve returns the disposition of each version: "", "document" or "deleted".
 func Resolve(versions []Version, rowsMax int, temp TempFile) ([]string, error) {
-	resolver := &versionResolver{max: rowsMax, temp: tempFile{fs: temp.FS, name: temp.Name}}
+	resolver := &versionResolver{inMemoryMax: rowsMax, temp: tempFile{fs: temp.FS, name: temp.Name}}
 	for i, v := range versions {
 		kind, usage := uint8(docrow.DocumentKind), inUse
 		if v.Tombstone {

@@ -90,7 +90,7 @@ func (e *exporter) writeRow(f foundRow) error {
 		sa.report.addDamagedValue(ValueDamage{ID: d.ID, Verified: true, Page: f.page, Reason: reason})
 		return nil
 	}
-	if f.usage == unknown && out.live {
+	if f.usage == usageUnknown && out.live {
 		sa.report.Rows.Uncertain++
 	}
 	e.markContentsWanted(&d, f.page, out)
@@ -120,13 +120,13 @@ func (e *exporter) markContentsWanted(d *docrow.Document, pageNo page.No, out *o
 		if !out.live {
 			continue
 		}
-		owner := "its"
+		possessive := "its"
 		if d.Flags&docrow.Revision != 0 {
-			owner = "a revision's"
+			possessive = "a revision's"
 		}
 		e.salvager.report.addDamagedValue(ValueDamage{
 			ID: d.ID, Verified: true, Page: pageNo,
-			Reason: fmt.Sprintf("%s attachment %q is lost: its content is not there as a whole", owner, a.Name),
+			Reason: fmt.Sprintf("%s attachment %q is lost: its content is not there as a whole", possessive, a.Name),
 		})
 	}
 }

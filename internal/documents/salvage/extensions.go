@@ -27,10 +27,10 @@ type extensionWriter struct {
 	*exporter
 	finder *rowFinder
 	// documentHash is the hash of the ID of the document whose references are being processed.
-	group   xxh3.Uint128
-	last    rowRef // the previous reference of that document
-	owner   *owner
-	orphans []rowRef // rows in use whose document was not found
+	documentHash xxh3.Uint128
+	last         rowRef // the previous reference of that document
+	owner        *owner
+	orphans      []rowRef // rows in use whose document was not found
 }
 
 // owner is the recovered document whose extensions are being written.
@@ -53,7 +53,7 @@ type extensionState struct {
 	etag  int64 // etag of the counter's group
 	total int64
 	// counterLive is false if the counter is deleted in that group.
-	live bool
+	counterLive bool
 }
 
 func (e *exporter) writeExtensions() error {
@@ -66,11 +66,11 @@ func (e *exporter) writeExtensions() error {
 
 // add processes the next row reference. References must arrive in sorted order.
 func (e *extensionWriter) add(ref *rowRef) error {
-	if ref.group != e.group {
+	if ref.object != e.documentHash {
 		if err := e.finishDocument(); err != nil {
 			return err
 		}
-		e.group, e.last = ref.group, rowRef{}
+		e.documentHash, e.last = ref.object, rowRef{}
 	}
 	if ref.kind == documentRef {
 		return e.beginDocument(ref)
@@ -163,11 +163,11 @@ func (e *extensionWriter) addCounterGroup(ref *rowRef) error {
 	}
 	o := e.owner
 	ok := forEachCounter(r.Field(countrow.FieldCounters), func(name string, parts countrow.Parts) {
-		c, exists := o.counters[foldName(name)]
-		if !c.listed && (!o.out.live || ref.etag() < o.etag) || exists && c.found && c.etag > ref.etag() {
+		c, known := o.counters[foldName(name)]
+		if !c.listed && (!o.out.live || ref.etag() < o.etag) || known && c.found && c.etag > ref.etag() {
 			return
 		}
-		c.name, c.found, c.etag, c.live = name, true, ref.etag(), parts.Live()
+		c.name, c.found, c.etag, c.counterLive = name, true, ref.etag(), parts.Live()
 		c.total, _ = parts.Total()
 		o.counters[foldName(name)] = c
 	})
@@ -221,7 +221,7 @@ func writeCounters(o *owner) error {
 	counters := item.Counters{Owner: o.Owner}
 	for _, key := range slices.Sorted(maps.Keys(o.counters)) {
 		c := o.counters[key]
-		if !c.found || !c.live {
+		if !c.found || !c.counterLive {
 			continue
 		}
 		o.out.counters++

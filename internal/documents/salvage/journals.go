@@ -25,7 +25,7 @@ func (sa *salvager) applyJournals() error {
 		return sa.initDecryption()
 	}
 	records := sa.findRecords()
-	after := sa.chooseRecords(records)
+	afterTx := sa.chooseRecords(records)
 	if err := sa.initDecryption(); err != nil {
 		return err
 	}
@@ -33,8 +33,8 @@ func (sa *salvager) applyJournals() error {
 		sa.report.Journals.Ignored = true
 		return nil
 	}
-	for _, ref := range orderRecords(records, sa.env, after) {
-		if err := sa.applyRecord(ref, after); err != nil {
+	for _, ref := range orderRecords(records, sa.env, afterTx) {
+		if err := sa.applyRecord(ref, afterTx); err != nil {
 			return err
 		}
 	}
@@ -71,7 +71,7 @@ func (sa *salvager) findRecords() (all []recordRef) {
 
 // chooseRecords returns the transaction after which records are applied. Without a header, it also
 // chooses the environment ID from the records.
-func (sa *salvager) chooseRecords(records []recordRef) (after uint64) {
+func (sa *salvager) chooseRecords(records []recordRef) (afterTx uint64) {
 	if sa.header == nil {
 		env, others := mostFrequentEnv(records)
 		sa.env = env
@@ -89,7 +89,7 @@ func (sa *salvager) chooseRecords(records []recordRef) (after uint64) {
 
 // applyRecord applies one record. A record that can no longer be read, or is malformed, is reported
 // and skipped.
-func (sa *salvager) applyRecord(ref recordRef, after uint64) error {
+func (sa *salvager) applyRecord(ref recordRef, afterTx uint64) error {
 	record, err := sa.records.load(ref, sa.opener)
 	if err != nil {
 		sa.reportJournalProblem("transaction %d: %v", ref.tx, err)
@@ -98,7 +98,7 @@ func (sa *salvager) applyRecord(ref recordRef, after uint64) error {
 	report := &sa.report.Journals
 	last := report.LastTransaction
 	if report.Applied == 0 {
-		report.FirstTransaction, last = ref.tx, after
+		report.FirstTransaction, last = ref.tx, afterTx
 	}
 	if ref.tx != last+1 {
 		sa.gaps, sa.gaplessFromTx = append(sa.gaps, gap{first: last + 1, last: ref.tx - 1}), ref.tx-1
@@ -121,13 +121,13 @@ type gap struct{ first, last uint64 }
 // without a header, after fileTx, the newest transaction in the data file. Earlier gaps are normal,
 // because journal files are recycled.
 func (sa *salvager) reportGaps(fileTx uint64) {
-	known := fileTx
+	coveredTx := fileTx
 	if sa.header != nil {
-		known = sa.header.tx
+		coveredTx = sa.header.tx
 	}
 	for _, g := range sa.gaps {
-		if g.last > known {
-			sa.reportJournalProblem("transactions %d to %d are missing", max(g.first, known+1), g.last)
+		if g.last > coveredTx {
+			sa.reportJournalProblem("transactions %d to %d are missing", max(g.first, coveredTx+1), g.last)
 		}
 	}
 }

@@ -21,8 +21,8 @@ import (
 type output struct {
 	fs    vfs.FS
 	name  string
-	parts [dump.Unknown]*part // nil for a kind without items
-	live  bool                // the file for live documents, as opposed to possibly deleted ones
+	parts [dump.Unknown]*outputPart // nil for a kind without items
+	live  bool                      // the file for live documents, as opposed to possibly deleted ones
 
 	// how many counters, series and attachment contents were written; these are not numbers of
 	// items
@@ -66,7 +66,7 @@ func (o *output) close() (OutputReport, error) {
 	}
 	for _, p := range o.parts {
 		if p != nil {
-			report.Bytes += p.bytes
+			report.Bytes += p.textBytes
 		}
 	}
 	size, err := o.assemble()

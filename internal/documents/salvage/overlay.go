@@ -38,22 +38,22 @@ type baseFunc func(no page.No, dst []byte) (valid bool)
 // pageVersion is the state of a page or run in the overlay.
 type pageVersion struct {
 	pageCount    int
-	tx           uint64 // transaction of the last record that changed the page
-	current      blob   // content after all records so far; empty if finish found no verified version
-	verified     bool   // current matches the hash in the last record
-	lastVerified blob   // the last verified content, if current is not verified
+	tx           uint64      // transaction of the last record that changed the page
+	current      pageContent // content after all records so far; empty if finish found no verified version
+	verified     bool        // current matches the hash in the last record
+	lastVerified pageContent // the last verified content, if current is not verified
 }
 
 // pageContent is the content of a page or run. It is in memory, spilled to the temporary file, or
 // absent.
-type blob struct {
+type pageContent struct {
 	bytes   []byte
 	spilled bool
 	off     int64 // offset in the temporary file, if spilled
 	length  int
 }
 
-func (b *blob) exists() bool { return b.bytes != nil || b.spilled }
+func (b *pageContent) exists() bool { return b.bytes != nil || b.spilled }
 
 // apply applies one record.
 func (o *overlay) apply(record journal.Record) error {
@@ -97,7 +97,7 @@ func (o *overlay) applyChange(record journal.Record, c journal.Change) error {
 
 // loadBase adds page or run no to the overlay, with its content from the data file.
 func (o *overlay) loadBase(no page.No, pages int) *pageVersion {
-	v := &pageVersion{pageCount: pages, current: blob{bytes: make([]byte, pages*page.SizeBytes), length: pages * page.SizeBytes}}
+	v := &pageVersion{pageCount: pages, current: pageContent{bytes: make([]byte, pages*page.SizeBytes), length: pages * page.SizeBytes}}
 	if v.verified = o.base(no, v.current.bytes); v.verified {
 		v.tx = page.Tx(v.current.bytes)
 	}
@@ -125,10 +125,10 @@ func (o *overlay) advance(v *pageVersion, tx uint64, c journal.Change) error {
 		o.release(&v.lastVerified)
 	case v.verified:
 		o.release(&v.lastVerified)
-		v.lastVerified, v.current = v.current, blob{}
+		v.lastVerified, v.current = v.current, pageContent{}
 	}
 	o.release(&v.current)
-	v.current, v.verified, v.tx = blob{bytes: next, length: len(next)}, verified, tx
+	v.current, v.verified, v.tx = pageContent{bytes: next, length: len(next)}, verified, tx
 	o.memoryBytes += int64(len(next))
 	return nil
 }
@@ -141,13 +141,13 @@ func (o *overlay) drop(no page.No) {
 	}
 }
 
-func (o *overlay) release(b *blob) {
+func (o *overlay) release(b *pageContent) {
 	o.memoryBytes -= int64(len(b.bytes))
-	*b = blob{}
+	*b = pageContent{}
 }
 
 // readBlob copies the bytes of b to dst.
-func (o *overlay) readBlob(b *blob, dst []byte) error {
+func (o *overlay) readBlob(b *pageContent, dst []byte) error {
 	if b.bytes != nil {
 		copy(dst, b.bytes)
 		return nil
@@ -158,7 +158,7 @@ func (o *overlay) readBlob(b *blob, dst []byte) error {
 // spill moves all page content to the temporary file.
 func (o *overlay) spill() error {
 	for _, v := range o.versions {
-		for _, b := range []*blob{&v.current, &v.lastVerified} {
+		for _, b := range []*pageContent{&v.current, &v.lastVerified} {
 			if b.bytes == nil {
 				continue
 			}
@@ -181,7 +181,7 @@ func (o *overlay) finish() {
 			continue
 		}
 		o.release(&v.current)
-		v.current, v.lastVerified = v.lastVerified, blob{}
+		v.current, v.lastVerified = v.lastVerified, pageContent{}
 	}
 	o.order = slices.Sorted(maps.Keys(o.versions))
 }

@@ -12,7 +12,7 @@ import (
 type pageUsage uint8
 
 const (
-	unknown pageUsage = iota // the bitmap or section header is damaged, or older than the page
+	usageUnknown pageUsage = iota // the bitmap or section header is damaged, or older than the page
 	inUse
 	unused // free, or reserved by a section that has not used it yet
 )
@@ -91,5 +91,5 @@ func (t *usageTracker) classify(no page.No, data []byte) pageUsage {
 	if err == nil && !free {
 		return inUse
 	}
-	return unknown
+	return usageUnknown
 }

@@ -14,15 +14,15 @@ import (
 // outputPart holds the items of one kind for an output file. It is one compressed member of the
 // dump, and is kept in a temporary file until the output is assembled. Each part has a goroutine
 // that compresses its blocks; finish stops it.
-type part struct {
-	fs    vfs.FS
-	name  string
-	block []byte      // the block being filled
-	full  chan []byte // blocks for the compressor; capacity 2 keeps the compressor busy
-	empty chan []byte // blocks back from the compressor; capacity 4 holds all blocks
-	done  chan error  // the compressor's result; capacity 1
-	items int64
-	bytes int64
+type outputPart struct {
+	fs        vfs.FS
+	name      string
+	block     []byte      // the block being filled
+	full      chan []byte // blocks for the compressor; capacity 2 keeps the compressor busy
+	empty     chan []byte // blocks back from the compressor; capacity 4 holds all blocks
+	done      chan error  // the compressor's result; capacity 1
+	items     int64
+	textBytes int64
 
 	finished bool
 
@@ -31,7 +31,7 @@ type part struct {
 }
 
 // createPart creates the named file for items of one kind, and starts its compressor.
-func createPart(fsys vfs.FS, name string, kind dump.Kind) (*part, error) {
+func createPart(fsys vfs.FS, name string, kind dump.Kind) (*outputPart, error) {
 	file, err := fsys.Open(name, vfs.Write|vfs.Create)
 	if err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func createPart(fsys vfs.FS, name string, kind dump.Kind) (*part, error) {
 	if err := file.Truncate(0); err != nil {
 		return nil, errors.Join(fmt.Errorf("empty %s: %w", name, err), file.Close())
 	}
-	p := &part{
+	p := &outputPart{
 		fs: fsys, name: name, file: file,
 		full: make(chan []byte, 2), empty: make(chan []byte, 4), done: make(chan error, 1),
 	}
@@ -52,7 +52,7 @@ func createPart(fsys vfs.FS, name string, kind dump.Kind) (*part, error) {
 }
 
 // add adds an item, whose JSON text appendJSON appends. A write error is only reported by finish.
-func (p *part) add(appendJSON func(dst []byte) []byte) {
+func (p *outputPart) add(appendJSON func(dst []byte) []byte) {
 	if p.items > 0 {
 		p.block = append(p.block, ',')
 	}
@@ -60,7 +60,7 @@ func (p *part) add(appendJSON func(dst []byte) []byte) {
 	before := len(p.block)
 	p.block = appendJSON(p.block)
 	p.items++
-	p.bytes += int64(len(p.block) - before)
+	p.textBytes += int64(len(p.block) - before)
 	if len(p.block) >= dumpBlockBytes {
 		p.full <- p.block
 		p.block = <-p.empty
@@ -69,7 +69,7 @@ func (p *part) add(appendJSON func(dst []byte) []byte) {
 
 // compress compresses blocks until p.full is closed. After an error it discards the remaining
 // blocks.
-func (p *part) compress() error {
+func (p *outputPart) compress() error {
 	// gzip writes only a few hundred bytes at a time
 	file := bufio.NewWriterSize(&appender{file: p.file, end: &p.fileBytes}, fileBlockBytes)
 	zip, err := gzip.NewWriterLevel(file, gzip.BestSpeed)
@@ -92,7 +92,7 @@ func (p *part) compress() error {
 }
 
 // finish ends the member, and waits for the compressor.
-func (p *part) finish() error {
+func (p *outputPart) finish() error {
 	p.finished = true
 	p.block = append(p.block, "\n]"...)
 	p.full <- p.block
@@ -101,4 +101,4 @@ func (p *part) finish() error {
 }
 
 // remove closes the file and removes it.
-func (p *part) remove() error { return errors.Join(p.file.Close(), p.fs.Remove(p.name)) }
+func (p *outputPart) remove() error { return errors.Join(p.file.Close(), p.fs.Remove(p.name)) }

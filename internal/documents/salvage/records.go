@@ -18,7 +18,7 @@ type recordRef struct {
 	env      journal.EnvID
 	journal  uint64
 	tx       uint64
-	prev     uint64
+	prevHash uint64
 	hash     uint64
 	nextPage uint64
 	file     int // index in recordFiles.names
@@ -93,7 +93,7 @@ func (f *recordFiles) scan(i int) (found []recordRef, readBytes int64, err error
 			continue
 		}
 		found = append(found, recordRef{
-			env: h.Env, journal: h.Journal, tx: h.Tx, prev: h.Prev, hash: h.Hash, nextPage: h.NextPage, file: i, off: off,
+			env: h.Env, journal: h.Journal, tx: h.Tx, prevHash: h.Prev, hash: h.Hash, nextPage: h.NextPage, file: i, off: off,
 		})
 		off += int64(len(b))
 	}
@@ -165,8 +165,8 @@ func mostFrequentEnv(records []recordRef) (env journal.EnvID, others int) {
 // orderRecords returns the records of env after the transaction afterTx, in transaction order, with
 // one record per transaction. Among several records of one transaction, it prefers the record whose
 // prevHash matches the record chosen before it, and otherwise the record in the newest journal.
-func orderRecords(records []recordRef, env journal.EnvID, after uint64) []recordRef {
-	records = slices.DeleteFunc(slices.Clone(records), func(r recordRef) bool { return r.env != env || r.tx <= after })
+func orderRecords(records []recordRef, env journal.EnvID, afterTx uint64) []recordRef {
+	records = slices.DeleteFunc(slices.Clone(records), func(r recordRef) bool { return r.env != env || r.tx <= afterTx })
 	slices.SortFunc(records, func(a, b recordRef) int {
 		return cmp.Or(cmp.Compare(a.tx, b.tx), cmp.Compare(b.journal, a.journal), cmp.Compare(a.file, b.file), cmp.Compare(a.off, b.off))
 	})
@@ -179,7 +179,7 @@ func orderRecords(records []recordRef, env journal.EnvID, after uint64) []record
 		next := records[0]
 		if n := len(ordered); n > 0 {
 			for _, r := range records[:sameTx] {
-				if r.prev == ordered[n-1].hash {
+				if r.prevHash == ordered[n-1].hash {
 					next = r
 					break
 				}

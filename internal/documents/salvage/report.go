@@ -90,7 +90,7 @@ type Count struct {
 func (c *Count) add(bytes int) { c.Count++; c.Bytes += int64(bytes) }
 
 // addOtherKind counts a row that is neither a document nor a tombstone.
-func (r *RowReport) count(kind uint8, bytes int) {
+func (r *RowReport) addOtherKind(kind uint8, bytes int) {
 	if kind == docrow.RemovedKind || kind == receiptKind {
 		return // bookkeeping for replicas and retries, which holds no user data
 	}

@@ -22,8 +22,8 @@ import (
 // parts of one object are adjacent. Among several versions of one part the best comes first: a
 // version in use, and then the newest.
 type rowRef struct {
-	group xxh3.Uint128 // the hash of a document's ID, an attachment content's number, or a revision's etag
-	kind  uint64       // documentRef, countersRef, deletedRangeRef, or the hash of a series' or revision's key
+	object xxh3.Uint128 // the hash of a document's ID, an attachment content's number, or a revision's etag
+	kind   uint64       // documentRef, countersRef, deletedRangeRef, or the hash of a series' or revision's key
 	// a chunk's index, a segment's start time, a document's ordinal, a deleted range's etag, or the
 	// hash of a counter group's first name
 	position uint64
@@ -64,19 +64,19 @@ func (r *rowRef) etag() int64 { return int64(^r.rank &^ unusedRank) }
 
 // samePart reports whether r and o refer to versions of the same part.
 func (r *rowRef) samePart(o *rowRef) bool {
-	return r.group == o.group && r.kind == o.kind && r.position == o.position
+	return r.object == o.object && r.kind == o.kind && r.position == o.position
 }
 
 func compareRefs(a, b rowRef) int {
 	return cmp.Or(
-		cmp.Compare(a.group.Hi, b.group.Hi), cmp.Compare(a.group.Lo, b.group.Lo), cmp.Compare(a.kind, b.kind),
+		cmp.Compare(a.object.Hi, b.object.Hi), cmp.Compare(a.object.Lo, b.object.Lo), cmp.Compare(a.kind, b.kind),
 		cmp.Compare(a.position, b.position),
 		cmp.Compare(a.rank, b.rank), cmp.Compare(a.page, b.page), cmp.Compare(a.checksum, b.checksum),
 	)
 }
 
 func (r *rowRef) append(dst []byte) []byte {
-	for _, n := range [...]uint64{r.group.Hi, r.group.Lo, r.kind, r.position, r.rank, uint64(r.page), r.checksum} {
+	for _, n := range [...]uint64{r.object.Hi, r.object.Lo, r.kind, r.position, r.rank, uint64(r.page), r.checksum} {
 		dst = binary.LittleEndian.AppendUint64(dst, n)
 	}
 	return dst
@@ -84,7 +84,7 @@ func (r *rowRef) append(dst []byte) []byte {
 
 func decodeRowRef(src []byte) rowRef {
 	n := func(i int) uint64 { return binary.LittleEndian.Uint64(src[8*i:]) }
-	return rowRef{group: xxh3.Uint128{Hi: n(0), Lo: n(1)}, kind: n(2), position: n(3), rank: n(4), page: page.No(n(5)), checksum: n(6)}
+	return rowRef{object: xxh3.Uint128{Hi: n(0), Lo: n(1)}, kind: n(2), position: n(3), rank: n(4), page: page.No(n(5)), checksum: n(6)}
 }
 
 // rowRefs holds the references to all extension rows, grouped by the step that writes them.
@@ -102,7 +102,7 @@ func (rr *rowRefs) add(r *row.Row, pageNo page.No, tx uint64, usage pageUsage) (
 	switch r.Kind() {
 	case docrow.RevisionKind:
 		// sort revisions in the order of their creation
-		ref.group.Lo, ref.rank = uint64(docrow.Etag(r)), versionRank(tx, usage)
+		ref.object.Lo, ref.rank = uint64(docrow.Etag(r)), versionRank(tx, usage)
 		ref.kind = xxh3.Hash(r.Field(docrow.FieldKey))
 		return "", rr.revisions.add(ref)
 	case blobrow.ChunkKind:
@@ -110,7 +110,7 @@ func (rr *rowRefs) add(r *row.Row, pageNo page.No, tx uint64, usage pageUsage) (
 		if !ok {
 			return "it is no piece of an attachment", nil
 		}
-		ref.group.Lo, ref.position, ref.rank = c.Number, uint64(c.Index), versionRank(tx, usage)
+		ref.object.Lo, ref.position, ref.rank = c.Number, uint64(c.Index), versionRank(tx, usage)
 		rr.chunkBytes += int64(len(c.Data))
 		return "", rr.chunks.add(ref)
 	case countrow.Kind:
@@ -118,7 +118,7 @@ func (rr *rowRefs) add(r *row.Row, pageNo page.No, tx uint64, usage pageUsage) (
 		if !ok {
 			return "it is no group of counters", nil
 		}
-		ref.group, ref.kind = xxh3.Hash128(document), countersRef
+		ref.object, ref.kind = xxh3.Hash128(document), countersRef
 		ref.position = xxh3.Hash(r.Field(countrow.FieldFirst))
 		ref.rank = versionRank(binary.BigEndian.Uint64(r.Field(countrow.FieldEtag)), usage)
 	case seriesrow.SegmentKind:
@@ -126,7 +126,7 @@ func (rr *rowRefs) add(r *row.Row, pageNo page.No, tx uint64, usage pageUsage) (
 		if !ok {
 			return "it is no segment of a time series", nil
 		}
-		ref.group, ref.kind = xxh3.HashString128(document), max(seriesRef, xxh3.Hash(r.Field(seriesrow.FieldSeriesKey)))
+		ref.object, ref.kind = xxh3.HashString128(document), max(seriesRef, xxh3.Hash(r.Field(seriesrow.FieldSeriesKey)))
 		ref.position = uint64(key.At - timeseries.InstantMin)
 		ref.rank = versionRank(binary.BigEndian.Uint64(r.Field(seriesrow.FieldEtag)), usage)
 	case seriesrow.DeletedKind:
@@ -134,7 +134,7 @@ func (rr *rowRefs) add(r *row.Row, pageNo page.No, tx uint64, usage pageUsage) (
 		if !ok {
 			return "it is no deleted range of a time series", nil
 		}
-		ref.group, ref.kind = xxh3.HashString128(document), deletedRangeRef
+		ref.object, ref.kind = xxh3.HashString128(document), deletedRangeRef
 		ref.position = binary.BigEndian.Uint64(r.Field(seriesrow.FieldDeletedEtag))
 		ref.rank = versionRank(ref.position, usage)
 	default:
@@ -153,7 +153,7 @@ func (rr *rowRefs) addDocument(f foundRow) error {
 	if f.row.Kind() == docrow.TombstoneKind || flags&(docrow.HasCounters|docrow.HasTimeSeries) == 0 {
 		return nil
 	}
-	return rr.documents.add(rowRef{group: idHash(f.row), kind: documentRef, position: uint64(f.ordinal), page: f.position, checksum: f.row.Checksum()})
+	return rr.documents.add(rowRef{object: idHash(f.row), kind: documentRef, position: uint64(f.ordinal), page: f.position, checksum: f.row.Checksum()})
 }
 
 // countersOwner returns the lowercase ID of the document that a counter group belongs to.
@@ -193,15 +193,15 @@ func decodeDeletedRange(r *row.Row) (document string, deleted item.DeletedRange,
 // sorter is an external merge sort for row references. References that do not fit into memory are
 // spilled to a temporary file in sorted runs, which are merged when they are read.
 type sorter struct {
-	refs []rowRef
-	max  int // maximum number of references in memory
-	temp tempFile
-	runs []int // length of each run in the file
+	refs        []rowRef
+	inMemoryMax int // maximum number of references in memory
+	temp        tempFile
+	runs        []int // length of each run in the file
 }
 
 func (s *sorter) add(ref rowRef) error {
 	s.refs = append(s.refs, ref)
-	if len(s.refs) < s.max {
+	if len(s.refs) < s.inMemoryMax {
 		return nil
 	}
 	return s.spill()
@@ -280,14 +280,14 @@ type sortedRun struct {
 	remaining int // references not yet read from the file
 	block     []byte
 	// unread is the part of block that next has not decoded yet.
-	buf  []byte
-	head rowRef
-	done bool
+	unread []byte
+	head   rowRef
+	done   bool
 }
 
 // next advances head to the next reference.
 func (r *sortedRun) next() error {
-	if len(r.buf) == 0 {
+	if len(r.unread) == 0 {
 		if r.remaining == 0 {
 			r.done = true
 			return nil
@@ -296,13 +296,13 @@ func (r *sortedRun) next() error {
 		if r.block == nil {
 			r.block = make([]byte, n*rowRefBytes)
 		}
-		r.buf = r.block[:n*rowRefBytes]
-		if err := r.file.read(r.buf, r.off); err != nil {
+		r.unread = r.block[:n*rowRefBytes]
+		if err := r.file.read(r.unread, r.off); err != nil {
 			return err
 		}
 		r.remaining -= n
-		r.off += int64(len(r.buf))
+		r.off += int64(len(r.unread))
 	}
-	r.head, r.buf = decodeRowRef(r.buf), r.buf[rowRefBytes:]
+	r.head, r.unread = decodeRowRef(r.unread), r.unread[rowRefBytes:]
 	return nil
 }

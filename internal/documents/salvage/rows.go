@@ -76,9 +76,9 @@ func (s *scan) handleRow(no page.No, r *row.Row, usage pageUsage) error {
 	case docrow.TombstoneKind:
 		s.report.Rows.Tombstones.add(r.FieldBytes())
 	case docrow.ConflictKind:
-		s.report.Rows.count(r.Kind(), r.FieldBytes())
+		s.report.Rows.addOtherKind(r.Kind(), r.FieldBytes())
 	default:
-		s.report.Rows.count(r.Kind(), r.FieldBytes())
+		s.report.Rows.addOtherKind(r.Kind(), r.FieldBytes())
 		return s.handleExtensionRow(no, r, usage)
 	}
 	if reason := s.validateRow(r); reason != "" {

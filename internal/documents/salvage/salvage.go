@@ -193,13 +193,13 @@ func (sa *salvager) initDecryption() (err error) {
 
 // newScan returns a scan of all pages that records its findings in report.
 func (sa *salvager) newScan(report *Report, onRow func(foundRow) error) *scan {
-	before := sa.doneBytes
+	doneBytesBefore := sa.doneBytes
 	return &scan{
 		data: sa.data, overlay: sa.overlay, opener: sa.opener, images: sa.images, dictionaries: &sa.dictionaries,
 		syncedTx: sa.syncedTx(), report: report, nextPage: sa.nextPage, gaplessFromTx: sa.gaplessFromTx,
 		onRow: onRow, overflows: newOverflowTracker(),
 		progress: func(done int64) {
-			sa.doneBytes = before + min(done, max(0, sa.report.DataBytes))
+			sa.doneBytes = doneBytesBefore + min(done, max(0, sa.report.DataBytes))
 			sa.opts.Progress(sa.doneBytes, sa.totalBytes)
 		},
 	}
@@ -217,12 +217,12 @@ func (sa *salvager) syncedTx() uint64 {
 // firstPass scans all pages to find the rows and the damage, and then decides which version of each
 // document wins.
 func (sa *salvager) firstPass() error {
-	sa.resolver = &versionResolver{max: sa.opts.ResolverRowsMax, temp: tempFile{fs: sa.opts.FS, name: path.Join(sa.opts.Out, "rows.tmp")}}
+	sa.resolver = &versionResolver{inMemoryMax: sa.opts.ResolverRowsMax, temp: tempFile{fs: sa.opts.FS, name: path.Join(sa.opts.Out, "rows.tmp")}}
 	refsMax := sa.opts.ResolverRowsMax/refsDivisor + 1
 	for name, target := range map[string]*sorter{
 		"belongings.tmp": &sa.refs.documents, "revisions.tmp": &sa.refs.revisions, "chunks.tmp": &sa.refs.chunks,
 	} {
-		*target = sorter{max: refsMax, temp: tempFile{fs: sa.opts.FS, name: path.Join(sa.opts.Out, name)}}
+		*target = sorter{inMemoryMax: refsMax, temp: tempFile{fs: sa.opts.FS, name: path.Join(sa.opts.Out, name)}}
 	}
 	s := sa.newScan(sa.report, func(f foundRow) error { return errors.Join(sa.resolver.add(f), sa.refs.addDocument(f)) })
 	s.refs = &sa.refs
@@ -250,12 +250,12 @@ func (sa *salvager) firstPass() error {
 // reportLostTail reports missing journal records at the end, which show as pages that are newer
 // than all headers and journals.
 func (sa *salvager) reportLostTail(newestTx uint64) {
-	known := sa.report.Journals.LastTransaction
+	lastKnownTx := sa.report.Journals.LastTransaction
 	if sa.header != nil {
-		known = max(known, sa.header.tx)
+		lastKnownTx = max(lastKnownTx, sa.header.tx)
 	}
-	if known > 0 && newestTx > known && !sa.opts.IgnoreJournals {
-		sa.reportJournalProblem("the end is missing: there are pages of transaction %d, the journals end with %d", newestTx, known)
+	if lastKnownTx > 0 && newestTx > lastKnownTx && !sa.opts.IgnoreJournals {
+		sa.reportJournalProblem("the end is missing: there are pages of transaction %d, the journals end with %d", newestTx, lastKnownTx)
 	}
 }
 

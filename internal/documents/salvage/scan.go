@@ -29,18 +29,18 @@ type scan struct {
 	refs          *rowRefs             // receives the extension rows; nil to ignore them
 	progress      func(doneBytes int64)
 
-	usage        usageTracker
-	position     page.No // the position that is being visited
-	tx           uint64  // transaction of the page at that position
-	ordinal      int64
-	overflows    *overflowTracker
-	newestTx     uint64  // the newest transaction of any page in use
-	fileTx       uint64  // the newest transaction of any valid page in the data file
-	coverEnd     page.No // pages below this belong to a run that was already read, unless they are in the overlay
-	coverTx      uint64  // transaction of that run if it came from a journal, otherwise 0
-	damagedEnd   page.No // pages below this may belong to a damaged run
-	overlayFrame []byte  // buffer for a page of the overlay
-	frame        []byte  // buffer for a decrypted page of the file
+	usage         usageTracker
+	position      page.No // the position that is being visited
+	tx            uint64  // transaction of the page at that position
+	ordinal       int64
+	overflows     *overflowTracker
+	newestTx      uint64  // the newest transaction of any page in use
+	fileTx        uint64  // the newest transaction of any valid page in the data file
+	runEnd        page.No // pages below this belong to a run that was already read, unless they are in the overlay
+	runTx         uint64  // transaction of that run if it came from a journal, otherwise 0
+	damagedRunEnd page.No // pages below this may belong to a damaged run
+	overlayFrame  []byte  // buffer for a page of the overlay
+	frame         []byte  // buffer for a decrypted page of the file
 }
 
 // foundRow is a row that a scan has found.
@@ -87,7 +87,7 @@ func (s *scan) visit(no page.No) error {
 	if data != nil && (page.Number(data) != no || page.RunLen(data)*page.SizeBytes != len(data)) {
 		data = nil // the hash matches, but no version of Rookery writes such a page
 	}
-	if data == nil && no < s.coverEnd {
+	if data == nil && no < s.runEnd {
 		return s.visitInsideRun(no)
 	}
 	stored, readErr := s.readFromFile(no)
@@ -97,29 +97,29 @@ func (s *scan) visit(no page.No) error {
 			stored, imageTx, readErr = image, tx, nil
 		}
 	}
-	inFile := readErr == nil
-	if inFile {
+	useStored := readErr == nil
+	if useStored {
 		s.fileTx = max(s.fileTx, page.Tx(stored))
 	}
-	if data == nil || inFile && page.Tx(stored) >= page.Tx(data) {
-		if data = stored; !inFile {
+	if data == nil || useStored && page.Tx(stored) >= page.Tx(data) {
+		if data = stored; !useStored {
 			return s.handleDamaged(no, readErr)
 		}
 	} else {
-		inFile = false
+		useStored = false
 	}
-	staleImage := imageTx > 0 && inFile && imageTx <= s.syncedTx
-	return s.handleValid(no, data, staleImage || !inFile && page.Tx(data) < s.gaplessFromTx || page.Tx(data) < s.overlay.lastChange(no))
+	staleImage := imageTx > 0 && useStored && imageTx <= s.syncedTx
+	return s.handleValid(no, data, staleImage || !useStored && page.Tx(data) < s.gaplessFromTx || page.Tx(data) < s.overlay.lastChange(no))
 }
 
 // visitInsideRun handles a position inside a run that was already read. If the run came from the
 // data file, the position holds nothing else. If the run came from a journal and later records are
 // lost, the file may hold a newer page at that position.
 func (s *scan) visitInsideRun(no page.No) error {
-	if s.coverTx == 0 || s.data == nil || no >= s.data.pageCount() {
+	if s.runTx == 0 || s.data == nil || no >= s.data.pageCount() {
 		return nil
 	}
-	if stored, err := s.readFromFile(no); err == nil && page.Tx(stored) > s.coverTx {
+	if stored, err := s.readFromFile(no); err == nil && page.Tx(stored) > s.runTx {
 		return s.handleValid(no, stored, false)
 	}
 	return nil
@@ -201,7 +201,7 @@ func (s *scan) handleValid(no page.No, data []byte, outdated bool) error {
 	case usage == unused:
 		s.report.Pages.Unused += int64(pages)
 	case outdated:
-		usage = unknown
+		usage = usageUnknown
 		s.reportOutdated(no, pages)
 	}
 	if usage != unused {
@@ -229,12 +229,12 @@ func (s *scan) reportOutdated(no, pages page.No) {
 
 // markRunCovered records that the given pages belong to one run, and need no separate visit.
 func (s *scan) markRunCovered(no, pages page.No, run []byte) {
-	if no+pages <= s.coverEnd {
+	if no+pages <= s.runEnd {
 		return
 	}
-	s.coverEnd, s.coverTx = no+pages, 0
+	s.runEnd, s.runTx = no+pages, 0
 	if s.overlay.versions[no] != nil {
-		s.coverTx = page.Tx(run)
+		s.runTx = page.Tx(run)
 	}
 }
 
@@ -257,7 +257,7 @@ func (s *scan) handleDamaged(no page.No, cause error) error {
 		return err
 	}
 	usage := s.usage.classify(no, nil)
-	if usage == unknown && errors.Is(cause, errBlank) && s.nextPage > 0 && no >= s.nextPage {
+	if usage == usageUnknown && errors.Is(cause, errBlank) && s.nextPage > 0 && no >= s.nextPage {
 		usage = unused
 	}
 	if usage == unused {
@@ -265,7 +265,7 @@ func (s *scan) handleDamaged(no page.No, cause error) error {
 		return nil
 	}
 	reason := damageReason(cause)
-	if no < s.damagedEnd {
+	if no < s.damagedRunEnd {
 		reason = "part of a damaged run"
 	}
 	s.report.addDamagedPage(no, reason)
@@ -293,7 +293,7 @@ func (s *scan) recordDamagedRun(no page.No) {
 		page.OverflowBytes(p) > page.OverflowBytesMax {
 		return
 	}
-	s.damagedEnd = max(s.damagedEnd, no+page.No(page.RunLen(p)))
+	s.damagedRunEnd = max(s.damagedRunEnd, no+page.No(page.RunLen(p)))
 	if id, ok := peekID(page.Payload(p)); ok && s.opener == nil {
 		s.overflows.addDamaged(no, id)
 	}
@@ -330,7 +330,7 @@ func (s *scan) handleMisplaced(no page.No, cause error) (bool, error) {
 
 // reportTruncated reports the pages from end on that are missing from a truncated file.
 func (s *scan) reportTruncated(end page.No) {
-	for no := max(end, s.coverEnd); no < s.nextPage; no++ {
+	for no := max(end, s.runEnd); no < s.nextPage; no++ {
 		if s.usage.classify(no, nil) != unused {
 			s.report.addDamagedPage(no, errTruncated.Error())
 		}

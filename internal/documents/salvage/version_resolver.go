@@ -18,10 +18,10 @@ import (
 // IDs are stored as 128-bit hashes. A collision is less likely than a valid checksum over damaged
 // data.
 type versionResolver struct {
-	rows    []versionEntry
-	max     int      // maximum number of rows in memory
-	temp    tempFile // holds the rows that were spilled from memory
-	spilled int
+	rows        []versionEntry
+	inMemoryMax int      // maximum number of rows in memory
+	temp        tempFile // holds the rows that were spilled from memory
+	spilledRows int
 }
 
 // versionEntry describes one document, tombstone or conflicting version.
@@ -54,7 +54,7 @@ func (r *versionResolver) add(f foundRow) error {
 		bits |= unusedBit
 	}
 	r.rows = append(r.rows, versionEntry{id: idHash(f.row), etag: docrow.Etag(f.row), bits: bits})
-	if len(r.rows) < r.max {
+	if len(r.rows) < r.inMemoryMax {
 		return nil
 	}
 	return r.spill()
@@ -90,7 +90,7 @@ func (r *versionResolver) spill() error {
 		block = binary.LittleEndian.AppendUint64(block, uint64(e.etag))
 		block = binary.LittleEndian.AppendUint64(block, e.bits)
 	}
-	r.spilled += len(r.rows)
+	r.spilledRows += len(r.rows)
 	r.rows = r.rows[:0]
 	return r.temp.write(block, r.temp.reserve(len(block)))
 }
@@ -109,14 +109,14 @@ func (r *versionResolver) spill() error {
 // Apart from its conflicting versions, an ID is therefore written at most once to each file.
 func (r *versionResolver) resolve(rows int64) (dispositions, error) {
 	result := newDispositions(rows)
-	if r.spilled == 0 {
+	if r.spilledRows == 0 {
 		decide(r.rows, result)
 		return result, nil
 	}
 	if err := r.spill(); err != nil {
 		return nil, err
 	}
-	parts := uint64(r.spilled/r.max + 1) // partition the IDs, so that the rows of one partition fit into memory
+	parts := uint64(r.spilledRows/r.inMemoryMax + 1) // partition the IDs, so that the rows of one partition fit into memory
 	for part := range parts {
 		if err := r.loadPartition(part, parts); err != nil {
 			return nil, err
@@ -129,9 +129,9 @@ func (r *versionResolver) resolve(rows int64) (dispositions, error) {
 // loadPartition loads the spilled rows whose ID hashes fall into partition part of parts.
 func (r *versionResolver) loadPartition(part, parts uint64) error {
 	r.rows = r.rows[:0]
-	block := make([]byte, min(r.spilled, 1<<15)*entryBytes)
-	for at := 0; at < r.spilled*entryBytes; at += len(block) {
-		b := block[:min(len(block), r.spilled*entryBytes-at)]
+	block := make([]byte, min(r.spilledRows, 1<<15)*entryBytes)
+	for at := 0; at < r.spilledRows*entryBytes; at += len(block) {
+		b := block[:min(len(block), r.spilledRows*entryBytes-at)]
 		if err := r.temp.read(b, int64(at)); err != nil {
 			return err
 		}
@@ -168,20 +168,20 @@ func decide(rows []versionEntry, result dispositions) {
 
 // decideID sets the dispositions for the rows of one ID, which are sorted newest first.
 func decideID(rows []versionEntry, result dispositions) {
-	deleted := false      // a newer tombstone was seen
-	choseDeleted := false // a possibly deleted version was chosen; each ID has at most one
+	sawTombstone := false         // a newer tombstone was seen
+	chosePossiblyDeleted := false // a possibly deleted version was chosen; each ID has at most one
 	for i, e := range rows {
 		switch {
-		case e.bits&(conflictBit|unusedBit) == conflictBit && !deleted:
+		case e.bits&(conflictBit|unusedBit) == conflictBit && !sawTombstone:
 			decideConflict(rows[i:], result)
 			return
 		case e.bits&conflictBit != 0 && e.bits&tombstoneBit != 0:
 		case e.bits&tombstoneBit != 0:
-			deleted = true
-		case e.bits&unusedBit != 0 || deleted:
-			if !choseDeleted {
+			sawTombstone = true
+		case e.bits&unusedBit != 0 || sawTombstone:
+			if !chosePossiblyDeleted {
 				result.set(e.ordinal(), possiblyDeleted)
-				choseDeleted = true
+				chosePossiblyDeleted = true
 			}
 			if e.bits&unusedBit == 0 {
 				return // this was the newest version in use

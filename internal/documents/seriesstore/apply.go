@@ -130,12 +130,12 @@ func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, r *table.Row, collection 
 		return WriteResult{}, err
 	}
 	for i := range tombstones {
-		if known := &tombstones[i]; known.covers(&tombstone) {
-			merged, err := changevector.AppendMerged(nil, known.vector, tombstone.vector)
-			if err != nil || bytes.Equal(merged, known.vector) || changevector.IsReceived(tombstone.vector) {
+		if stored := &tombstones[i]; stored.covers(&tombstone) {
+			merged, err := changevector.AppendMerged(nil, stored.vector, tombstone.vector)
+			if err != nil || bytes.Equal(merged, stored.vector) || changevector.IsReceived(tombstone.vector) {
 				return WriteResult{Name: name}, err
 			}
-			tombstone = rangeTombstone{span: known.span, round: known.round, vector: merged}
+			tombstone = rangeTombstone{span: stored.span, round: stored.round, vector: merged}
 			break
 		}
 	}
@@ -158,7 +158,7 @@ func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, r *table.Row, collection 
 	if err != nil {
 		return result, err
 	}
-	if tombstone.etag = numberField(etag); mutation.Is(mutation.AddEntry) {
+	if tombstone.etag = encodeEtag(etag); mutation.Is(mutation.AddEntry) {
 		tombstone.vector, err = changevector.AppendMerged(nil, tombstone.vector, localVector)
 		if err != nil {
 			return result, err

@@ -17,7 +17,7 @@ import (
 func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{store: s, tx: tx, yield: yield}
-		for _, t := range [...]*table.Table{s.segments, s.deleted} {
+		for _, t := range [...]*table.Table{s.segments, s.deletedRanges} {
 			for err := range t.Check(tx) {
 				c.report(err)
 			}
@@ -100,7 +100,7 @@ func (c *checker) checkRecords() {
 }
 
 func (c *checker) checkDeletedRanges() {
-	for row, err := range c.store.deleted.Ascend(c.tx, "", nil) {
+	for row, err := range c.store.deletedRanges.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
 			return
 		}

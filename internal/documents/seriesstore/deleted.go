@@ -33,7 +33,7 @@ func (s *Store) addTombstone(tx *storage.WriteTx, seriesKey []byte, deleted span
 	if err != nil {
 		return err
 	}
-	tombstone := rangeTombstone{span: deleted, round: round, etag: numberField(etag), vector: bytes.Clone(vector)}
+	tombstone := rangeTombstone{span: deleted, round: round, etag: encodeEtag(etag), vector: bytes.Clone(vector)}
 	tombstones, err := s.listTombstones(tx, seriesKey, rangesMergedMax)
 	if err != nil {
 		return err
@@ -43,19 +43,19 @@ func (s *Store) addTombstone(tx *storage.WriteTx, seriesKey []byte, deleted span
 
 // putTombstone stores tombstone, and starts the series' next round. It removes each of the existing
 // tombstones that the new one covers, and merges their change vectors into it.
-func (s *Store) putTombstone(tx *storage.WriteTx, seriesKey []byte, tombstone *rangeTombstone, tombstones []rangeTombstone) (err error) {
-	for i := range tombstones {
-		if !tombstone.covers(&tombstones[i]) {
+func (s *Store) putTombstone(tx *storage.WriteTx, seriesKey []byte, tombstone *rangeTombstone, existing []rangeTombstone) (err error) {
+	for i := range existing {
+		if !tombstone.covers(&existing[i]) {
 			continue
 		}
-		if tombstone.vector, err = changevector.AppendMerged(nil, tombstone.vector, tombstones[i].vector); err != nil {
+		if tombstone.vector, err = changevector.AppendMerged(nil, tombstone.vector, existing[i].vector); err != nil {
 			return err
 		}
-		if _, err := s.deleted.Delete(tx, append(bytes.Clone(seriesKey), tombstones[i].etag...)); err != nil {
+		if _, err := s.deletedRanges.Delete(tx, append(bytes.Clone(seriesKey), existing[i].etag...)); err != nil {
 			return err
 		}
 	}
-	err = s.deleted.Put(tx, [][]byte{
+	err = s.deletedRanges.Put(tx, [][]byte{
 		seriesKey, tombstone.etag, tombstone.vector, timeseries.AppendKey(nil, timeseries.Key{At: tombstone.from}), seriesrow.AppendLast(nil, tombstone.to, tombstone.round),
 	})
 	if err != nil {
@@ -66,10 +66,10 @@ func (s *Store) putTombstone(tx *storage.WriteTx, seriesKey []byte, tombstone *r
 
 // listTombstones returns up to limit tombstones of a series, newest first. A limit of 0 means all.
 func (s *Store) listTombstones(tx storage.Tx, seriesKey []byte, limit int) (list []rangeTombstone, err error) {
-	if s.deleted.Count(tx) == 0 {
+	if s.deletedRanges.Count(tx) == 0 {
 		return nil, nil
 	}
-	for row, err := range s.deleted.Descend(tx, "", append(bytes.Clone(seriesKey), 0xff)) {
+	for row, err := range s.deletedRanges.Descend(tx, "", append(bytes.Clone(seriesKey), 0xff)) {
 		if err != nil || !bytes.Equal(row.Field(seriesrow.FieldSeriesKey), seriesKey) || limit > 0 && len(list) == limit {
 			return list, err
 		}
@@ -98,7 +98,7 @@ type tombstoneKey struct{ seriesKey, etag []byte }
 func (s *Store) listPurgeable(
 	tx storage.Tx, upTo int64, limit int, canPurge func(vector []byte) (bool, error),
 ) (list []tombstoneKey, err error) {
-	for row, err := range s.deleted.Ascend(tx, etagIndex, numberField(0)) {
+	for row, err := range s.deletedRanges.Ascend(tx, etagIndex, encodeEtag(0)) {
 		if err != nil {
 			return nil, err
 		}
@@ -131,7 +131,7 @@ func (s *Store) PurgeRanges(tx *storage.WriteTx, upTo int64, limit int, canPurge
 		return 0, err
 	}
 	for _, t := range list {
-		if _, err := s.deleted.Delete(tx, append(bytes.Clone(t.seriesKey), t.etag...)); err != nil {
+		if _, err := s.deletedRanges.Delete(tx, append(bytes.Clone(t.seriesKey), t.etag...)); err != nil {
 			return 0, err
 		}
 		tombstones, err := s.listTombstones(tx, t.seriesKey, 1)

@@ -64,7 +64,7 @@ func (s *Store) removeSeries(tx *storage.WriteTx, w *segmentWriter, r *Record, m
 	}
 	result := WriteResult{Changed: true, Removed: true, Name: r.Name, Vector: string(vector)}
 	if !mode.keepsRollups() {
-		r.touched = r.touched.union(span{from: r.Start, to: r.End})
+		r.changedSinceRollup = r.changedSinceRollup.union(span{from: r.Start, to: r.End})
 	}
 	return result, s.finishEmptySeries(tx, w.seriesKey, r, mode)
 }
@@ -78,7 +78,7 @@ func (s *Store) finishEmptySeries(tx *storage.WriteTx, seriesKey []byte, r *Reco
 		return err
 	}
 	keepRecord := !mode.keepsRollups()
-	if keepRecord && r.fingerprint == 0 {
+	if keepRecord && r.ruleFingerprint == 0 {
 		var err error
 		if keepRecord, err = hasRollups(tx, seriesKey); err != nil {
 			return err

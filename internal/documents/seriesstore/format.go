@@ -64,4 +64,4 @@ func CopyParts() []storage.Part {
 	return []storage.Part{newSegmentsTable().Part(), newDeletedTable().Part(), storage.TreePart(recordsTree), storage.TreePart(notesTree)}
 }
 
-func numberField(n int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }
+func encodeEtag(n int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }

@@ -21,17 +21,17 @@ func (r *Record) IsDue(config *timeseries.CollectionConfiguration, now timeserie
 
 // needsRollup reports whether a frame that has ended by now has changed since it was rolled up.
 func (r *Record) needsRollup(rule timeseries.Rule, now timeseries.Instant) bool {
-	touched := r.pendingRollup(rule)
-	return rule.Target != "" && !touched.empty() && touched.from < rule.Frame.Start(now)
+	pending := r.pendingRollup(rule)
+	return rule.Target != "" && !pending.empty() && pending.from < rule.Frame.Start(now)
 }
 
 // pendingRollup returns the time range that must be rolled up. That is the whole series if this
 // rule has not been applied to it before.
 func (r *Record) pendingRollup(rule timeseries.Rule) span {
-	if r.fingerprint != rule.Fingerprint() {
-		return span{from: r.Start, to: r.End}.union(r.touched)
+	if r.ruleFingerprint != rule.Fingerprint() {
+		return span{from: r.Start, to: r.End}.union(r.changedSinceRollup)
 	}
-	return r.touched
+	return r.changedSinceRollup
 }
 
 // PolicyResult describes what ApplyPolicy did.
@@ -72,7 +72,7 @@ func (s *Store) ApplyPolicy(
 		}
 	}
 	if r.Entries == 0 {
-		if r.touched.empty() {
+		if r.changedSinceRollup.empty() {
 			err = s.dropRecords(tx, seriesKey)
 		}
 		return result, err
@@ -89,25 +89,25 @@ func (s *Store) rollUp(tx *storage.WriteTx, id SeriesID, r *Record, rule timeser
 	pending := r.pendingRollup(rule)
 	source, next := s.View(tx, id.Document, id.Name), pending.from
 	target := SeriesID{Document: id.Document, Collection: r.Collection, Name: rule.Target}
-	touched := span{from: rule.Frame.Start(pending.from), to: min(pending.to, rule.Frame.Start(now)-1)}
-	var old WriteResult
+	targetSpan := span{from: rule.Frame.Start(pending.from), to: min(pending.to, rule.Frame.Start(now)-1)}
+	var deletion WriteResult
 	// The rule has changed. Delete the old rule's frames, which would otherwise remain between the
 	// new ones.
-	if r.fingerprint != 0 && r.fingerprint != rule.Fingerprint() {
+	if r.ruleFingerprint != 0 && r.ruleFingerprint != rule.Fingerprint() {
 		var err error
-		if old, err = s.Delete(tx, target, rule.FirstCompleteFrame(now), timeseries.InstantMax); err != nil {
+		if deletion, err = s.Delete(tx, target, rule.FirstCompleteFrame(now), timeseries.InstantMax); err != nil {
 			return WriteResult{}, err
 		}
 	}
-	result, err := s.applyChange(tx, target, touched, modeRollup, func(series *timeseries.Series) (timeseries.Change, error) {
+	result, err := s.applyChange(tx, target, targetSpan, modeRollup, func(series *timeseries.Series) (timeseries.Change, error) {
 		rolled, err := rule.Run(source, series, pending.from, pending.to, now)
 		next = rolled.Next
 		return rolled.Change, err
 	})
-	result.Created, result.Removed = result.Created && !old.Removed, result.Removed || old.Removed && !result.Created
-	r.fingerprint, r.touched = rule.Fingerprint(), span{from: next, to: pending.to}
-	if r.touched.empty() {
-		r.touched = emptySpan()
+	result.Created, result.Removed = result.Created && !deletion.Removed, result.Removed || deletion.Removed && !result.Created
+	r.ruleFingerprint, r.changedSinceRollup = rule.Fingerprint(), span{from: next, to: pending.to}
+	if r.changedSinceRollup.empty() {
+		r.changedSinceRollup = emptySpan()
 	}
 	return result, err
 }

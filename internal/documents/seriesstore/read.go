@@ -35,7 +35,7 @@ func (s *Store) RowVersions(tx storage.Tx, document []byte) iter.Seq2[RowVersion
 			etag, vector int
 		}{
 			{s.segments, seriesrow.FieldEtag, seriesrow.FieldVector},
-			{s.deleted, seriesrow.FieldDeletedEtag, seriesrow.FieldDeletedVector},
+			{s.deletedRanges, seriesrow.FieldDeletedEtag, seriesrow.FieldDeletedVector},
 		} {
 			for row, err := range t.table.AscendPrefix(tx, "", prefix) {
 				if err != nil {
@@ -63,7 +63,7 @@ type DeletedRange struct {
 // the first error.
 func (s *Store) DeletedRanges(tx storage.Tx, etag int64) iter.Seq2[DeletedRange, error] {
 	return func(yield func(DeletedRange, error) bool) {
-		for row, err := range s.deleted.Ascend(tx, etagIndex, numberField(etag+1)) {
+		for row, err := range s.deletedRanges.Ascend(tx, etagIndex, encodeEtag(etag+1)) {
 			var r DeletedRange
 			if err == nil {
 				var deleted span
@@ -83,7 +83,7 @@ func (s *Store) DeletedRanges(tx storage.Tx, etag int64) iter.Seq2[DeletedRange,
 
 // CountDeletedRanges counts the ranges that were deleted after an etag, without reading them.
 func (s *Store) CountDeletedRanges(tx storage.Tx, after int64) (int64, error) {
-	return s.deleted.CountFrom(tx, etagIndex, uint64(after)+1)
+	return s.deletedRanges.CountFrom(tx, etagIndex, uint64(after)+1)
 }
 
 // HasAny reports whether the database has any time series. It takes constant time.
@@ -96,7 +96,7 @@ type Stats struct {
 
 // Stats returns the row counts without reading any rows.
 func (s *Store) Stats(tx storage.Tx) Stats {
-	return Stats{Segments: int64(s.segments.Count(tx)), DeletedRanges: int64(s.deleted.Count(tx))}
+	return Stats{Segments: int64(s.segments.Count(tx)), DeletedRanges: int64(s.deletedRanges.Count(tx))}
 }
 
 // SegmentInfo identifies a segment and its last write.
@@ -112,7 +112,7 @@ type SegmentInfo struct {
 // the first error.
 func (s *Store) Since(tx storage.Tx, after int64) iter.Seq2[SegmentInfo, error] {
 	return func(yield func(SegmentInfo, error) bool) {
-		for row, err := range s.segments.Ascend(tx, etagIndex, numberField(after+1)) {
+		for row, err := range s.segments.Ascend(tx, etagIndex, encodeEtag(after+1)) {
 			var info SegmentInfo
 			if err == nil {
 				info, err = decodeSegmentInfo(&row)
@@ -146,7 +146,7 @@ func (s *Store) SegmentRows(tx storage.Tx, after int64) (table.Sequence, error) 
 
 // DeletedRows is like SegmentRows, for deleted ranges.
 func (s *Store) DeletedRows(tx storage.Tx, after int64) (table.Sequence, error) {
-	return s.deleted.Sequence(tx, etagIndex, uint64(after)+1)
+	return s.deletedRanges.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
 func decodeSegmentInfo(row *table.Row) (info SegmentInfo, err error) {

@@ -19,8 +19,8 @@ type Record struct {
 	Entries    int
 	Start, End timeseries.Instant
 
-	touched     span   // the range that has changed since the last rollup
-	fingerprint uint32 // identifies the rule of the last rollup; see timeseries.Rule.Fingerprint
+	changedSinceRollup span   // the range that has changed since the last rollup
+	ruleFingerprint    uint32 // identifies the rule of the last rollup; see timeseries.Rule.Fingerprint
 }
 
 // span is a time range. Both ends are inclusive.
@@ -37,10 +37,10 @@ func (s span) union(o span) span { return span{from: min(s.from, o.from), to: ma
 func (r *Record) append(dst []byte) []byte {
 	dst = append(dst, recordVersion)
 	dst = binary.BigEndian.AppendUint64(dst, uint64(r.Entries))
-	for _, at := range [...]timeseries.Instant{r.Start, r.End, r.touched.from, r.touched.to} {
+	for _, at := range [...]timeseries.Instant{r.Start, r.End, r.changedSinceRollup.from, r.changedSinceRollup.to} {
 		dst = binary.BigEndian.AppendUint64(dst, uint64(at))
 	}
-	dst = binary.BigEndian.AppendUint32(dst, r.fingerprint)
+	dst = binary.BigEndian.AppendUint32(dst, r.ruleFingerprint)
 	dst = binary.BigEndian.AppendUint16(dst, uint16(len(r.Collection)))
 	return append(append(dst, r.Collection...), r.Name...)
 }
@@ -56,8 +56,8 @@ func decodeRecord(seriesKey, value []byte) (Record, error) {
 	instant := func(off int) timeseries.Instant { return timeseries.Instant(binary.BigEndian.Uint64(value[off:])) }
 	r := Record{
 		Document: document, Entries: int(binary.BigEndian.Uint64(value[offEntries:])),
-		Start: instant(offStart), End: instant(offEnd), touched: span{from: instant(offTouchedFrom), to: instant(offTouchedTo)},
-		fingerprint: binary.BigEndian.Uint32(value[offFingerprint:]),
+		Start: instant(offStart), End: instant(offEnd), changedSinceRollup: span{from: instant(offTouchedFrom), to: instant(offTouchedTo)},
+		ruleFingerprint: binary.BigEndian.Uint32(value[offFingerprint:]),
 	}
 	rest := value[recordHeaderBytes:]
 	n := int(binary.BigEndian.Uint16(value[offCollection:]))

@@ -19,9 +19,9 @@ type Stamp func(tx *storage.WriteTx) (etag int64, vector []byte, err error)
 
 // Store stores the time series of one database. It caches no data, and holds only scratch buffers.
 type Store struct {
-	segments, deleted *table.Table
-	stamp             Stamp
-	writer            segmentWriter // reused by the environment's single writer
+	segments, deletedRanges *table.Table
+	stamp                   Stamp
+	writer                  segmentWriter // reused by the environment's single writer
 	// series holds a reusable timeseries.Series over writer for each timeseries.Kind.
 	series    [2]*timeseries.Series
 	recordBuf []byte // scratch buffer for an encoded record
@@ -29,7 +29,7 @@ type Store struct {
 
 // New returns a store whose rows get their etags from stamp.
 func New(stamp Stamp) *Store {
-	s := &Store{segments: newSegmentsTable(), deleted: newDeletedTable(), stamp: stamp}
+	s := &Store{segments: newSegmentsTable(), deletedRanges: newDeletedTable(), stamp: stamp}
 	s.writer.store = s
 	for _, kind := range [...]timeseries.Kind{timeseries.Plain, timeseries.Incremental} {
 		s.series[kind] = timeseries.NewSeries(&s.writer, kind)
@@ -149,7 +149,7 @@ func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, touched span, mode
 	kind := timeseries.KindOf(id.Name)
 	series := s.series[kind]
 	series.Round = w.round
-	before, err := countLiveTimes(series.View, kind, touched)
+	liveBefore, err := countLiveTimes(series.View, kind, touched)
 	if err != nil {
 		return WriteResult{}, err
 	}
@@ -157,16 +157,16 @@ func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, touched span, mode
 	if err != nil || change.Segments == 0 {
 		return WriteResult{Name: r.Name}, err
 	}
-	after, err := countLiveTimes(series.View, kind, touched)
+	liveAfter, err := countLiveTimes(series.View, kind, touched)
 	if err != nil {
 		return WriteResult{}, err
 	}
 	if kind == timeseries.Plain {
-		after = change.Live
+		liveAfter = change.Live
 	}
-	r.Entries += after - before
+	r.Entries += liveAfter - liveBefore
 	if !mode.keepsRollups() {
-		r.touched = r.touched.union(touched)
+		r.changedSinceRollup = r.changedSinceRollup.union(touched)
 	}
 	result := WriteResult{
 		Changed: true, Created: !exists && r.Entries > 0, Removed: exists && r.Entries == 0, Name: r.Name, Vector: string(w.vector),
@@ -191,19 +191,19 @@ func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, touched span, mode
 // exist. For a series that was deleted, the initial record keeps the range that is still to be
 // rolled up.
 func (s *Store) loadOrInitRecord(tx storage.Tx, seriesKey []byte, id SeriesID, touched span) (r Record, exists bool, err error) {
-	r, known, err := s.loadRecord(tx, seriesKey)
+	r, hasRecord, err := s.loadRecord(tx, seriesKey)
 	if id.Collection != "" && err == nil {
 		r.Collection = id.Collection // the stored collection is empty if the series arrived before its document
 	}
-	if err != nil || known && r.Entries > 0 {
+	if err != nil || hasRecord && r.Entries > 0 {
 		return r, true, err
 	}
-	if !known {
-		r.touched = emptySpan()
+	if !hasRecord {
+		r.changedSinceRollup = emptySpan()
 	}
 	return Record{
 		Document: string(id.Document), Name: id.Name, Collection: id.Collection, Start: touched.from, End: touched.to,
-		touched: r.touched, fingerprint: r.fingerprint,
+		changedSinceRollup: r.changedSinceRollup, ruleFingerprint: r.ruleFingerprint,
 	}, false, nil
 }
 
@@ -241,7 +241,7 @@ func (r *Record) updateBounds(v timeseries.View, touched span, mode writeMode) e
 }
 
 func (s *Store) putRecord(tx *storage.WriteTx, seriesKey []byte, r *Record) error {
-	invariant.Assert(r.Entries > 0 || r.Entries == 0 && (r.fingerprint != 0 || !r.touched.empty()),
+	invariant.Assert(r.Entries > 0 || r.Entries == 0 && (r.ruleFingerprint != 0 || !r.changedSinceRollup.empty()),
 		"series %q has %d entries", seriesKey, r.Entries)
 	tree, err := tx.WriteTree(recordsTree)
 	if err != nil {

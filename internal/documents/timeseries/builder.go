@@ -31,8 +31,8 @@ func (b *Builder) Resume(s Segment) {
 	b.Reset()
 	b.header = s.header
 	b.bits.buf = append(b.bits.buf, s.stream...)
-	b.bits.bits = s.header.bits
-	for i := range s.header.columns {
+	b.bits.bits = s.header.streamBits
+	for i := range s.header.columnCount {
 		column, w := s.column(i)
 		b.columns = append(b.columns, column)
 		b.states = append(b.states, columnState{previous: math.Float64bits(column.Last), window: w})
@@ -82,7 +82,7 @@ func (b *Builder) Append(e Entry) bool {
 func (b *Builder) AppendTo(dst []byte) []byte {
 	invariant.Assert(b.header.entries > 0, "the segment is empty")
 	h := b.header
-	h.columns, h.tags, h.bits = len(b.columns), len(b.tags), b.bits.bits
+	h.columnCount, h.tagCount, h.streamBits = len(b.columns), len(b.tags), b.bits.bits
 	dst = appendHeader(dst, h)
 	for i, c := range b.columns {
 		dst = appendColumn(dst, c, b.states[i].window)
@@ -182,15 +182,15 @@ func (b *Builder) writeShape(values, tag int) {
 func (b *Builder) writeTime(at Instant) {
 	step := int64(at - b.header.end())
 	invariant.Assert(step >= 0, "entries of a segment are out of order")
-	change := step - b.header.step
+	deltaOfDelta := step - b.header.step
 	b.header.span += step
 	b.header.step = step
-	if change == 0 {
+	if deltaOfDelta == 0 {
 		b.bits.write(0, 1)
 		return
 	}
 	class := 0
-	for change < -1<<(timeBits[class]-1) || change >= 1<<(timeBits[class]-1) {
+	for deltaOfDelta < -1<<(timeBits[class]-1) || deltaOfDelta >= 1<<(timeBits[class]-1) {
 		class++
 	}
 	if class == len(timeBits)-1 {
@@ -198,7 +198,7 @@ func (b *Builder) writeTime(at Instant) {
 	} else {
 		b.bits.write(1<<(class+2)-2, class+2) // class+1 one bits, then a zero bit
 	}
-	b.bits.write(uint64(change), timeBits[class])
+	b.bits.write(uint64(deltaOfDelta), timeBits[class])
 }
 
 // writeValue encodes a value relative to the previous value of its column. It chooses the cheapest
@@ -214,8 +214,8 @@ func (b *Builder) writeValue(state *columnState, value uint64) {
 	leading := min(bits.LeadingZeros64(xor), 1<<leadingBits-1)
 	w := window{leading: leading, width: 64 - leading - bits.TrailingZeros64(xor)}
 	cost := 3 + newWindowBits + w.width
-	reuse := leading >= state.leading && leading+w.width <= state.leading+state.width && 2+state.width <= cost
-	if reuse {
+	reusesWindow := leading >= state.leading && leading+w.width <= state.leading+state.width && 2+state.width <= cost
+	if reusesWindow {
 		w, cost = state.window, 2+state.width
 	}
 	if cost > cheapWindowBits {
@@ -224,7 +224,7 @@ func (b *Builder) writeValue(state *columnState, value uint64) {
 			return
 		}
 	}
-	if reuse {
+	if reusesWindow {
 		b.bits.write(0b10, 2)
 	} else {
 		b.bits.write(0b110<<newWindowBits|uint64(w.leading)<<widthBits|uint64(w.width-1), 3+newWindowBits)

@@ -32,8 +32,8 @@ func (s Segment) Cursor() *Cursor {
 
 func (c *Cursor) reset(s Segment) {
 	c.segment, c.tags = s, s.tags()
-	c.bits = bitReader{buf: s.stream, bits: s.header.bits}
-	for i := range s.header.columns {
+	c.bits = bitReader{buf: s.stream, bits: s.header.streamBits}
+	for i := range s.header.columnCount {
 		column, _ := s.column(i)
 		c.columns[i] = columnState{previous: math.Float64bits(column.First)}
 	}
@@ -94,7 +94,7 @@ func (c *Cursor) readShape() {
 	}
 	c.valueCount, c.tag = values, tag
 	switch {
-	case c.valueCount > c.segment.header.columns:
+	case c.valueCount > c.segment.header.columnCount:
 		c.valueCount = 0
 		c.fail("entry with more values than columns")
 	case c.tag > len(c.tags):
@@ -169,7 +169,7 @@ func (c *Cursor) readDecimal(state *columnState) {
 func (c *Cursor) finish() {
 	h := c.segment.header
 	if c.entry.At != h.end() || c.step != h.step || c.valueCount != h.lastValues || c.tag != h.lastTag ||
-		c.entry.Round != h.lastRound || c.bits.off != h.bits {
+		c.entry.Round != h.lastRound || c.bits.off != h.streamBits {
 		c.fail("the stream ends elsewhere than the head says")
 	}
 }

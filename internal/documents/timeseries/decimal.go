@@ -53,8 +53,8 @@ func findDecimalStep(before, after float64) (decimalStep, bool) {
 		}
 		// complement a negative number, so that Len64 counts its bits without the sign
 		magnitude := s.units ^ s.units>>63
-		need := 1 + bits.Len64(uint64(magnitude))
-		for need > unitBits[s.class] {
+		bitsNeeded := 1 + bits.Len64(uint64(magnitude))
+		for bitsNeeded > unitBits[s.class] {
 			if s.class++; s.class == len(unitBits) {
 				return decimalStep{}, false
 			}

@@ -123,13 +123,13 @@ var unitBits = [1 << unitClassBits]int{5, 8, 12, 18}
 
 // header is the decoded header of a segment.
 type header struct {
-	columns, entries, live int
-	start                  Instant
-	span, step             int64
-	lastValues, lastTag    int
-	tags, bits             int
-	hasRounds              bool // the segment has version 2
-	lastRound, maxRound    uint32
+	columnCount, entries, live int
+	start                      Instant
+	span, step                 int64
+	lastValues, lastTag        int
+	tagCount, streamBits       int
+	hasRounds                  bool // the segment has version 2
+	lastRound, maxRound        uint32
 }
 
 // bytes returns the encoded size of the header.
@@ -147,14 +147,14 @@ func appendHeader(dst []byte, h header) []byte {
 	if h.hasRounds {
 		version = roundsVersion
 	}
-	dst = append(dst, version, byte(h.columns))
+	dst = append(dst, version, byte(h.columnCount))
 	dst = binary.LittleEndian.AppendUint16(dst, uint16(h.entries))
 	dst = binary.LittleEndian.AppendUint16(dst, uint16(h.live))
 	dst = binary.LittleEndian.AppendUint64(dst, uint64(h.start))
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(h.span))
 	dst = binary.LittleEndian.AppendUint32(dst, uint32(h.step))
-	dst = append(dst, byte(h.lastValues), byte(h.lastTag), byte(h.tags))
-	dst = binary.LittleEndian.AppendUint16(dst, uint16(h.bits))
+	dst = append(dst, byte(h.lastValues), byte(h.lastTag), byte(h.tagCount))
+	dst = binary.LittleEndian.AppendUint16(dst, uint16(h.streamBits))
 	if h.hasRounds {
 		dst = binary.LittleEndian.AppendUint32(dst, h.lastRound)
 		dst = binary.LittleEndian.AppendUint32(dst, h.maxRound)
@@ -169,12 +169,12 @@ func decodeHeader(src []byte) (header, error) {
 		return header{}, &CorruptError{Reason: "no segment has this length"}
 	}
 	h := header{
-		columns: int(src[columnsOff]),
-		entries: int(binary.LittleEndian.Uint16(src[entriesOff:])), live: int(binary.LittleEndian.Uint16(src[liveOff:])),
+		columnCount: int(src[columnsOff]),
+		entries:     int(binary.LittleEndian.Uint16(src[entriesOff:])), live: int(binary.LittleEndian.Uint16(src[liveOff:])),
 		start: Instant(binary.LittleEndian.Uint64(src[startOff:])),
 		span:  int64(binary.LittleEndian.Uint32(src[spanOff:])), step: int64(binary.LittleEndian.Uint32(src[stepOff:])),
 		lastValues: int(src[lastValuesOff]), lastTag: int(src[lastTagOff]),
-		tags: int(src[tagsOff]), bits: int(binary.LittleEndian.Uint16(src[bitsOff:])),
+		tagCount: int(src[tagsOff]), streamBits: int(binary.LittleEndian.Uint16(src[bitsOff:])),
 		hasRounds: src[versionOff] == roundsVersion,
 	}
 	if h.hasRounds {
@@ -188,9 +188,9 @@ func decodeHeader(src []byte) (header, error) {
 		return header{}, &CorruptError{Off: versionOff, Reason: "unknown version"}
 	case h.lastRound > h.maxRound || h.hasRounds && h.maxRound == 0:
 		return header{}, &CorruptError{Off: lastRoundOff, Reason: "rounds"}
-	case h.columns > ValuesMax || h.columns == 0 && h.live > 0:
+	case h.columnCount > ValuesMax || h.columnCount == 0 && h.live > 0:
 		return header{}, &CorruptError{Off: columnsOff, Reason: "number of columns"}
-	case h.entries == 0 || h.entries > EntriesMax || h.entries*entryBitsMin > h.bits:
+	case h.entries == 0 || h.entries > EntriesMax || h.entries*entryBitsMin > h.streamBits:
 		return header{}, &CorruptError{Off: entriesOff, Reason: "number of entries"}
 	case h.live > h.entries:
 		return header{}, &CorruptError{Off: liveOff, Reason: "more live entries than entries"}
@@ -200,11 +200,11 @@ func decodeHeader(src []byte) (header, error) {
 		return header{}, &CorruptError{Off: spanOff, Reason: "span"}
 	case h.step > h.span:
 		return header{}, &CorruptError{Off: stepOff, Reason: "step longer than the span"}
-	case h.tags > TagsMax:
+	case h.tagCount > TagsMax:
 		return header{}, &CorruptError{Off: tagsOff, Reason: "number of tags"}
-	case h.lastValues > h.columns:
+	case h.lastValues > h.columnCount:
 		return header{}, &CorruptError{Off: lastValuesOff, Reason: "last entry with more values than columns"}
-	case h.lastTag > h.tags:
+	case h.lastTag > h.tagCount:
 		return header{}, &CorruptError{Off: lastTagOff, Reason: "last entry with an unknown tag"}
 	}
 	return h, nil

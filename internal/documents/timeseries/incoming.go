@@ -92,11 +92,11 @@ func (s Segment) Extends(old []byte) bool {
 }
 
 func (s Segment) extends(old Segment) bool {
-	if old.header.start != s.header.start || old.header.columns > s.header.columns || old.header.tags > s.header.tags ||
-		old.header.bits > s.header.bits || old.header.hasRounds && !s.header.hasRounds {
+	if old.header.start != s.header.start || old.header.columnCount > s.header.columnCount || old.header.tagCount > s.header.tagCount ||
+		old.header.streamBits > s.header.streamBits || old.header.hasRounds && !s.header.hasRounds {
 		return false
 	}
-	for i := range old.header.columns {
+	for i := range old.header.columnCount {
 		before, _ := old.column(i)
 		after, _ := s.column(i)
 		if math.Float64bits(before.First) != math.Float64bits(after.First) {
@@ -104,9 +104,9 @@ func (s Segment) extends(old Segment) bool {
 		}
 	}
 	tags := func(s Segment) []byte {
-		return s.data[s.header.bytes()+s.header.columns*columnBytes : len(s.data)-len(s.stream)]
+		return s.data[s.header.bytes()+s.header.columnCount*columnBytes : len(s.data)-len(s.stream)]
 	}
-	fullBytes, restBits := old.header.bits/8, old.header.bits%8
+	fullBytes, restBits := old.header.streamBits/8, old.header.streamBits%8
 	if !bytes.HasPrefix(tags(s), tags(old)) || !bytes.Equal(old.stream[:fullBytes], s.stream[:fullBytes]) {
 		return false
 	}

@@ -11,34 +11,34 @@ import (
 // Storing segments as they arrive yields the same series as merging their entries. The replicas
 // have diverged, and the times are so far apart that few fit into one segment.
 func TestMergeIncoming_MatchesMerge(t *testing.T) {
-	const days = 24 * 3600 * second
+	const day = 24 * 3600 * second
 	batch := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) timeseries.Entry {
 		return timeseries.Entry{
-			At: start + timeseries.Instant(rapid.IntRange(0, 12).Draw(t, "at"))*6*days, Values: []float64{float64(rapid.IntRange(0, 3).Draw(t, "value"))},
+			At: start + timeseries.Instant(rapid.IntRange(0, 12).Draw(t, "at"))*6*day, Values: []float64{float64(rapid.IntRange(0, 3).Draw(t, "value"))},
 			Tag: rapid.SampledFrom([]string{"", "a", "b"}).Draw(t, "tag"),
 		}
 	}), 0, 8)
 	storedAsIs := 0
 	rapid.Check(t, func(t *rapid.T) {
 		common := batch.Draw(t, "common")
-		source, incoming, merging := &memoryStore{}, &memoryStore{}, &memoryStore{}
-		for _, store := range []*memoryStore{source, incoming, merging} {
+		source, viaMergeIncoming, viaMergeSegment := &memoryStore{}, &memoryStore{}, &memoryStore{}
+		for _, store := range []*memoryStore{source, viaMergeIncoming, viaMergeSegment} {
 			_, err := timeseries.NewSeries(store, timeseries.Plain).Append(common)
 			mustRapid(t, err)
 		}
 		_, err := timeseries.NewSeries(source, timeseries.Plain).Append(batch.Draw(t, "there"))
 		mustRapid(t, err)
 		local := batch.Draw(t, "here")
-		for _, store := range []*memoryStore{incoming, merging} {
+		for _, store := range []*memoryStore{viaMergeIncoming, viaMergeSegment} {
 			_, err := timeseries.NewSeries(store, timeseries.Plain).Append(local)
 			mustRapid(t, err)
 		}
 		for _, r := range source.rows {
 			in, err := timeseries.OpenIncoming(timeseries.Plain, r.key, r.data, nil)
 			mustRapid(t, err)
-			got, err := timeseries.NewSeries(incoming, timeseries.Plain).MergeIncoming(&in)
+			got, err := timeseries.NewSeries(viaMergeIncoming, timeseries.Plain).MergeIncoming(&in)
 			mustRapid(t, err)
-			merged, err := timeseries.NewSeries(merging, timeseries.Plain).MergeSegment(r.data)
+			merged, err := timeseries.NewSeries(viaMergeSegment, timeseries.Plain).MergeSegment(r.data)
 			mustRapid(t, err)
 			if got.Live != merged.Live || (got.Segments > 0) != (merged.Segments > 0) {
 				t.Fatalf("MergeIncoming() = %+v, want the same effect as MergeSegment() = %+v", got, merged)
@@ -47,8 +47,8 @@ func TestMergeIncoming_MatchesMerge(t *testing.T) {
 				storedAsIs++
 			}
 		}
-		wantValid(t, incoming)
-		wantEntries(t, incoming.allEntries(t), merging.allEntries(t))
+		wantValid(t, viaMergeIncoming)
+		wantEntries(t, viaMergeIncoming.allEntries(t), viaMergeSegment.allEntries(t))
 	})
 	if storedAsIs == 0 {
 		t.Error("no segment was stored without re-encoding, so the test does not cover that path")

@@ -32,10 +32,10 @@ const (
 	PoliciesMax = 64
 	// rollupBatchMax is how many rollup entries, of about 300 bytes each, are buffered before they
 	// are written.
-	rollupBatch = 4096
+	rollupBatchMax = 4096
 	// rollupReadEntriesMax is how many entries a rollup reads before it lets other writes run.
 	// Reading them takes a few milliseconds. A frame is never split, so a rollup may read more.
-	rollupEntriesMax = 1 << 17
+	rollupReadEntriesMax = 1 << 17
 	// PolicyNameBytesMax limits the name of a policy, which must fit into a key together with a
 	// series name and a document ID.
 	PolicyNameBytesMax = 128

@@ -59,17 +59,17 @@ type group struct {
 
 // rawStats holds the statistics of a column that only raw entries can provide.
 type rawStats struct {
-	first, last Instant
-	mean, m2    float64   // m2 is the sum of squared deviations from the mean
-	values      []float64 // kept only for a percentile
+	firstAt, lastAt Instant
+	mean, m2        float64   // m2 is the sum of squared deviations from the mean
+	values          []float64 // kept only for a percentile
 }
 
 // add adds the value v at time at. n is the number of the column's values, including v.
 func (s *rawStats) add(at Instant, v float64, n int, keepValues bool) {
 	if n == 1 {
-		s.first = at
+		s.firstAt = at
 	}
-	s.last = at
+	s.lastAt = at
 	delta := v - s.mean
 	s.mean += delta / float64(n)
 	s.m2 += delta * (v - s.mean)
@@ -165,10 +165,10 @@ func (s rawStats) result(m Measure, c Column) float64 {
 	case Percentile:
 		return percentile(s.values, m.Percent)
 	case Slope:
-		if s.first == s.last {
+		if s.firstAt == s.lastAt {
 			return 0
 		}
-		return (c.Last - c.First) / float64(s.last-s.first)
+		return (c.Last - c.First) / float64(s.lastAt-s.firstAt)
 	default:
 		return math.Sqrt(s.m2 / float64(c.Count))
 	}

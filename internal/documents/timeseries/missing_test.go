@@ -13,13 +13,13 @@ import (
 // the source lacks, unless it has changed them since it made the copy. Times are so far apart that
 // the two replicas have different segment bounds.
 func TestRemoveMissing_KeepsSharedAndLaterEntries(t *testing.T) {
-	const days = 24 * 3600 * second
+	const day = 24 * 3600 * second
 	slots := rapid.SliceOfN(rapid.IntRange(0, 12), 0, 10)
 	for _, kind := range []timeseries.Kind{timeseries.Plain, timeseries.Incremental} {
 		rapid.Check(t, func(t *rapid.T) {
 			write := func(store *memoryStore, slots []int, value float64) {
 				for _, slot := range slices.Compact(slices.Sorted(slices.Values(slots))) {
-					entries := []timeseries.Entry{{At: start + timeseries.Instant(slot)*6*days, Values: []float64{value}}}
+					entries := []timeseries.Entry{{At: start + timeseries.Instant(slot)*6*day, Values: []float64{value}}}
 					var err error
 					if series := timeseries.NewSeries(store, kind); kind == timeseries.Plain {
 						_, err = series.Append(entries)
@@ -41,7 +41,7 @@ func TestRemoveMissing_KeepsSharedAndLaterEntries(t *testing.T) {
 			}
 			write(replica, later, 2)
 			want := slices.DeleteFunc(replica.allEntries(t), func(e timeseries.Entry) bool {
-				slot := int((e.At - start) / (6 * days))
+				slot := int((e.At - start) / (6 * day))
 				return !slices.Contains(inSource, slot) && !slices.Contains(later, slot)
 			})
 			for _, probe := range probes {

@@ -75,7 +75,7 @@ func TestConfiguration_SortsByAggregation(t *testing.T) {
 
 func TestConfiguration_RejectsInvalidPolicies(t *testing.T) {
 	const monthError = "month might have different number of days"
-	wantError := func(c *timeseries.Configuration, want string) {
+	checkNormalize := func(c *timeseries.Configuration, want string) {
 		t.Helper()
 		err := c.Normalize()
 		if want == "" {
@@ -87,34 +87,34 @@ func TestConfiguration_RejectsInvalidPolicies(t *testing.T) {
 		}
 	}
 	noRawPolicy, unlimited := timeseries.TimeValue{}, timeseries.Unlimited()
-	wantError(newConfiguration(months(1), policy("By30Days", unlimited, days(30))), monthError)
-	wantError(newConfiguration(months(12), policy("By365Days", unlimited, days(365))), monthError)
-	wantError(newConfiguration(noRawPolicy, policy("By30Days", unlimited, days(30)), policy("By1Month", unlimited, months(1))), monthError)
-	wantError(newConfiguration(noRawPolicy, policy("By7Days", unlimited, days(7)), policy("By1Month", unlimited, months(1))), monthError)
-	wantError(newConfiguration(months(1), policy("By27DaysFor1Year", months(12), days(27)), policy("By364DaysFor5Years", months(60), days(364))),
+	checkNormalize(newConfiguration(months(1), policy("By30Days", unlimited, days(30))), monthError)
+	checkNormalize(newConfiguration(months(12), policy("By365Days", unlimited, days(365))), monthError)
+	checkNormalize(newConfiguration(noRawPolicy, policy("By30Days", unlimited, days(30)), policy("By1Month", unlimited, months(1))), monthError)
+	checkNormalize(newConfiguration(noRawPolicy, policy("By7Days", unlimited, days(7)), policy("By1Month", unlimited, months(1))), monthError)
+	checkNormalize(newConfiguration(months(1), policy("By27DaysFor1Year", months(12), days(27)), policy("By364DaysFor5Years", months(60), days(364))),
 		"The aggregation time of the policy 'By364DaysFor5Years' (364 days) must be divided by the aggregation time of 'By27DaysFor1Year' (27 days) without a remainder")
-	wantError(newConfiguration(noRawPolicy, policy("ByDay", days(27), days(1)), policy("ByMonth", unlimited, months(1))),
+	checkNormalize(newConfiguration(noRawPolicy, policy("ByDay", days(27), days(1)), policy("ByMonth", unlimited, months(1))),
 		"The policy 'ByDay' has a retention time of '27 days' but should be aggregated by policy 'ByMonth' with the aggregation time frame of 1 month")
-	wantError(newConfiguration(noRawPolicy, policy("By30MinutesFor1Minute", seconds(60), seconds(1800)), policy("ByHour", unlimited, seconds(3600))),
+	checkNormalize(newConfiguration(noRawPolicy, policy("By30MinutesFor1Minute", seconds(60), seconds(1800)), policy("ByHour", unlimited, seconds(3600))),
 		"The policy 'By30MinutesFor1Minute' has a retention time of '60 seconds' but should be aggregated by policy 'ByHour' with the aggregation time frame of 60 minutes")
-	wantError(newConfiguration(seconds(10), policy("By15SecondsFor1Minute", seconds(60), seconds(15))),
+	checkNormalize(newConfiguration(seconds(10), policy("By15SecondsFor1Minute", seconds(60), seconds(15))),
 		"The policy 'rawpolicy' has a retention time of '10 seconds' but should be aggregated by policy 'By15SecondsFor1Minute' with the aggregation time frame of 15 seconds")
-	wantError(newConfiguration(noRawPolicy, policy("A", unlimited, seconds(5)), policy("a", unlimited, seconds(10))), "two policies with the name 'a'")
-	wantError(newConfiguration(noRawPolicy, policy("A", unlimited, seconds(5)), policy("B", unlimited, seconds(5))), "the same aggregation time, 5 seconds")
-	wantError(newConfiguration(noRawPolicy, policy("", unlimited, seconds(5))), "empty")
-	wantError(newConfiguration(noRawPolicy, policy("a@b", unlimited, seconds(5))), "@")
-	wantError(newConfiguration(noRawPolicy, policy("RawPolicy", unlimited, seconds(5))), "belongs to the policy of raw entries")
-	wantError(newConfiguration(noRawPolicy, policy("A", unlimited, seconds(0))), "aggregation time of the policy 'A' must be greater than zero")
-	wantError(newConfiguration(noRawPolicy, policy("A", unlimited, unlimited)), "aggregation time of the policy 'A' must be greater than zero")
-	wantError(newConfiguration(noRawPolicy, policy("A", seconds(-1), seconds(5))), "retention time of the policy 'A' must be greater than zero")
-	wantError(&timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"X": nil}}, "is empty")
-	wantError(&timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"X": {RawPolicy: timeseries.RawPolicy{Name: "x"}}}},
+	checkNormalize(newConfiguration(noRawPolicy, policy("A", unlimited, seconds(5)), policy("a", unlimited, seconds(10))), "two policies with the name 'a'")
+	checkNormalize(newConfiguration(noRawPolicy, policy("A", unlimited, seconds(5)), policy("B", unlimited, seconds(5))), "the same aggregation time, 5 seconds")
+	checkNormalize(newConfiguration(noRawPolicy, policy("", unlimited, seconds(5))), "empty")
+	checkNormalize(newConfiguration(noRawPolicy, policy("a@b", unlimited, seconds(5))), "@")
+	checkNormalize(newConfiguration(noRawPolicy, policy("RawPolicy", unlimited, seconds(5))), "belongs to the policy of raw entries")
+	checkNormalize(newConfiguration(noRawPolicy, policy("A", unlimited, seconds(0))), "aggregation time of the policy 'A' must be greater than zero")
+	checkNormalize(newConfiguration(noRawPolicy, policy("A", unlimited, unlimited)), "aggregation time of the policy 'A' must be greater than zero")
+	checkNormalize(newConfiguration(noRawPolicy, policy("A", seconds(-1), seconds(5))), "retention time of the policy 'A' must be greater than zero")
+	checkNormalize(&timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"X": nil}}, "is empty")
+	checkNormalize(&timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"X": {RawPolicy: timeseries.RawPolicy{Name: "x"}}}},
 		"must have 'rawpolicy'")
-	wantError(newConfiguration(noRawPolicy, make([]timeseries.Policy, timeseries.PoliciesMax+1)...), "at most 64")
+	checkNormalize(newConfiguration(noRawPolicy, make([]timeseries.Policy, timeseries.PoliciesMax+1)...), "at most 64")
 	// Valid configurations, for which the expected error text is empty.
-	wantError(newConfiguration(months(1), policy("By27Days", unlimited, days(27))), "")
-	wantError(newConfiguration(seconds(4), policy("A", seconds(4), seconds(1)), policy("B", seconds(8), seconds(2)), policy("C", unlimited, seconds(4))), "")
-	wantError(newConfiguration(noRawPolicy, policy("ByDay", days(32), days(1)), policy("ByMonth", unlimited, months(1))), "")
+	checkNormalize(newConfiguration(months(1), policy("By27Days", unlimited, days(27))), "")
+	checkNormalize(newConfiguration(seconds(4), policy("A", seconds(4), seconds(1)), policy("B", seconds(8), seconds(2)), policy("C", unlimited, seconds(4))), "")
+	checkNormalize(newConfiguration(noRawPolicy, policy("ByDay", days(32), days(1)), policy("ByMonth", unlimited, months(1))), "")
 }
 
 func TestConfiguration_ChangesOnePolicy(t *testing.T) {

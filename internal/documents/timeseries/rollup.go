@@ -31,16 +31,16 @@ func (c *CollectionConfiguration) Rule(series string) (Rule, bool) {
 		return Rule{}, false
 	}
 	name, policy, isRollup := SplitRollup(series)
-	rule, next := Rule{Retention: c.RawPolicy.RetentionTime, IsRollup: isRollup}, 0
+	rule, nextPolicy := Rule{Retention: c.RawPolicy.RetentionTime, IsRollup: isRollup}, 0
 	if isRollup {
 		i := c.policyIndex(policy)
 		if i < 0 {
 			return Rule{}, false // a leftover of a removed policy
 		}
-		rule.Retention, rule.SourceFrame, next = c.Policies[i].RetentionTime, c.Policies[i].AggregationTime.Frame(), i+1
+		rule.Retention, rule.SourceFrame, nextPolicy = c.Policies[i].RetentionTime, c.Policies[i].AggregationTime.Frame(), i+1
 	}
-	if next < len(c.Policies) {
-		rule.Target, rule.Frame = RollupName(name, c.Policies[next].Name), c.Policies[next].AggregationTime.Frame()
+	if nextPolicy < len(c.Policies) {
+		rule.Target, rule.Frame = RollupName(name, c.Policies[nextPolicy].Name), c.Policies[nextPolicy].AggregationTime.Frame()
 	}
 	if rule.Target == "" && rule.Retention.Unit == None {
 		return Rule{}, false
@@ -154,7 +154,7 @@ func (r Rule) rollUpBatch(source View, from, end Instant) (batch []Entry, until 
 		if err != nil {
 			return nil, 0, err
 		}
-		if batch = append(batch, e); len(batch) == rollupBatch || entriesRead >= rollupEntriesMax {
+		if batch = append(batch, e); len(batch) == rollupBatchMax || entriesRead >= rollupReadEntriesMax {
 			return batch, r.Frame.Next(e.At), nil
 		}
 	}
@@ -166,14 +166,14 @@ func removeExistingFrames(batch []Entry, target *Series, from, until Instant) ([
 	if from >= until || mutation.Is(mutation.RollUpRest) {
 		return batch, nil
 	}
-	known := map[Instant]bool{}
+	existing := map[Instant]bool{}
 	for e, err := range target.Range(from, until-1) {
 		if err != nil {
 			return nil, err
 		}
-		known[e.At] = true
+		existing[e.At] = true
 	}
-	return slices.DeleteFunc(batch, func(e Entry) bool { return known[e.At] }), nil
+	return slices.DeleteFunc(batch, func(e Entry) bool { return existing[e.At] }), nil
 }
 
 // Rollup aggregates the entries of each frame into one entry at the frame's start, with six values

@@ -118,9 +118,9 @@ func TestRollup_AggregatesFirstFiveValues(t *testing.T) {
 func TestRule_KeepsRollupsAfterRetention(t *testing.T) {
 	source, target := timeseries.NewSeries(&memoryStore{}, timeseries.Plain), timeseries.NewSeries(&memoryStore{}, timeseries.Plain)
 	rule := timeseries.Rule{Target: "x", Frame: seconds(60).Frame(), Retention: seconds(90)}
-	day := parseInstant(t, "2024-05-06T00:00:00")
+	midnight := parseInstant(t, "2024-05-06T00:00:00")
 	write := func(sec int) {
-		_, err := source.Append([]timeseries.Entry{{At: day + second*timeseries.Instant(sec), Values: []float64{1}}})
+		_, err := source.Append([]timeseries.Entry{{At: midnight + second*timeseries.Instant(sec), Values: []float64{1}}})
 		must(t, err)
 	}
 	wantCounts := func(want ...float64) {
@@ -135,8 +135,8 @@ func TestRule_KeepsRollupsAfterRetention(t *testing.T) {
 	}
 	run := func(nowSec int) {
 		t.Helper()
-		now := day + second*timeseries.Instant(nowSec)
-		result, err := rule.Run(source.View, target, day, now, now)
+		now := midnight + second*timeseries.Instant(nowSec)
+		result, err := rule.Run(source.View, target, midnight, now, now)
 		must(t, err)
 		if result.Next != rule.Frame.Start(now) {
 			t.Errorf("Run().Next = %v, want the start of the current frame", result.Next)
@@ -151,18 +151,18 @@ func TestRule_KeepsRollupsAfterRetention(t *testing.T) {
 	wantCounts(2)
 	run(120)
 	wantCounts(2, 1)
-	_, err := source.Remove(timeseries.InstantMin, day+10*second) // as retention does
+	_, err := source.Remove(timeseries.InstantMin, midnight+10*second) // as retention does
 	must(t, err)
 	write(3) // too late: this frame has lost entries, and is not recomputed
 	write(70)
 	run(121)
 	wantCounts(2, 2)
-	_, err = source.Delete(day+60*second, day+119*second)
+	_, err = source.Delete(midnight+60*second, midnight+119*second)
 	must(t, err)
 	run(122)
 	wantCounts(2)
 	write(-600) // before the cutoff, but in a frame that has no rollup yet
-	_, err = rule.Run(source.View, target, day-3600*second, day, day+122*second)
+	_, err = rule.Run(source.View, target, midnight-3600*second, midnight, midnight+122*second)
 	must(t, err)
 	wantCounts(1, 2)
 }

@@ -15,14 +15,14 @@ func Open(data []byte) (Segment, error) {
 	if err != nil {
 		return Segment{}, err
 	}
-	off := h.bytes() + h.columns*columnBytes
-	for range h.tags {
+	off := h.bytes() + h.columnCount*columnBytes
+	for range h.tagCount {
 		if off >= len(data) || data[off] == 0 {
 			return Segment{}, &CorruptError{Off: min(off, len(data)), Reason: "tag"}
 		}
 		off += 1 + int(data[off])
 	}
-	if off+(h.bits+7)/8 != len(data) {
+	if off+(h.streamBits+7)/8 != len(data) {
 		return Segment{}, &CorruptError{Off: min(off, len(data)), Reason: "the stream has another length than the head says"}
 	}
 	return Segment{header: h, data: data, stream: data[off:]}, nil
@@ -45,7 +45,7 @@ func (s Segment) Round() uint32 { return s.header.maxRound }
 
 // Columns returns the stored summary of the live entries, without decoding them.
 func (s Segment) Columns() Columns {
-	columns := make(Columns, s.header.columns)
+	columns := make(Columns, s.header.columnCount)
 	for i := range columns {
 		columns[i], _ = s.column(i)
 	}
@@ -58,11 +58,11 @@ func (s Segment) column(i int) (Column, window) {
 
 // tags returns the segment's tag list, or nil if it is empty.
 func (s Segment) tags() []string {
-	if s.header.tags == 0 {
+	if s.header.tagCount == 0 {
 		return nil
 	}
-	list := make([]string, s.header.tags)
-	off := s.header.bytes() + s.header.columns*columnBytes
+	list := make([]string, s.header.tagCount)
+	off := s.header.bytes() + s.header.columnCount*columnBytes
 	for i := range list {
 		size := int(s.data[off])
 		list[i] = string(s.data[off+1:][:size])
@@ -82,7 +82,7 @@ func (s Segment) lastTag() string {
 // decode returns copies of all entries, including dead ones.
 func (s Segment) decode() ([]Entry, error) {
 	entries := make([]Entry, 0, s.header.entries)
-	values := make([]float64, 0, s.header.live*s.header.columns)
+	values := make([]float64, 0, s.header.live*s.header.columnCount)
 	c := s.Cursor()
 	for c.Next() {
 		e := c.Entry()
@@ -120,7 +120,7 @@ func (s Segment) check(visit func(Entry) error) error {
 		return &CorruptError{Off: maxRoundOff, Reason: "the stream has another greatest round"}
 	case live != s.header.live:
 		return &CorruptError{Off: liveOff, Reason: "the stream has another number of live entries"}
-	case len(columns) != s.header.columns:
+	case len(columns) != s.header.columnCount:
 		return &CorruptError{Off: columnsOff, Reason: "the stream has another number of columns"}
 	}
 	for i, want := range columns {

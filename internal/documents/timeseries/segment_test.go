@@ -178,14 +178,14 @@ func TestBuilder_FillsUpToSizeLimit(t *testing.T) {
 	for _, columns := range []int{1, 5, timeseries.ValuesMax} {
 		var b timeseries.Builder
 		var want []timeseries.Entry
-		state := uint64(88172645463325252)
+		xorshift := uint64(88172645463325252)
 		for {
 			e := timeseries.Entry{At: start + timeseries.Instant(len(want)), Tag: fmt.Sprint("t", len(want)%3)}
 			for range columns {
-				state ^= state << 13
-				state ^= state >> 7
-				state ^= state << 17
-				e.Values = append(e.Values, math.Float64frombits(state))
+				xorshift ^= xorshift << 13
+				xorshift ^= xorshift >> 7
+				xorshift ^= xorshift << 17
+				e.Values = append(e.Values, math.Float64frombits(xorshift))
 			}
 			if !b.Append(e) {
 				break

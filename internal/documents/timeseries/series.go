@@ -258,14 +258,14 @@ func (s *Series) appendToSegment(target foundSegment, batch []Entry) (Change, er
 	var change Change
 	b := &s.builder
 	b.Reset()
-	key, pending := s.kind.key(batch[0]), false
+	key, hasUnwritten := s.kind.key(batch[0]), false
 	if target.ok {
 		b.Resume(target.segment)
 		key = target.key
 	}
 	for _, e := range batch {
 		if !b.Append(e) {
-			if pending {
+			if hasUnwritten {
 				if err := s.put(key); err != nil {
 					return change, err
 				}
@@ -275,8 +275,8 @@ func (s *Series) appendToSegment(target foundSegment, batch []Entry) (Change, er
 			key = s.kind.key(e)
 			b.Append(e)
 		}
-		pending = true
-		change.Live += liveCount(e)
+		hasUnwritten = true
+		change.Live += oneIfLive(e)
 	}
 	change.Segments++
 	return change, s.put(key)
@@ -381,7 +381,7 @@ func (s *Series) editSegment(f foundSegment, change func([]Entry) []Entry) (Chan
 	return s.replace(f.key, old, entries)
 }
 
-func liveCount(e Entry) int {
+func oneIfLive(e Entry) int {
 	if e.Dead {
 		return 0
 	}
@@ -391,7 +391,7 @@ func liveCount(e Entry) int {
 func countLive(entries []Entry) int {
 	n := 0
 	for _, e := range entries {
-		n += liveCount(e)
+		n += oneIfLive(e)
 	}
 	return n
 }

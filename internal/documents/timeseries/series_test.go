@@ -67,7 +67,7 @@ func TestSeries_MatchesMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		store, want := &memoryStore{}, model{}
 		s := timeseries.NewSeries(store, timeseries.Plain)
-		apply := func(c timeseries.Change, err error, change func()) {
+		checkChange := func(c timeseries.Change, err error, change func()) {
 			before := len(want.entries(timeseries.InstantMin, timeseries.InstantMax, false))
 			change()
 			after := len(want.entries(timeseries.InstantMin, timeseries.InstantMax, false))
@@ -79,7 +79,7 @@ func TestSeries_MatchesMap(t *testing.T) {
 			"append": func(t *rapid.T) {
 				batch := drawBatch(t)
 				c, err := s.Append(batch)
-				apply(c, err, func() {
+				checkChange(c, err, func() {
 					for _, e := range batch {
 						want[e.At] = e
 					}
@@ -88,12 +88,12 @@ func TestSeries_MatchesMap(t *testing.T) {
 			"delete": func(t *rapid.T) {
 				from, to := drawRange(t)
 				c, err := s.Delete(from, to)
-				apply(c, err, func() { want.delete(from, to) })
+				checkChange(c, err, func() { want.delete(from, to) })
 			},
 			"remove": func(t *rapid.T) {
 				from, to := drawRange(t)
 				c, err := s.Remove(from, to)
-				apply(c, err, func() {
+				checkChange(c, err, func() {
 					for _, e := range want.entries(from, to, true) {
 						delete(want, e.At)
 					}

@@ -68,10 +68,10 @@ func (v TimeValue) Before(at Instant) Instant {
 
 func monthsBefore(at Instant, months int) Instant {
 	t := at.Time()
-	first := time.Date(t.Year(), t.Month()-time.Month(months), 1, 0, 0, 0, 0, time.UTC)
-	daysMax := first.AddDate(0, 1, -1).Day()
+	firstOfMonth := time.Date(t.Year(), t.Month()-time.Month(months), 1, 0, 0, 0, 0, time.UTC)
+	daysMax := firstOfMonth.AddDate(0, 1, -1).Day()
 	midnight := time.Date(t.Year(), t.Month(), t.Day(), 0, 0, 0, 0, time.UTC)
-	return InstantOf(first.AddDate(0, 0, min(t.Day(), daysMax)-1)) + at - InstantOf(midnight)
+	return InstantOf(firstOfMonth.AddDate(0, 0, min(t.Day(), daysMax)-1)) + at - InstantOf(midnight)
 }
 
 // bounds returns the minimum and maximum length of v in seconds.
@@ -111,12 +111,12 @@ func (v TimeValue) compare(o TimeValue) (int, error) {
 // shortest possible frame, because in longer months the entries are kept until the frame ends
 // (Rule.Cutoff). A retention in months is compared strictly with a frame in days, as clients
 // expect, and can cause the same error as compare.
-func (v TimeValue) coversFrame(o TimeValue) (bool, error) {
-	if v.Unit == Second && o.Unit == Month {
-		minSeconds, _ := o.bounds()
+func (v TimeValue) coversFrame(frame TimeValue) (bool, error) {
+	if v.Unit == Second && frame.Unit == Month {
+		minSeconds, _ := frame.bounds()
 		return int64(v.Value) >= minSeconds, nil
 	}
-	order, err := v.compare(o)
+	order, err := v.compare(frame)
 	return order >= 0, err
 }
 

@@ -46,29 +46,29 @@ func (v View) Range(from, to Instant) iter.Seq2[Entry, error] {
 // Page yields up to size entries of Range, or of Sums for an incremental series, after skipping the
 // first skip entries. A negative size means no limit. In a plain series, whole segments are skipped
 // by reading only their headers.
-func (v View) Page(from, to Instant, start, size int) iter.Seq2[Entry, error] {
+func (v View) Page(from, to Instant, skip, size int) iter.Seq2[Entry, error] {
 	if size < 0 {
 		size = math.MaxInt
 	}
 	if v.kind == Incremental {
-		return paginate(sumEntries(v.Sums(from, to)), start, size)
+		return paginate(sumEntries(v.Sums(from, to)), skip, size)
 	}
-	if start == 0 {
+	if skip == 0 {
 		return paginate(v.Range(from, to), 0, size)
 	}
 	return func(yield func(Entry, error) bool) {
-		begin, start, err := v.skipSegments(from, to, start)
+		begin, skip, err := v.skipSegments(from, to, skip)
 		if err != nil {
 			yield(Entry{}, err)
 			return
 		}
-		paginate(v.Range(begin, to), start, size)(yield)
+		paginate(v.Range(begin, to), skip, size)(yield)
 	}
 }
 
 // skipSegments skips the segments that end before the requested page. It returns the time from
 // which to read, and the number of entries still to skip.
-func (v View) skipSegments(from, to Instant, start int) (Instant, int, error) {
+func (v View) skipSegments(from, to Instant, skip int) (Instant, int, error) {
 	for f, err := range v.segments(from, to) {
 		if err != nil {
 			return 0, 0, err
@@ -77,12 +77,12 @@ func (v View) skipSegments(from, to Instant, start int) (Instant, int, error) {
 		if err != nil {
 			return 0, 0, err
 		}
-		if n > start {
-			return max(from, f.segment.Start()), start, nil
+		if n > skip {
+			return max(from, f.segment.Start()), skip, nil
 		}
-		from, start = f.segment.End()+1, start-n
+		from, skip = f.segment.End()+1, skip-n
 	}
-	return from, start, nil
+	return from, skip, nil
 }
 
 // countLiveInRange counts the live entries between from and to, inclusive.
@@ -94,7 +94,7 @@ func (s Segment) countLiveInRange(from, to Instant) (int, error) {
 	c := s.Cursor()
 	for c.Next() && c.Entry().At <= to {
 		if e := c.Entry(); e.At >= from {
-			n += liveCount(e)
+			n += oneIfLive(e)
 		}
 	}
 	return n, c.Err()
@@ -166,19 +166,19 @@ func (v View) segments(from, to Instant) iter.Seq2[foundSegment, error] {
 }
 
 // paginate skips the first skip entries of seq, and yields up to size of the following ones.
-func paginate(seq iter.Seq2[Entry, error], start, size int) iter.Seq2[Entry, error] {
+func paginate(seq iter.Seq2[Entry, error], skip, size int) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		if size == 0 {
 			return
 		}
-		start, remaining := start, size
+		skip, remaining := skip, size
 		for e, err := range seq {
 			if err != nil {
 				yield(Entry{}, err)
 				return
 			}
-			if start > 0 {
-				start--
+			if skip > 0 {
+				skip--
 				continue
 			}
 			remaining--

@@ -45,12 +45,12 @@ func tokenize(v jsondoc.Value) []token {
 }
 
 // hasWord reports whether tokens contains w, which may be a phrase or have wildcards.
-func hasWord(terms []token, w text.Word) bool {
+func hasWord(tokens []token, w text.Word) bool {
 	if len(w.Terms) > 1 {
-		return hasPhrase(terms, w.Terms)
+		return hasPhrase(tokens, w.Terms)
 	}
 	want := string(w.Terms[0].Text)
-	return slices.ContainsFunc(terms, func(t token) bool {
+	return slices.ContainsFunc(tokens, func(t token) bool {
 		switch {
 		case w.Prefix && w.Suffix:
 			return strings.Contains(t.term, want)
@@ -64,12 +64,12 @@ func hasWord(terms []token, w text.Word) bool {
 }
 
 // hasPhrase reports whether tokens contains the terms of the phrase at the same relative positions.
-func hasPhrase(terms []token, phrase []text.Term) bool {
+func hasPhrase(tokens []token, phrase []text.Term) bool {
 	present := map[token]bool{}
-	for _, t := range terms {
+	for _, t := range tokens {
 		present[t] = true
 	}
-	return slices.ContainsFunc(terms, func(t token) bool {
+	return slices.ContainsFunc(tokens, func(t token) bool {
 		return !slices.ContainsFunc(phrase, func(want text.Term) bool {
 			return !present[token{t.position + want.Position, string(want.Text)}]
 		})
@@ -100,19 +100,19 @@ func (b *builder) proximity(c *rql.Proximity) predicate {
 
 // minSlop finds the smallest window that contains all wanted terms, and returns the number of other
 // words in it. ok is false if a term is missing.
-func minSlop(terms []token, wanted map[string]bool) (slop int, ok bool) {
-	terms = slices.DeleteFunc(terms, func(t token) bool { return !wanted[t.term] })
+func minSlop(tokens []token, wanted map[string]bool) (slop int, ok bool) {
+	tokens = slices.DeleteFunc(tokens, func(t token) bool { return !wanted[t.term] })
 	window := map[string]int{} // frequency of each term in the window from start to t
 	start := 0
-	for _, t := range terms {
+	for _, t := range tokens {
 		window[t.term]++
 		for len(window) == len(wanted) {
-			n := t.position - terms[start].position + 1 - len(wanted)
+			n := t.position - tokens[start].position + 1 - len(wanted)
 			if !ok || n < slop {
 				slop, ok = n, true
 			}
-			if window[terms[start].term]--; window[terms[start].term] == 0 {
-				delete(window, terms[start].term)
+			if window[tokens[start].term]--; window[tokens[start].term] == 0 {
+				delete(window, tokens[start].term)
 			}
 			start++
 		}

@@ -191,8 +191,8 @@ func (s Space) distanceToSegment(pt, a, b Point) float64 {
 	}
 	dx, dy := (b.X-a.X)*lngScale, b.Y-a.Y
 	fraction := 0.0
-	if length := dx*dx + dy*dy; length > 0 {
-		fraction = min(1, max(0, ((pt.X-a.X)*lngScale*dx+(pt.Y-a.Y)*dy)/length))
+	if lengthSquared := dx*dx + dy*dy; lengthSquared > 0 {
+		fraction = min(1, max(0, ((pt.X-a.X)*lngScale*dx+(pt.Y-a.Y)*dy)/lengthSquared))
 	}
 	return s.Distance(pt, Point{a.X + fraction*(b.X-a.X), a.Y + fraction*(b.Y-a.Y)})
 }

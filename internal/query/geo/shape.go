@@ -46,10 +46,10 @@ func (s *Shape) Point() (p Point, ok bool) {
 
 // InUnits returns s with the radius of each circle converted to kilometers, given the number of
 // kilometers in the unit that the radius is written in.
-func (s *Shape) InUnits(km float64) *Shape {
+func (s *Shape) InUnits(kmPerUnit float64) *Shape {
 	parts := slices.Clone(s.parts)
 	for i := range parts {
-		parts[i].radius *= km
+		parts[i].radius *= kmPerUnit
 	}
 	return &Shape{parts, s.crossesAntimeridian}
 }

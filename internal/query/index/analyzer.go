@@ -129,7 +129,7 @@ func (s *Set) retainDeletedAnalyzers(open []*Index) {
 // hasAllAnalyzers reports whether every analyzer that the definition names is available.
 func (s spec) hasAllAnalyzers() bool {
 	for _, f := range s.static.Fields {
-		if _, ok := s.analyzer(f.Analyzer); !ok {
+		if _, ok := s.resolveAnalyzer(f.Analyzer); !ok {
 			return false
 		}
 	}
@@ -144,7 +144,7 @@ func isBuiltIn(analyzer string) bool {
 // resolveAnalyzer translates an analyzer name in the definition to the name that the inverted index
 // uses: a built-in name is unchanged, and a custom analyzer becomes its recipe. It returns false
 // for an unknown analyzer.
-func (s spec) analyzer(name string) (string, bool) {
+func (s spec) resolveAnalyzer(name string) (string, bool) {
 	if name == "" || isBuiltIn(name) {
 		return name, true
 	}

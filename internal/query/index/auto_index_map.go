@@ -12,7 +12,7 @@ import (
 // the document without copying. It does not allocate once its buffers have grown.
 type autoMap struct {
 	collection string
-	fields     []autoMapPath
+	paths      []autoMapPath
 	// names holds the names of all fields that entries can have.
 	names []string
 
@@ -20,7 +20,7 @@ type autoMap struct {
 	values     []jsondoc.Value // backing array for the values of all fields
 	points     []byte          // backing buffer for points, encoded as jsondoc values
 	parser     jsondoc.Parser
-	text       []byte
+	pointJSON  []byte
 	emptyArray [1]jsondoc.Value // the value of fields whose path holds an empty array
 }
 
@@ -43,24 +43,24 @@ func newAutoMap(req Requirements) *autoMap {
 	indexByPath := map[string]int{}
 	for _, f := range req.Fields {
 		if f.Kind == Point || f.Kind == WKT {
-			m.fields = append(m.fields, autoMapPath{
+			m.paths = append(m.paths, autoMapPath{
 				path: f.Path, relativePath: f.Path, longitude: f.Longitude, kind: f.Kind, names: []string{f.Name()},
 			})
 			continue
 		}
 		i, ok := indexByPath[f.Path]
 		if !ok {
-			i = len(m.fields)
+			i = len(m.paths)
 			indexByPath[f.Path] = i
-			m.fields = append(m.fields, autoMapPath{
+			m.paths = append(m.paths, autoMapPath{
 				path: f.Path, relativePath: strings.TrimPrefix(f.Path, metadataPath), names: []string{f.Path},
 			})
 		}
 		if f.Kind != Plain {
-			m.fields[i].names = append(m.fields[i].names, f.Name())
+			m.paths[i].names = append(m.paths[i].names, f.Name())
 		}
 	}
-	for _, f := range m.fields {
+	for _, f := range m.paths {
 		m.names = append(m.names, f.names...)
 	}
 	return m
@@ -95,8 +95,8 @@ func (m *autoMap) Close()               {}
 func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {
 	fields := m.row[0].Fields[:0]
 	m.values, m.points = m.values[:0], m.points[:0]
-	for i := range m.fields {
-		f := &m.fields[i]
+	for i := range m.paths {
+		f := &m.paths[i]
 		root := item.Value
 		if isMetadata(f.path) {
 			meta, err := mapCtx.Metadata(item.ID)
@@ -147,10 +147,10 @@ func (m *autoMap) appendPoint(fields []entry.Field, f *autoMapPath, root jsondoc
 	if len(latitude) == 0 || len(longitude) == 0 || latitude[0].Kind() != jsondoc.Number || longitude[0].Kind() != jsondoc.Number {
 		return fields
 	}
-	m.text = append(latitude[0].AppendJSON(append(m.text[:0], '[')), ',')
-	m.text = append(longitude[0].AppendJSON(m.text), ']')
+	m.pointJSON = append(latitude[0].AppendJSON(append(m.pointJSON[:0], '[')), ',')
+	m.pointJSON = append(longitude[0].AppendJSON(m.pointJSON), ']')
 	start := len(m.points)
-	points, err := m.parser.Append(m.points, m.text)
+	points, err := m.parser.Append(m.points, m.pointJSON)
 	if err != nil {
 		return fields // cannot happen: both values were parsed as numbers
 	}

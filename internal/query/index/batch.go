@@ -41,8 +41,8 @@ type batch struct {
 
 	onMapped func(document string, rows []entry.Entry) // if set, receives the output of the maps
 
-	exchangeIndex   uint64 // the value of Index.storedExchangeIndex after this batch; see compare_exchange.go
-	indexedExchange uint64 // all compare-exchange changes up to this number are indexed or irrelevant
+	storedExchangeIndex uint64 // the value of Index.storedExchangeIndex after this batch; see compare_exchange.go
+	indexedExchange     uint64 // all compare-exchange changes up to this number are indexed or irrelevant
 }
 
 func (x *Index) newBatch() *batch {
@@ -330,7 +330,7 @@ func (b *batch) recordFailure(id, action string, err error) {
 func (b *batch) commit(ctx context.Context) error {
 	defer b.pipeline.rollback()
 	x := b.x
-	if !b.changed && b.pipeline.tx == nil && b.exchangeIndex == x.exchangeIndex &&
+	if !b.changed && b.pipeline.tx == nil && b.storedExchangeIndex == x.storedExchangeIndex &&
 		b.next.extensionEtag == x.progress.extensionEtag && slices.Equal(b.next.cursors, x.progress.cursors) {
 		return nil
 	}
@@ -347,7 +347,7 @@ func (b *batch) commit(ctx context.Context) error {
 		return fmt.Errorf("write rows: %w", err)
 	}
 	if err := errors.Join(putProgress(tx, &b.next), putFailures(tx, b.failures), putLinks(tx, b.references),
-		putRemap(tx, b.remap), putItemChanges(tx, b.extensions.changes), putExchangeIndex(tx, b.exchangeIndex)); err != nil {
+		putRemap(tx, b.remap), putItemChanges(tx, b.extensions.changes), putExchangeIndex(tx, b.storedExchangeIndex)); err != nil {
 		return err
 	}
 	b.timer.lap(StepWrite)

@@ -12,7 +12,7 @@ import (
 func (x *Index) publishBatch(b *batch) {
 	mapped := b.next.maps.attempts - x.progress.maps.attempts
 	x.set.mapped.Add(mapped)
-	x.exchangeIndex = b.exchangeIndex
+	x.storedExchangeIndex = b.storedExchangeIndex
 	rateErr := x.checkErrorRate(&b.next, !b.full)
 	built := false
 	x.updateStatus(func(s *indexStatus) {

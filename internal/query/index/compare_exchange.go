@@ -91,7 +91,7 @@ func (b *batch) withCompareExchange(fn func() error) error {
 // since the last indexed change. If the snapshot's change number is lower than the indexed one, the
 // numbers cannot be compared, and every value counts as changed.
 func (b *batch) findChangedValues(ctx context.Context, _ *storage.ReadTx) error {
-	b.exchangeIndex = b.x.exchangeIndex
+	b.storedExchangeIndex = b.x.storedExchangeIndex
 	snapshot := b.x.mapCtx.exchange
 	if snapshot == nil {
 		return nil
@@ -100,12 +100,12 @@ func (b *batch) findChangedValues(ctx context.Context, _ *storage.ReadTx) error 
 	if err != nil {
 		return err
 	}
-	lastIndexed := b.x.exchangeIndex
+	lastIndexed := b.x.storedExchangeIndex
 	b.indexedExchange = current
 	if lastIndexed <= current && b.x.set.opts.Values.LastChange() <= lastIndexed {
 		return nil
 	}
-	b.exchangeIndex = current
+	b.storedExchangeIndex = current
 	tree, ok := b.indexTx.Tree(referrersTree)
 	if !ok {
 		return nil

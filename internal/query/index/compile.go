@@ -143,7 +143,7 @@ var kindNames = map[entry.Kind]string{entry.Documents: "documents", entry.Counte
 func (p *program) resolveFieldOptions(sp spec) (err error) {
 	d := sp.static
 	for name, f := range d.Fields {
-		if _, known := sp.analyzer(f.Analyzer); !known {
+		if _, known := sp.resolveAnalyzer(f.Analyzer); !known {
 			return &DefinitionError{Name: d.Name, Reason: fmt.Sprintf("Cannot find analyzer type '%s' for field: %s", f.Analyzer, name)}
 		}
 	}
@@ -153,7 +153,7 @@ func (p *program) resolveFieldOptions(sp spec) (err error) {
 		if f.Storage == "" && p.kind != entry.Documents && p.newGroupWriter == nil {
 			f.Storage = "Yes"
 		}
-		f.Analyzer, _ = sp.analyzer(f.Analyzer)
+		f.Analyzer, _ = sp.resolveAnalyzer(f.Analyzer)
 		if a, ok := text.Find(f.Analyzer); ok && a.Name() == "NGram" {
 			if f.Analyzer, err = d.ngramAnalyzer(); err != nil {
 				return err

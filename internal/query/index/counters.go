@@ -43,7 +43,7 @@ func (b *batch) mapDocumentCounters(ctx context.Context, document string) error 
 			itemKey := makeItemKey(document, c.Name)
 			total, known := indexed[itemKey]
 			delete(indexed, itemKey)
-			if known && bytes.Equal(total, appendTotal(c.Total)) {
+			if known && bytes.Equal(total, encodeTotal(c.Total)) {
 				continue
 			}
 			if err := b.mapCounter(ctx, d, itemKey, &c); err != nil {
@@ -68,7 +68,7 @@ func (b *batch) mapCounter(ctx context.Context, d docstore.Document, itemKey str
 	if err != nil {
 		return err
 	}
-	b.extensions.changes = append(b.extensions.changes, itemChange{itemKey, appendTotal(c.Total)})
+	b.extensions.changes = append(b.extensions.changes, itemChange{itemKey, encodeTotal(c.Total)})
 	return b.mapItem(ctx, d, itemReferences{id: extensionItemID(itemKey), itemKey: itemKey}, value.Root(),
 		b.x.program.extensionMaps(d.Collection, c.Name))
 }

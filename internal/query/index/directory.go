@@ -31,7 +31,7 @@ type directory struct {
 const removedSuffix = ".removed"
 
 // readableBytesMax is the maximum length of the readable part of a directory name.
-const readableBytes = 40
+const readableBytesMax = 40
 
 // shortHash returns a hash of text as 16 hexadecimal digits.
 func shortHash(text string) string {
@@ -57,7 +57,7 @@ func readableName(name string) string {
 		}
 		return '-'
 	}, foldName(name))
-	return name[:min(len(name), readableBytes)]
+	return name[:min(len(name), readableBytesMax)]
 }
 
 // parseDirectory parses the name of an index directory.

@@ -247,7 +247,7 @@ type etagRange struct{ from, to int64 }
 // after etag. It has to read the owning documents to learn their collections.
 func (x *Index) hasExtensionChangesAfter(documents storage.Tx, etag int64) (bool, error) {
 	irrelevant := etagRange{etag, etag}
-	if p := x.irrelevant.Load(); p != nil && p.from <= etag && etag <= p.to {
+	if p := x.irrelevantExtensions.Load(); p != nil && p.from <= etag && etag <= p.to {
 		irrelevant = *p
 	}
 	store := x.set.store
@@ -278,7 +278,7 @@ func (x *Index) hasExtensionChangesAfter(documents storage.Tx, etag int64) (bool
 			}
 		}
 	}
-	x.irrelevant.Store(&irrelevant)
+	x.irrelevantExtensions.Store(&irrelevant)
 	return false, nil
 }
 
@@ -294,4 +294,4 @@ func (p *program) readsExtension(collection, name string) bool {
 }
 
 // encodeTotal returns the total of a counter as it is stored in extensionItemsTree.
-func appendTotal(total int64) []byte { return binary.AppendVarint([]byte{}, total) }
+func encodeTotal(total int64) []byte { return binary.AppendVarint([]byte{}, total) }

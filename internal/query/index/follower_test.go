@@ -34,7 +34,7 @@ func (d *interceptedDocuments) View(fn func(tx *storage.ReadTx) error) error {
 // A batch that loads a document from another collection for the first time must learn of its later
 // deletion, although nothing on disk records yet that the index follows that collection.
 func TestFollowers_HoldTombstonesDuringBatch(t *testing.T) {
-	horizon := make(chan int64, 1)
+	followerEtag := make(chan int64, 1)
 	var db *testDatabase
 	db = openDatabaseOn(t, memfs.New(), func(o *index.Options) {
 		intercepted := &interceptedDocuments{testDatabase: o.Documents.(*testDatabase)}
@@ -45,7 +45,7 @@ func TestFollowers_HoldTombstonesDuringBatch(t *testing.T) {
 				if len(list) != 1 || !known {
 					t.Errorf("Followers() = %v, %v, want one follower and true", list, known)
 				}
-				horizon <- list[0].Etag
+				followerEtag <- list[0].Etag
 				return err
 			}))
 		}
@@ -56,7 +56,7 @@ func TestFollowers_HoldTombstonesDuringBatch(t *testing.T) {
 		nil))
 	db.put("Companies", map[string]string{"companies/1": `{"City":"Rome"}`})     // etag 1
 	db.put("Orders", map[string]string{"orders/1": `{"Company":"companies/1"}`}) // etag 2; the delete gets 3
-	if got := <-horizon; got >= 3 {
+	if got := <-followerEtag; got >= 3 {
 		t.Errorf("the tombstone with etag 3 could be purged: the index reports etag %d", got)
 	}
 	x, err := db.indexes.Index("A")

@@ -36,14 +36,14 @@ type Index struct {
 
 	// The following fields are used only by the loop.
 
-	sink          sink
-	mapCtx        mapContext
-	progress      *progress     // written with mu held, so other goroutines may read it under mu
-	hasReferences bool          // the maps have loaded other documents
-	outputCleaned bool          // see removeStaleOutput
-	exchangeIndex uint64        // number of the last indexed compare-exchange change, as committed to metaTree
-	urgent        bool          // see setUrgent
-	backoff       time.Duration // see waitToRetry
+	sink                sink
+	mapCtx              mapContext
+	progress            *progress     // written with mu held, so other goroutines may read it under mu
+	hasReferences       bool          // the maps have loaded other documents
+	outputCleaned       bool          // see removeStaleOutput
+	storedExchangeIndex uint64        // number of the last indexed compare-exchange change, as committed to metaTree
+	urgent              bool          // see setUrgent
+	backoff             time.Duration // see waitToRetry
 
 	isReplacement atomic.Bool // the index is waiting to replace the one with the same name
 	// every write wakes the loop: the maps read all collections, or load other documents
@@ -51,14 +51,14 @@ type Index struct {
 	queriedAt         atomic.Int64 // Unix nanoseconds; 0 means never
 	maxEntriesPerItem atomic.Int64 // the most entries that one item has produced
 	// irrelevantExtensions is the cache of hasExtensionChangesAfter.
-	irrelevant   atomic.Pointer[etagRange]
-	lastChangeTx atomic.Uint64 // the last transaction that changed entries, or is about to; see etag
+	irrelevantExtensions atomic.Pointer[etagRange]
+	lastChangeTx         atomic.Uint64 // the last transaction that changed entries, or is about to; see etag
 
 	batchMu sync.Mutex // held during a batch, so that Pause can wait for it; acquired before mu
 
 	mu sync.Mutex // guards the following fields; held only briefly
 	indexStatus
-	changed chan struct{} // closed and replaced whenever indexStatus changes
+	statusChanged chan struct{} // closed and replaced whenever indexStatus changes
 	// a batch has taken or is about to take a snapshot, and has not committed yet; see follower.go
 	inBatch bool
 }
@@ -102,7 +102,7 @@ func wakeUp(ch chan struct{}) {
 func (x *Index) currentStatus() (indexStatus, <-chan struct{}) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return x.indexStatus, x.changed
+	return x.indexStatus, x.statusChanged
 }
 
 // updateStatus calls fn to modify the status and wakes all waiters.
@@ -110,8 +110,8 @@ func (x *Index) updateStatus(fn func(*indexStatus)) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	fn(&x.indexStatus)
-	close(x.changed)
-	x.changed = make(chan struct{})
+	close(x.statusChanged)
+	x.statusChanged = make(chan struct{})
 }
 
 // publishEvent publishes a change notification for the index.

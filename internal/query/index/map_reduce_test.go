@@ -216,10 +216,10 @@ func TestMapReduce_StaticIndex(t *testing.T) {
 	}
 }
 
-func testStaticMapReduce(t *testing.T, texts string) {
+func testStaticMapReduce(t *testing.T, properties string) {
 	t.Helper()
 	db := openDatabase(t)
-	must(t, db.indexes.ApplyDefinitions([]byte(`{"Orders/Totals":{"Name": "Orders/Totals",`+texts+`}}`), nil))
+	must(t, db.indexes.ApplyDefinitions([]byte(`{"Orders/Totals":{"Name": "Orders/Totals",`+properties+`}}`), nil))
 	x, err := db.indexes.Index("Orders/Totals")
 	must(t, err)
 	db.put("Orders", map[string]string{
@@ -235,10 +235,10 @@ func testStaticMapReduce(t *testing.T, texts string) {
 // totalsDefinition returns `"name":{definition}`, a property for a database record. The index sums
 // Total over the collection source, grouped by groupField, and writes the results to the collection
 // output.
-func totalsDefinition(name, from, by, output string) string {
+func totalsDefinition(name, source, groupField, output string) string {
 	return fmt.Sprintf(`"%s":{"Name":"%[1]s","OutputReduceToCollection":"%[4]s",
 		"Maps":["from o in docs.%[2]s select new { o.%[3]s, o.Total }"],
-		"Reduce":"from r in results group r by r.%[3]s into g select new { %[3]s = g.Key, Total = g.Sum(x => x.Total) }"}`, name, from, by, output)
+		"Reduce":"from r in results group r by r.%[3]s into g select new { %[3]s = g.Key, Total = g.Sum(x => x.Total) }"}`, name, source, groupField, output)
 }
 
 func TestMapReduce_OutputDocuments(t *testing.T) {

@@ -43,7 +43,7 @@ var errMismatch = errors.New("the index is of other documents")
 // If opening fails, openIndex still returns an Index, which reports the error to every query.
 func (s *Set) openIndex(sp spec, dir string) *Index {
 	x := &Index{
-		set: s, dir: dir, wakeCh: make(chan struct{}, 1), stopped: make(chan struct{}), changed: make(chan struct{}),
+		set: s, dir: dir, wakeCh: make(chan struct{}, 1), stopped: make(chan struct{}), statusChanged: make(chan struct{}),
 		stop: func() {}, program: &program{}, history: newHistory(),
 	}
 	x.openedAt, x.paused = s.opts.Now().UnixNano(), s.paused.Load()
@@ -151,7 +151,7 @@ func (x *Index) loadState(tx *storage.ReadTx, sp spec) error {
 		}
 		x.spec.Store(&sp)
 	}
-	if x.exchangeIndex, err = getExchangeIndex(tx); err != nil {
+	if x.storedExchangeIndex, err = getExchangeIndex(tx); err != nil {
 		return err
 	}
 	_, x.hasReferences = tx.Tree(linksTree)

@@ -87,9 +87,9 @@ func putPendingOutput(tx *storage.WriteTx, pendingDocs []pendingOutput) error {
 		if err != nil {
 			return err
 		}
-		before, _, err := outputs.Get([]byte(foldName(d.id)))
+		oldRefID, _, err := outputs.Get([]byte(foldName(d.id)))
 		if err == nil {
-			err = moveOutputRef(tx, d.id, string(before), d.refID)
+			err = moveOutputRef(tx, d.id, string(oldRefID), d.refID)
 		}
 		if err == nil && d.exists {
 			err = outputs.Put([]byte(foldName(d.id)), []byte(d.refID))
@@ -142,9 +142,9 @@ func (x *Index) writePendingOutput(ctx context.Context) (more bool, err error) {
 func (x *Index) nextPendingOutput() (docs []OutputDocument, err error) {
 	err = x.env.View(func(tx *storage.ReadTx) error {
 		pending, _ := tx.Tree(pendingOutputTree)
-		results, bytes := reduce.NewView(tx), 0
+		results, totalBytes := reduce.NewView(tx), 0
 		cursor := pending.Cursor()
-		for ok := cursor.First(); ok && len(docs) < outputBatchMax && bytes < outputBatchBytesMax; ok = cursor.Next() {
+		for ok := cursor.First(); ok && len(docs) < outputBatchMax && totalBytes < outputBatchBytesMax; ok = cursor.Next() {
 			doc := OutputDocument{ID: string(cursor.Key())}
 			var err error
 			if group, ok := reduce.ParseGroupID(string(cursor.Value())); ok {
@@ -159,7 +159,7 @@ func (x *Index) nextPendingOutput() (docs []OutputDocument, err error) {
 			if err != nil {
 				return err
 			}
-			docs, bytes = append(docs, doc), bytes+len(doc.Data)
+			docs, totalBytes = append(docs, doc), totalBytes+len(doc.Data)
 		}
 		return cursor.Err()
 	})

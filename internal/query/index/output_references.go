@@ -98,14 +98,14 @@ func (o *outputRefPattern) documentID(result jsondoc.Doc) (string, error) {
 	return id.String(), nil
 }
 
-func outputRefKey(refID, result string) []byte {
-	return append(append([]byte(foldName(refID)), 0), result...)
+func outputRefKey(refID, outputID string) []byte {
+	return append(append([]byte(foldName(refID)), 0), outputID...)
 }
 
 // moveOutputRef moves the entry for an output document from one reference document to another, and
 // queues both reference documents to be rewritten. An empty reference ID means no document.
-func moveOutputRef(tx *storage.WriteTx, result, from, to string) error {
-	if from == to {
+func moveOutputRef(tx *storage.WriteTx, outputID, oldRefID, newRefID string) error {
+	if oldRefID == newRefID {
 		return nil
 	}
 	tree, err := tx.WriteTree(outputRefsTree)
@@ -113,14 +113,14 @@ func moveOutputRef(tx *storage.WriteTx, result, from, to string) error {
 		return err
 	}
 	pending, err := tx.WriteTree(pendingOutputTree)
-	if from != "" && err == nil {
-		if _, err = tree.Delete(outputRefKey(from, result)); err == nil {
-			err = pending.Put([]byte(from), nil)
+	if oldRefID != "" && err == nil {
+		if _, err = tree.Delete(outputRefKey(oldRefID, outputID)); err == nil {
+			err = pending.Put([]byte(oldRefID), nil)
 		}
 	}
-	if to != "" && err == nil {
-		if err = tree.Put(outputRefKey(to, result), nil); err == nil {
-			err = pending.Put([]byte(to), nil)
+	if newRefID != "" && err == nil {
+		if err = tree.Put(outputRefKey(newRefID, outputID), nil); err == nil {
+			err = pending.Put([]byte(newRefID), nil)
 		}
 	}
 	return err

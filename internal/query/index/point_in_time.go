@@ -16,7 +16,7 @@ func (s *Set) openInMemory(sp spec, documents DocumentSource) (*Index, error) {
 	private.opts.Documents, private.opts.Changes = documents, nil
 	private.list.Store(s.list.Load()) // needed to reject maps that load the index's own output
 	x := &Index{
-		set: private, stopped: make(chan struct{}), changed: make(chan struct{}), stop: func() {}, log: s.opts.Logger, program: &program{},
+		set: private, stopped: make(chan struct{}), statusChanged: make(chan struct{}), stop: func() {}, log: s.opts.Logger, program: &program{},
 	}
 	close(x.stopped)
 	s.mu.Lock()

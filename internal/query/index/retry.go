@@ -80,7 +80,7 @@ func nextBackoff(previous time.Duration) time.Duration {
 // waitToRetry waits after a failed write and then discards the buffered entries. It always waits
 // for retryMin, and then until the loop is woken or the growing backoff expires. shouldRetry is
 // false if ctx is canceled, or if the index cannot continue, in which case err is set.
-func (x *Index) waitToRetry(ctx context.Context) (more bool, err error) {
+func (x *Index) waitToRetry(ctx context.Context) (shouldRetry bool, err error) {
 	x.backoff = nextBackoff(x.backoff)
 	for {
 		if retry.Sleep(ctx, retryMin) != nil {

@@ -36,13 +36,13 @@ func (b *batch) openSeries(d docstore.Document, seriesKey string) (s series, ok 
 // mapDocumentSeries maps the series of a document that are not indexed at all, and removes the
 // series that the document no longer has. Changes to the other series are picked up segment by
 // segment.
-func (b *batch) mapDocumentSeries(ctx context.Context, d docstore.Document, document string) error {
+func (b *batch) mapDocumentSeries(ctx context.Context, d docstore.Document, documentKey string) error {
 	exists := map[string]bool{}
-	for r, err := range b.x.set.store.SeriesRecords(b.x.mapCtx.tx, document) {
+	for r, err := range b.x.set.store.SeriesRecords(b.x.mapCtx.tx, documentKey) {
 		if err != nil {
 			return err
 		}
-		seriesKey := makeItemKey(document, r.Name)
+		seriesKey := makeItemKey(documentKey, r.Name)
 		exists[seriesKey] = true
 		if len(b.x.program.extensionMaps(d.Collection, r.Name)) == 0 {
 			continue
@@ -57,7 +57,7 @@ func (b *batch) mapDocumentSeries(ctx context.Context, d docstore.Document, docu
 			return err
 		}
 	}
-	indexed, err := b.indexedSeries(document + "\x00")
+	indexed, err := b.indexedSeries(documentKey + "\x00")
 	for _, seriesKey := range indexed {
 		if err == nil && !exists[seriesKey] {
 			err = b.removeItemsByPrefix(seriesKey)
@@ -69,13 +69,13 @@ func (b *batch) mapDocumentSeries(ctx context.Context, d docstore.Document, docu
 // indexedSeries returns the key prefixes of a document's series that have indexed segments.
 // documentPrefix is the start of the document's item keys, including the zero byte. It reads one
 // segment per series.
-func (b *batch) indexedSeries(document string) (prefixes []string, err error) {
-	from := document
+func (b *batch) indexedSeries(documentPrefix string) (prefixes []string, err error) {
+	from := documentPrefix
 	for more := true; more && err == nil; {
 		more = false
-		err = b.forEachIndexedItem(document, from, func(itemKey string, _ []byte) bool {
+		err = b.forEachIndexedItem(documentPrefix, from, func(itemKey string, _ []byte) bool {
 			_, name, _ := splitItemKey(itemKey)
-			prefixes, more = append(prefixes, document+name+"\x00"), true
+			prefixes, more = append(prefixes, documentPrefix+name+"\x00"), true
 			return false
 		})
 		if more {

@@ -153,13 +153,13 @@ func fractionDigits(rem, y int64) int {
 	if rem == 0 {
 		return 0
 	}
-	twos, fives, odd := bits.TrailingZeros64(uint64(y)), 0, magnitude(y)
-	odd >>= twos
-	for odd%5 == 0 {
-		odd /= 5
+	twos, fives, otherFactors := bits.TrailingZeros64(uint64(y)), 0, magnitude(y)
+	otherFactors >>= twos
+	for otherFactors%5 == 0 {
+		otherFactors /= 5
 		fives++
 	}
-	if n := max(twos, fives); n <= scaleMax && magnitude(rem)%odd == 0 {
+	if n := max(twos, fives); n <= scaleMax && magnitude(rem)%otherFactors == 0 {
 		return n
 	}
 	return -1

@@ -23,10 +23,10 @@ type entryBuilder struct {
 	entries []entry.Entry
 	fields  []entry.Field // backing array for the fields of all entries
 
-	out     []byte // the JSON array of computed values, without its closing bracket until finish
-	pending []pendingField
-	parser  jsondoc.Parser
-	doc     []byte // computedJSON, parsed
+	computedJSON []byte // the JSON array of computed values, without its closing bracket until finish
+	pending      []pendingField
+	parser       jsondoc.Parser
+	computedDoc  []byte // computedJSON, parsed
 }
 
 // pendingField identifies a field that awaits its value from entryBuilder.computedJSON, by the
@@ -35,7 +35,7 @@ type entryBuilder struct {
 type pendingField struct{ entry, field int }
 
 func (b *entryBuilder) reset() {
-	b.entries, b.fields, b.out, b.pending = b.entries[:0], b.fields[:0], b.out[:0], b.pending[:0]
+	b.entries, b.fields, b.computedJSON, b.pending = b.entries[:0], b.fields[:0], b.computedJSON[:0], b.pending[:0]
 }
 
 // allocFields returns an empty slice with capacity for n fields. Slices returned earlier remain
@@ -70,10 +70,10 @@ func (b *entryBuilder) add(row []entry.Field, f entry.Field, v value) []entry.Fi
 	}
 	b.pending = append(b.pending, pendingField{len(b.entries), len(row)})
 	separator := byte(',')
-	if len(b.out) == 0 {
+	if len(b.computedJSON) == 0 {
 		separator = '['
 	}
-	b.out = appendJSON(append(b.out, separator), v)
+	b.computedJSON = appendJSON(append(b.computedJSON, separator), v)
 	return append(row, f)
 }
 
@@ -82,12 +82,12 @@ func (b *entryBuilder) finish() error {
 	if len(b.pending) == 0 {
 		return nil
 	}
-	b.out = append(b.out, ']')
+	b.computedJSON = append(b.computedJSON, ']')
 	var err error
-	if b.doc, err = b.parser.Append(b.doc[:0], b.out); err != nil {
+	if b.computedDoc, err = b.parser.Append(b.computedDoc[:0], b.computedJSON); err != nil {
 		return err
 	}
-	computed := jsondoc.Doc(b.doc).Root()
+	computed := jsondoc.Doc(b.computedDoc).Root()
 	for i, pending := range b.pending {
 		b.entries[pending.entry].Fields[pending.field].Value = computed.At(i)
 	}

@@ -206,5 +206,5 @@ func (m *Map) emitEntry(r *run) {
 		}
 	}
 	builder.entries = append(builder.entries, e)
-	r.checkResultSize(len(builder.out))
+	r.checkResultSize(len(builder.computedJSON))
 }

@@ -25,9 +25,9 @@ type barrier struct {
 	// the sort keys, or the single key of a grouping
 	keys       []eval
 	descending []bool
-	slots      []int // the variables that are preserved across a sort
+	savedSlots []int // the variables that are preserved across a sort
 	item       eval  // computes the element of a group; nil for a sort
-	slot       int   // the variable that receives each group
+	groupSlot  int   // the variable that receives each group
 	next       *pipeline
 }
 
@@ -101,7 +101,7 @@ func (b *barrier) collect(r *run) {
 		r.results = append(r.results, v)
 		return
 	}
-	for _, slot := range b.slots {
+	for _, slot := range b.savedSlots {
 		r.results = append(r.results, r.vars[slot])
 	}
 }
@@ -112,13 +112,13 @@ func (b *barrier) emitGroups(r *run, collected []value, emit func(*run)) {
 		pairs = append(pairs, keyedItem{collected[i], collected[i+1]})
 	}
 	for _, g := range groupByKey(pairs) {
-		r.vars[b.slot] = g
+		r.vars[b.groupSlot] = g
 		b.next.run(r, emit)
 	}
 }
 
 func (b *barrier) emitSorted(r *run, collected []value, emit func(*run)) {
-	rows := slices.Collect(slices.Chunk(collected, len(b.keys)+len(b.slots)))
+	rows := slices.Collect(slices.Chunk(collected, len(b.keys)+len(b.savedSlots)))
 	slices.SortStableFunc(rows, func(x, y []value) int {
 		for i, descending := range b.descending {
 			if n := compareForSort(x[i], y[i]); n != 0 {
@@ -131,7 +131,7 @@ func (b *barrier) emitSorted(r *run, collected []value, emit func(*run)) {
 		return 0
 	})
 	for _, row := range rows {
-		for i, slot := range b.slots {
+		for i, slot := range b.savedSlots {
 			r.vars[slot] = row[len(b.keys)+i]
 		}
 		b.next.run(r, emit)
@@ -176,7 +176,7 @@ func (p *planner) addClause(c clause) {
 	case groupClause:
 		b := &barrier{keys: []eval{p.expr(c.key).eval}, item: p.expr(c.value).eval, next: &pipeline{}}
 		p.scope = p.scope[:p.base]
-		b.slot = p.declare(c.name)
+		b.groupSlot = p.declare(c.name)
 		p.last.barrier, p.last = b, b.next
 	}
 }
@@ -191,7 +191,7 @@ func (p *planner) addSortKey(c clause) {
 	b := &barrier{next: &pipeline{}, keys: []eval{key}, descending: []bool{c.descending}}
 	p.sort = b
 	for i := range p.slots {
-		b.slots = append(b.slots, i)
+		b.savedSlots = append(b.savedSlots, i)
 	}
 	p.last.barrier, p.last = b, b.next
 }

@@ -34,17 +34,17 @@ var textMethods = map[string]builtin{
 	"PadLeft":          {"vV", func(c call) value { p := c.padding(); return c.stringResult(p + c.textArg(0)) }},
 	"PadRight":         {"vV", func(c call) value { p := c.padding(); return c.stringResult(c.textArg(0) + p) }},
 
-	"StartsWith": {"vV", func(c call) value { return c.compareStrings(strings.HasPrefix) }},
-	"EndsWith":   {"vV", func(c call) value { return c.compareStrings(strings.HasSuffix) }},
+	"StartsWith": {"vV", func(c call) value { return c.testStrings(strings.HasPrefix) }},
+	"EndsWith":   {"vV", func(c call) value { return c.testStrings(strings.HasSuffix) }},
 	"Equals": {"vV", func(c call) value {
 		if c.this().kind != text {
 			return boolValue(equal(c.this(), c.arg(1)))
 		}
-		return c.compareStrings(func(a, b string) bool { return a == b })
+		return c.testStrings(func(a, b string) bool { return a == b })
 	}},
 	"Contains": {"vV", func(c call) value {
 		if c.this().kind == text {
-			return c.compareStrings(strings.Contains)
+			return c.testStrings(strings.Contains)
 		}
 		return boolValue(slices.ContainsFunc(c.items(), func(v value) bool { return equal(v, c.arg(1)) }))
 	}},
@@ -208,7 +208,7 @@ func (c call) padding() string {
 
 // testStrings applies the predicate fn to the receiver and the argument, both lowercased if the
 // last argument selects a case-insensitive comparison. The result is false if either is null.
-func (c call) compareStrings(fn func(a, b string) bool) value {
+func (c call) testStrings(fn func(a, b string) bool) value {
 	if c.this().isNull() || c.arg(1).isNull() {
 		return boolValue(false)
 	}

@@ -46,8 +46,8 @@ func (p *parser) facetArg(f *Facet) {
 
 // checkFacetForm fails unless allowed is true. A facet has exactly one of a field, ranges and a
 // setup document; allowed reports that the argument at pos does not conflict with an earlier one.
-func (p *parser) checkFacetForm(pos Pos, ok bool) {
-	if !ok {
+func (p *parser) checkFacetForm(pos Pos, allowed bool) {
+	if !allowed {
 		p.fail(pos, "a facet is over one field, over ranges of one field, or over a set-up document",
 			"write several facets: select facet(A), facet(B)")
 	}

@@ -39,7 +39,7 @@ func (c Collection) documentsAfter(etag int64) iter.Seq2[docstore.Document, erro
 				if !yield(doc, err) || err != nil {
 					return
 				}
-				if from, more = doc.Etag, c.Tx.HeldBytes() >= heldBytesMax; more {
+				if from, more = doc.Etag, c.Tx.PinnedBytes() >= heldBytesMax; more {
 					break
 				}
 			}
@@ -51,7 +51,7 @@ func (c Collection) documentsAfter(etag int64) iter.Seq2[docstore.Document, erro
 // database those pages take memory, which is limited for each transaction. Tx must therefore not be
 // shared with other code; see withOwnTx.
 func (c Collection) releasePages() {
-	if c.Tx.HeldBytes() >= heldBytesMax {
+	if c.Tx.PinnedBytes() >= heldBytesMax {
 		c.Tx.ReleasePages()
 	}
 }

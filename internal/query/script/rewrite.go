@@ -51,8 +51,8 @@ func (s *RewrittenSource) OriginalColumn(line, col int) int {
 
 // lineLen returns the length of the first line of s, in bytes.
 func lineLen(s string) int {
-	if insertion := strings.IndexByte(s, '\n'); insertion >= 0 {
-		return insertion
+	if i := strings.IndexByte(s, '\n'); i >= 0 {
+		return i
 	}
 	return len(s)
 }

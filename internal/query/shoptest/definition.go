@@ -28,9 +28,9 @@ type Definition struct {
 type indexField struct {
 	name, csharp, script string // the field's name, its C# expression and its JavaScript expression
 	// pool holds the literals that conditions compare the field with.
-	pool    []string
-	value   func(s *Shop, d document, line any) (v any, ok bool)
-	company string // the company field that the second map puts here, or "id" for the company's ID
+	pool         []string
+	value        func(s *Shop, d document, line any) (v any, ok bool)
+	companyField string // the company field that the second map puts here, or "id" for the company's ID
 }
 
 func orderValue(value func(*Shop, document) (any, bool)) func(*Shop, document, any) (any, bool) {
@@ -133,10 +133,10 @@ func (d *Definition) writeCSharp() {
 	var fields, companyFields []string
 	for _, item := range d.indexFields {
 		fields = append(fields, item.name+" = "+item.csharp)
-		if item.company == "id" {
+		if item.companyField == "id" {
 			companyFields = append(companyFields, item.name+" = Id(c)")
-		} else if item.company != "" {
-			companyFields = append(companyFields, item.name+" = c."+item.company)
+		} else if item.companyField != "" {
+			companyFields = append(companyFields, item.name+" = c."+item.companyField)
 		}
 	}
 	from := "from o in docs.Orders"
@@ -172,10 +172,10 @@ func (d *Definition) writeScript() {
 	var fields, companyFields []string
 	for _, item := range d.indexFields {
 		fields = append(fields, item.name+": "+item.script)
-		if item.company == "id" {
+		if item.companyField == "id" {
 			companyFields = append(companyFields, item.name+": id(c)")
-		} else if item.company != "" {
-			companyFields = append(companyFields, item.name+": c."+item.company)
+		} else if item.companyField != "" {
+			companyFields = append(companyFields, item.name+": c."+item.companyField)
 		}
 	}
 	if d.keyCount > 0 {
@@ -262,9 +262,9 @@ func (s *Shop) companyEntries(d *Definition) (entries []document) {
 	for _, c := range s.collection("companies/") {
 		row := object{}
 		for _, item := range d.indexFields {
-			if item.company == "id" {
+			if item.companyField == "id" {
 				row[item.name] = c.id
-			} else if v, ok := c.body[item.company]; ok {
+			} else if v, ok := c.body[item.companyField]; ok {
 				row[item.name] = v
 			}
 		}

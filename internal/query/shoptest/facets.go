@@ -15,8 +15,8 @@ import (
 
 // bucket is one value or range of a facet, with the documents or index entries that fall into it.
 type bucket struct {
-	text   string
-	orders []document
+	text string
+	rows []document
 }
 
 // facetSource is the input of a facet query: documents or index entries, whose fields have the
@@ -108,7 +108,7 @@ func rangeBuckets(matches []document, path string) []bucket {
 			anyNumber(d, func(n *big.Rat) bool { return n.Cmp(low) >= 0 && n.Cmp(seven) <= 0 }),
 		} {
 			if inRange {
-				ranges[i].orders = append(ranges[i].orders, d)
+				ranges[i].rows = append(ranges[i].rows, d)
 			}
 		}
 	}
@@ -137,8 +137,8 @@ func termBuckets(matches []document, f field[document]) []bucket {
 		}
 	}
 	var buckets []bucket
-	for text, orders := range byTerm {
-		buckets = append(buckets, bucket{text, orders})
+	for text, rows := range byTerm {
+		buckets = append(buckets, bucket{text, rows})
 	}
 	slices.SortFunc(buckets, func(a, b bucket) int { return strings.Compare(a.text, b.text) })
 	return buckets
@@ -147,7 +147,7 @@ func termBuckets(matches []document, f field[document]) []bucket {
 // facetResult returns the expected result of a facet. It sorts and pages the buckets according to
 // the options named by mode, and computes the aggregations.
 func facetResult(name string, buckets []bucket, sums []string, mode string) object {
-	byCount := func(a, b bucket) int { return cmp.Compare(len(a.orders), len(b.orders)) }
+	byCount := func(a, b bucket) int { return cmp.Compare(len(a.rows), len(b.rows)) }
 	var rest []bucket
 	switch mode {
 	case "desc":
@@ -162,19 +162,19 @@ func facetResult(name string, buckets []bucket, sums []string, mode string) obje
 	}
 	values, remaining, hits := []any{}, []any{}, 0
 	for _, b := range buckets {
-		base := object{"Name": nil, "Range": b.text, "Count": jsonInt(len(b.orders)), "Sum": nil, "Min": nil, "Max": nil, "Average": nil}
+		base := object{"Name": nil, "Range": b.text, "Count": jsonInt(len(b.rows)), "Sum": nil, "Min": nil, "Max": nil, "Average": nil}
 		if len(sums) == 0 {
 			values = append(values, base)
 		}
 		for _, path := range sums {
 			v := maps.Clone(base)
-			aggregate(v, b.orders, path)
+			aggregate(v, b.rows, path)
 			values = append(values, v)
 		}
 	}
 	for _, b := range rest {
 		remaining = append(remaining, b.text)
-		hits += len(b.orders)
+		hits += len(b.rows)
 	}
 	return object{
 		"Name": name, "Values": values, "RemainingTerms": remaining, "RemainingTermsCount": jsonInt(len(rest)),
@@ -182,10 +182,10 @@ func facetResult(name string, buckets []bucket, sums []string, mode string) obje
 	}
 }
 
-func aggregate(v object, orders []document, path string) {
+func aggregate(v object, rows []document, path string) {
 	var values []*big.Rat
 	total := new(big.Rat)
-	for _, d := range orders {
+	for _, d := range rows {
 		for _, x := range valuesAt(d.body, path) {
 			if n := toRat(x); n != nil {
 				values = append(values, n)

@@ -82,7 +82,7 @@ func TestRecipe_ComposesEquivalentAnalyzer(t *testing.T) {
 	}
 }
 
-func TestComposed_IsFoundByItsRecipe(t *testing.T) {
+func TestFind_AcceptsRecipeAsName(t *testing.T) {
 	a := mustCompose(t, `{ "Tokenizer": "Letter", "Filters": [ "LowerCase", {"Length": [2, 9]} ] }`)
 	composed, ok := text.Find(a.Name())
 	if !ok || composed.Name() != a.Name() {

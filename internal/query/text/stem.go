@@ -175,7 +175,7 @@ var (
 
 // replaceSuffix finds the first rule whose suffix matches, and applies it if the measure of the
 // remaining stem is greater than threshold.
-func (s *stemmer) replaceSuffix(measure int, rules []suffixRule) {
+func (s *stemmer) replaceSuffix(threshold int, rules []suffixRule) {
 	for _, rule := range rules {
 		if !s.hasSuffix(rule.from) {
 			continue
@@ -185,7 +185,7 @@ func (s *stemmer) replaceSuffix(measure int, rules []suffixRule) {
 		if rule.from == "sion" || rule.from == "tion" { // The letter before "ion" belongs to the stem.
 			measured = (*s)[:len(kept)+1]
 		}
-		if measured.measure() > measure {
+		if measured.measure() > threshold {
 			*s = append(kept, rule.to...)
 		}
 		return

@@ -83,7 +83,7 @@ func TestConnection_RejectsMalformedBodies(t *testing.T) {
 	wantRejected(413, fmt.Sprintf("Content-Length: %d\r\n", web.BodyBytesMax+1), `{`) // too large
 }
 
-func TestConnection_UnusualRequestTargets(t *testing.T) {
+func TestConnection_HandlesUnusualRequestTargets(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	wantStatus := func(status int, target string) {

@@ -268,11 +268,11 @@ func TestAccess_InsideRoutes(t *testing.T) {
 // feedReportsOperation reports whether a caller that watches an operation on the changes feed is
 // notified of its status. It sends a second command only to know when to stop reading: any
 // notification arrives before the confirmation of that command.
-func feedReportsOperation(n *apitest.Node, sign func(*http.Request), id string) bool {
+func feedReportsOperation(n *apitest.Node, authenticate func(*http.Request), id string) bool {
 	n.T.Helper()
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.TLS = new(tls.ConnectionState)
-		sign(r)
+		authenticate(r)
 		n.Handler.ServeHTTP(w, r)
 	}))
 	defer srv.Close()

@@ -55,5 +55,5 @@ func TestTraffic(t *testing.T) {
 		}
 		_ = f.Close()
 	}
-	t.Logf("checked %d round trips, covering %d of %d routes", count, c.SeenCount(), len(api.Routes()))
+	t.Logf("checked %d round trips, covering %d of %d routes", count, c.SucceededCount(), len(api.Routes()))
 }

@@ -74,25 +74,25 @@ func (r *refusalLimiter) admit(e Entry) bool {
 func (r *refusalLimiter) summaries(now time.Time, all bool) (list []Entry) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, budget := range []*sourceBudget{&r.authenticated, &r.anonymous} {
-		for key, counter := range budget.sources {
+	for _, b := range []*sourceBudget{&r.authenticated, &r.anonymous} {
+		for key, counter := range b.sources {
 			switch {
 			case !all && now.Before(counter.due):
 			case counter.count == 0:
-				delete(budget.sources, key)
+				delete(b.sources, key)
 			default:
 				list = append(list, counter.takeSummary())
 				counter.interval = min(4*counter.interval, summaryIntervalMax)
 				counter.due = now.Add(counter.interval)
 			}
 		}
-		if budget.others.count > 0 && (all || !now.Before(budget.others.due)) {
-			e := budget.others.takeSummary()
+		if b.others.count > 0 && (all || !now.Before(b.others.due)) {
+			e := b.others.takeSummary()
 			list = append(list, Entry{Time: e.Time, Action: "requests from other sources", Outcome: Refused, Count: e.Count})
 		}
 	}
-	slices.SortFunc(list, func(a, budget Entry) int {
-		return cmp.Or(a.Time.Compare(budget.Time), cmp.Compare(a.From, budget.From))
+	slices.SortFunc(list, func(a, b Entry) int {
+		return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(a.From, b.From))
 	})
 	for i := range list {
 		list[i].Time = now

@@ -53,11 +53,11 @@ func (rep *Replica) Close() { rep.backups.Close() }
 
 // Job returns the job that runs the schedule of each backup task, as one long-running pass. rep may
 // be nil if the job is only used to list tasks.
-func Job(r *Replica) job.Job {
+func Job(rep *Replica) job.Job {
 	return job.Job{
 		Name:           state.BackupKind,
 		Placement:      job.OneNode,
-		Tasks:          r.definitions,
+		Tasks:          rep.definitions,
 		FailureMessage: "backup task stopped, and starts again",
 	}
 }

@@ -82,10 +82,10 @@ func (s *Service) StartRestore(ctx context.Context, request RestoreRequest) (ope
 		return 0, err
 	}
 	rng := s.node.NewRand()
-	r.id = state.NewDatabaseID(rng)
-	r.registration = s.restores.begin(r.id)
+	r.databaseID = state.NewDatabaseID(rng)
+	r.registration = s.restores.begin(r.databaseID)
 	begin := state.BeginRestore{
-		Name: r.name, Tag: s.cluster.Tag(), Encrypted: r.encrypted, DatabaseID: r.id,
+		Name: r.name, Tag: s.cluster.Tag(), Encrypted: r.encrypted, DatabaseID: r.databaseID,
 		TopologyID: state.NewDatabaseID(rng), ClusterTransactionID: state.NewDatabaseID(rng),
 	}
 	if len(r.exports) == 0 {
@@ -99,7 +99,7 @@ func (s *Service) StartRestore(ctx context.Context, request RestoreRequest) (ope
 	if err != nil { // If the database was created despite the error, WatchRestore deletes it.
 		r.release()
 		close(r.registration.writesDone)
-		s.restores.end(r.id)
+		s.restores.end(r.databaseID)
 	}
 	return id, err
 }
@@ -107,14 +107,14 @@ func (s *Service) StartRestore(ctx context.Context, request RestoreRequest) (ope
 // restoration holds the state of one restore, from its request to its end. Only one goroutine uses
 // it at a time.
 type restoration struct {
-	service      *Service
-	request      RestoreRequest
-	name, id     string
-	registration *runningRestore
-	report       func(any)
+	service          *Service
+	request          RestoreRequest
+	name, databaseID string
+	registration     *runningRestore
+	report           func(any)
 
 	backup  *restore.Backup
-	path    plan.Path        // the backups to restore; empty if there are exports
+	path    plan.RestorePath // the backups to restore; empty if there are exports
 	exports []restore.Export // dump files without a manifest
 
 	encrypted bool
@@ -141,7 +141,7 @@ func (r *restoration) release() {
 
 // run performs the restore. It is the work function of the operation.
 func (r *restoration) run(ctx context.Context, report func(any)) (any, error) {
-	defer r.service.restores.end(r.id)
+	defer r.service.restores.end(r.databaseID)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(r.registration.stopped, cancel)()
@@ -174,7 +174,7 @@ func (r *restoration) finish(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	cmd := state.FinishRestore{Name: r.name, DatabaseID: r.id, From: r.origin, ReplicationFactor: r.request.ReplicationFactor}
+	cmd := state.FinishRestore{Name: r.name, DatabaseID: r.databaseID, From: r.origin, ReplicationFactor: r.request.ReplicationFactor}
 	for _, t := range r.service.node.Tasks(st, record) {
 		// A server-wide task belongs to this cluster and not to the original database, so it keeps
 		// running.
@@ -200,10 +200,10 @@ func (r *restoration) finish(ctx context.Context) error {
 func (r *restoration) abandon() (finished bool) {
 	ctx, cancel := context.WithTimeout(r.service.node.Context(), r.service.config.Cluster.OperationTimeout)
 	defer cancel()
-	if _, err := r.service.node.Propose(ctx, "", state.AbandonRestore{Name: r.name, DatabaseID: r.id}); err != nil {
+	if _, err := r.service.node.Propose(ctx, "", state.AbandonRestore{Name: r.name, DatabaseID: r.databaseID}); err != nil {
 		return false
 	}
-	if d, ok := r.service.cluster.State().Database(r.name); ok && d.ID == r.id {
+	if d, ok := r.service.cluster.State().Database(r.name); ok && d.ID == r.databaseID {
 		return true
 	}
 	if err := r.service.node.AwaitRemoval(ctx, r.name); err != nil && !errors.Is(err, context.Canceled) {
@@ -214,7 +214,7 @@ func (r *restoration) abandon() (finished bool) {
 
 func (r *restoration) finalResult() RestoreResult {
 	result, origin := r.result, r.origin
-	result.DatabaseName, result.DatabaseID, result.Encrypted, result.Files, result.Bytes = r.name, r.id, r.encrypted, r.copied.Files, r.copied.Bytes
+	result.DatabaseName, result.DatabaseID, result.Encrypted, result.Files, result.Bytes = r.name, r.databaseID, r.encrypted, r.copied.Files, r.copied.Bytes
 	result.SourceDatabase = origin.Database
 	result.SourceDatabaseID = origin.DatabaseID
 	result.Timeline = origin.Timeline

@@ -74,7 +74,7 @@ func (req *DocumentsRequest) check() error {
 type documentsSource struct {
 	*DocumentsRequest
 	backup      *restore.Backup
-	path        plan.Path
+	path        plan.RestorePath
 	key         *[archive.KeyBytes]byte // key of the pages of an encrypted snapshot
 	destination *database.DB
 }
@@ -145,7 +145,7 @@ func (req *DocumentsRequest) selection() browse.Selection {
 // openRestorePoint opens a restore point as a database in a scratch directory. The caller calls
 // cleanup to close and remove it. pagesKey is nil unless the pages of a snapshot are encrypted.
 func (s *Service) openRestorePoint(
-	ctx context.Context, t objstore.Target, key *archive.Key, p plan.Path, pagesKey *[archive.KeyBytes]byte, selection browse.Selection,
+	ctx context.Context, t objstore.Target, key *archive.Key, p plan.RestorePath, pagesKey *[archive.KeyBytes]byte, selection browse.Selection,
 ) (b *browse.Backup, cleanup func(), err error) {
 	random, last := s.node.NewRand(), p.Last()
 	fs, temp := s.backupTemp()

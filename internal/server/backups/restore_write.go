@@ -100,7 +100,7 @@ func (r *restoration) databaseOptions(ctx context.Context) (database.Options, er
 		return database.Options{}, err
 	}
 	if r.key != nil {
-		if err := r.service.keys.Store(ctx, keyring.Database{Name: r.name, ID: r.id, Dir: r.service.databaseDir(r.name)}, r.key); err != nil {
+		if err := r.service.keys.Store(ctx, keyring.Database{Name: r.name, ID: r.databaseID, Dir: r.service.databaseDir(r.name)}, r.key); err != nil {
 			return database.Options{}, err
 		}
 	}
@@ -343,7 +343,7 @@ func (r *restoration) applyClusterData(ctx context.Context, db *database.DB, opt
 	if opts.Encryption != nil {
 		applyOpts.Keys = func() *crypt.ExternalKeys {
 			defer opts.Encryption.Key.Close()
-			return crypt.NewExternalKeys(opts.Encryption.Key.Open(), r.id)
+			return crypt.NewExternalKeys(opts.Encryption.Key.Open(), r.databaseID)
 		}
 	}
 	notes, err := data.Apply(ctx, applyOpts)

@@ -108,7 +108,7 @@ func (s *Service) LastProven(d *state.Database) time.Time {
 
 // summarize computes HasSchedule, LastProven and Warnings from the tasks.
 func (s *Service) summarize(status *Status) {
-	now, isBusy := s.now(), false
+	now, isRunning := s.now(), false
 	status.Warnings = []schedule.Warning{}
 	warn := func(kind schedule.WarningKind, id uint64, format string, args ...any) {
 		status.Warnings = append(status.Warnings, schedule.Warning{Kind: kind, TaskID: id, Text: fmt.Sprintf(format, args...)})
@@ -120,7 +120,7 @@ func (s *Service) summarize(status *Status) {
 		if t.Task.Task.Paused {
 			continue
 		}
-		status.HasSchedule, isBusy = true, isBusy || t.Status.Running != nil
+		status.HasSchedule, isRunning = true, isRunning || t.Status.Running != nil
 		if t.Task.State == job.Stopped && !status.Record.Disabled {
 			warn(schedule.NotRunning, t.ID, "Backup task %q runs nowhere: %s.", t.Name, t.Task.Owner.Why)
 		}
@@ -145,7 +145,7 @@ func (s *Service) summarize(status *Status) {
 	case status.Unknown && status.LastProven.IsZero():
 	case status.LastProven.IsZero():
 		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill yet.")
-	case now.Sub(status.LastProven) > warnAfter && (!isBusy || now.Sub(status.LastProven)-warnAfter > unprovenGraceMax):
+	case now.Sub(status.LastProven) > warnAfter && (!isRunning || now.Sub(status.LastProven)-warnAfter > unprovenGraceMax):
 		// A running backup postpones the warning, because the drill of a weekly backup takes place
 		// just after the week is over.
 		warn(schedule.NotProven, 0, "No backup of this database has passed a restore drill since %s.",

@@ -25,7 +25,7 @@ type splitResult struct {
 
 // rawByteCount returns how many raw bytes follow a command in these tests: the number after "raw":
 // in the command's text. Only the first two digits of the number count.
-func rawBytes(text string) int {
+func rawByteCount(text string) int {
 	_, n, ok := strings.Cut(text, `"raw":`)
 	count := 0
 	if ok {
@@ -58,7 +58,7 @@ func split(t *testing.T, in io.Reader) splitResult {
 			t.Fatalf("command %d has number %d", len(result.Texts)+1, c.Number)
 		}
 		text := string(c.Text)
-		n := rawBytes(text)
+		n := rawByteCount(text)
 		raw, err := io.ReadAll(r.Raw(int64(n)))
 		if err != nil || len(raw) < n {
 			return result
@@ -115,7 +115,7 @@ func naiveSplit(stream string) (result splitResult) {
 				return result
 			}
 		}
-		n := rawBytes(stream[start:i])
+		n := rawByteCount(stream[start:i])
 		if i+n > len(stream) {
 			return result
 		}
@@ -126,7 +126,7 @@ func naiveSplit(stream string) (result splitResult) {
 
 // seedStreams is the seed corpus of FuzzReader_AgreesWithNaive. Its last line holds mostly
 // malformed or truncated streams.
-var streams = []string{
+var seedStreams = []string{
 	`[]`,
 	` [ ] tail`,
 	`[{"Id":"a","Type":"PUT","Document":{"x":[1,{"y":"}]"}]}},{"Type":"HeartBeat"}]`,
@@ -137,7 +137,7 @@ var streams = []string{
 }
 
 func FuzzReader_AgreesWithNaive(f *testing.F) {
-	for _, s := range streams {
+	for _, s := range seedStreams {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, stream string) {
@@ -204,16 +204,16 @@ func TestReader_ReturnsLongCommandsIntact(t *testing.T) {
 		stream.WriteString(text)
 	}
 	stream.WriteString("]")
-	result := split(t, &slowReader{in: &stream})
+	result := split(t, &smallChunkReader{in: &stream})
 	if !result.Complete || !cmp.Equal(result.Texts, want) {
 		t.Errorf("got %d commands, complete = %v; want all 7 commands unchanged and a complete stream", len(result.Texts), result.Complete)
 	}
 }
 
 // smallChunkReader returns at most 4 KiB per read.
-type slowReader struct{ in io.Reader }
+type smallChunkReader struct{ in io.Reader }
 
-func (s *slowReader) Read(p []byte) (int, error) { return s.in.Read(p[:min(len(p), 4096)]) }
+func (s *smallChunkReader) Read(p []byte) (int, error) { return s.in.Read(p[:min(len(p), 4096)]) }
 
 func BenchmarkReader(b *testing.B) {
 	command := `{"Id":"orders/1","Type":"PUT","Document":{"Company":"companies/7-A","Lines":[` +

@@ -66,17 +66,17 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 // It differs if the guard was restored, or if a user has changed or removed it directly.
 func (g *Guards) Vector(id, changeVector string) string {
 	v, err := changevector.Parse(changeVector)
-	guard := int64(g.indexByKey[values.GuardKey(id)])
-	written := v.Etag(docstore.ClusterTxTag, g.clusterTxID)
+	guardIndex := int64(g.indexByKey[values.GuardKey(id)])
+	writtenIndex := v.Etag(docstore.ClusterTxTag, g.clusterTxID)
 	// If writtenIndex > g.Index, the document was written after the guard was read.
-	if err != nil || written == guard || written > int64(g.Index) {
+	if err != nil || writtenIndex == guardIndex || writtenIndex > int64(g.Index) {
 		return changeVector
 	}
 	if g.isOutdated(id, v) {
 		return changeVector
 	}
-	if guard != 0 {
-		return v.With(docstore.ClusterTxTag, guard, g.clusterTxID).String()
+	if guardIndex != 0 {
+		return v.With(docstore.ClusterTxTag, guardIndex, g.clusterTxID).String()
 	}
 	return slices.DeleteFunc(v, func(e changevector.Entry) bool {
 		return e.Tag == docstore.ClusterTxTag && e.DatabaseID == g.clusterTxID
@@ -193,11 +193,11 @@ func (g *Guards) setConditions(
 // the documents come from another database, or if replication delivered a transaction that a
 // recovery of the cluster then lost.
 func (g *Guards) isOutdated(id string, v changevector.Vector) bool {
-	guard, written := g.indexByKey[values.GuardKey(id)], g.clusterTxIndex(v)
-	if written == 0 {
-		return guard == 0 && g.isInherited(v)
+	guardIndex, writtenIndex := g.indexByKey[values.GuardKey(id)], g.clusterTxIndex(v)
+	if writtenIndex == 0 {
+		return guardIndex == 0 && g.isInherited(v)
 	}
-	return guard < written && written < g.epochStart
+	return guardIndex < writtenIndex && writtenIndex < g.epochStart
 }
 
 // clusterTxIndex returns the index of this database's last transaction in v, or 0 if there is none.

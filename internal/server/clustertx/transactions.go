@@ -182,7 +182,7 @@ func (rep *Replica) ApplyUpTo(ctx context.Context, index uint64) error {
 	}
 	for rep.appliedIndex.Load() < index {
 		// all transactions up to this index can be read from the cluster's storage
-		appliedIndex := s.cluster.State().Index
+		stateIndex := s.cluster.State().Index
 		batch, more, err := rep.nextTransactions(s.cluster)
 		if err == nil && len(batch.Commands) > 0 {
 			err = rep.DB.Do(ctx, batch)
@@ -191,7 +191,7 @@ func (rep *Replica) ApplyUpTo(ctx context.Context, index uint64) error {
 			return err
 		}
 		if !more {
-			rep.appliedIndex.Store(appliedIndex)
+			rep.appliedIndex.Store(stateIndex)
 		}
 	}
 	return nil
@@ -263,16 +263,16 @@ func (s *Service) RunApplier(ctx context.Context) {
 // node's progress to the cluster, so that their rows can be deleted.
 func (s *Service) ApplyPending(ctx context.Context) {
 	defer s.announceAppliedTransactions()
-	oldest, err := s.cluster.DatabasesWithTransactions()
+	oldestByDatabase, err := s.cluster.DatabasesWithTransactions()
 	if err != nil {
 		s.log.Error("failed to read cluster-wide transactions", "err", err)
 		return
 	}
-	if len(oldest) == 0 {
+	if len(oldestByDatabase) == 0 {
 		return
 	}
 	for d := range s.cluster.State().Databases() {
-		index, ok := oldest[d.ID]
+		index, ok := oldestByDatabase[d.ID]
 		if !ok || !d.Topology.Has(s.cluster.Tag()) || d.IsRestoring() {
 			continue
 		}

@@ -199,19 +199,19 @@ func (c *checker) checkTasks(name string, value any) error {
 	if !isList {
 		tasks = []any{value}
 	}
-	visible, _ := c.clientView[name].([]any)
+	clientViewTasks, _ := c.clientView[name].([]any)
 	// Tasks in the stored record itself never run. They were stored by an earlier release, or are
 	// disabled.
-	var inactive []any
+	var recordTasks []any
 	if c.Stored != nil {
-		inactive, _ = decode(c.Stored.Field(name)).([]any)
+		recordTasks, _ = decode(c.Stored.Field(name)).([]any)
 	}
 	for _, task := range tasks {
 		isSame := func(other any) bool { return isSameTask(task, other) }
-		i := slices.IndexFunc(inactive, isSame)
+		i := slices.IndexFunc(recordTasks, isSame)
 		switch {
-		case i < 0 && slices.ContainsFunc(visible, isSame):
-		case isEmpty(task) || i >= 0 && !isEmpty(inactive[i]):
+		case i < 0 && slices.ContainsFunc(clientViewTasks, isSame):
+		case isEmpty(task) || i >= 0 && !isEmpty(recordTasks[i]):
 			c.warnf("task %q in %s is only stored, and never runs: create it with %s", taskName(task), name, taskRoutes[name])
 		default:
 			return &UnsupportedError{

@@ -25,13 +25,13 @@ var tokenEncoding = base32.NewEncoding("abcdefghijklmnopqrstuvwxyz234567").WithP
 // Token authorizes a node to join one cluster. It also identifies that cluster's CA to the node, by
 // a truncated SHA-256 hash of the CA's public key.
 type Token struct {
-	authority [authorityBytes]byte
+	caKeyHash [authorityBytes]byte
 	secret    [secretBytes]byte
 }
 
 // NewToken returns a random token for the cluster with the given CA.
 func NewToken(authority *x509.Certificate) Token {
-	t := Token{authority: authorityHash(authority)}
+	t := Token{caKeyHash: authorityHash(authority)}
 	_, _ = rand.Read(t.secret[:]) // rand.Read crashes the process instead of returning an error
 	return t
 }
@@ -45,7 +45,7 @@ func ParseToken(text string) (t Token, err error) {
 		return t, errcode.TokenMalformed.Errorf("a join token is %q and two groups of 32 characters, and this one has %d characters in all",
 			tokenPrefix, len(text))
 	}
-	copy(t.authority[:], raw)
+	copy(t.caKeyHash[:], raw)
 	copy(t.secret[:], raw[authorityBytes:])
 	if !bytes.HasSuffix(raw, t.sum()[:checksumBytes]) {
 		return Token{}, errcode.TokenMalformed.Errorf("the join token has a typo")
@@ -55,7 +55,7 @@ func ParseToken(text string) (t Token, err error) {
 
 // Text returns the token as the secret string that is given to the user.
 func (t Token) Text() string {
-	return tokenPrefix + tokenEncoding.EncodeToString(t.authority[:]) + "-" +
+	return tokenPrefix + tokenEncoding.EncodeToString(t.caKeyHash[:]) + "-" +
 		tokenEncoding.EncodeToString(slices.Concat(t.secret[:], t.sum()[:checksumBytes]))
 }
 
@@ -68,11 +68,11 @@ func (t Token) Hash() string { return hex.EncodeToString(t.sum()[checksumBytes:]
 
 // MatchesAuthority reports whether the token belongs to the cluster with the given CA.
 func (t Token) MatchesAuthority(authority *x509.Certificate) bool {
-	return t.authority == authorityHash(authority)
+	return t.caKeyHash == authorityHash(authority)
 }
 
 func (t Token) sum() []byte {
-	sum := sha256.Sum256(slices.Concat(t.authority[:], t.secret[:]))
+	sum := sha256.Sum256(slices.Concat(t.caKeyHash[:], t.secret[:]))
 	return sum[:]
 }
 

@@ -1,7 +1,7 @@
 package keyring
 
 // ReencodeKeyFile decodes b as a key file, and returns it encoded again.
-func DecodeKeyFile(b []byte) ([]byte, error) {
+func ReencodeKeyFile(b []byte) ([]byte, error) {
 	f, err := decodeKeyFile(b, "db")
 	if err != nil {
 		return nil, err
@@ -13,11 +13,11 @@ func DecodeKeyFile(b []byte) ([]byte, error) {
 // tables in docs/format/key.md.
 var Layout = struct{ Head, Slot map[string][2]int }{
 	Head: map[string][2]int{
-		"magic": {magicOff, versionOff - magicOff}, "version": {versionOff, slotsOff - versionOff}, "slots": {slotsOff, 1},
-		"zero": {slotsOff + 1, databaseOff - slotsOff - 1}, "database": {databaseOff, headerBytes - databaseOff},
+		"magic": {magicOff, versionOff - magicOff}, "version": {versionOff, slotCountOff - versionOff}, "slots": {slotCountOff, 1},
+		"zero": {slotCountOff + 1, databaseIDOff - slotCountOff - 1}, "database": {databaseIDOff, headerBytes - databaseIDOff},
 	},
 	Slot: map[string][2]int{
-		"master": {masterOff, nonceOff - masterOff}, "nonce": {nonceOff, wrappedOff - nonceOff},
+		"master": {masterIDOff, nonceOff - masterIDOff}, "nonce": {nonceOff, wrappedOff - nonceOff},
 		"key": {wrappedOff, 32}, "tag": {wrappedOff + 32, slotBytes - wrappedOff - 32},
 	},
 }

@@ -20,17 +20,17 @@ const magic = "rookkey1"
 
 // Offsets in a key file. All numbers are little-endian.
 const (
-	magicOff    = 0  // 8 bytes
-	versionOff  = 8  // u16
-	slotsOff    = 10 // u8: number of slots after the header; 1, or 2 during a master key rotation
-	databaseOff = 16 // 16 bytes: the database ID; zero until it is known
-	headerBytes = 32
+	magicOff      = 0  // 8 bytes
+	versionOff    = 8  // u16
+	slotCountOff  = 10 // u8: number of slots after the header; 1, or 2 during a master key rotation
+	databaseIDOff = 16 // 16 bytes: the database ID; zero until it is known
+	headerBytes   = 32
 
 	// Offsets within a slot.
-	masterOff  = 0  // 8 bytes: the ID of the master key
-	nonceOff   = 8  // 24 bytes
-	wrappedOff = 32 // the encrypted key, followed by the authentication tag
-	slotBytes  = wrappedOff + crypt.WrappedBytes
+	masterIDOff = 0  // 8 bytes: the ID of the master key
+	nonceOff    = 8  // 24 bytes
+	wrappedOff  = 32 // the encrypted key, followed by the authentication tag
+	slotBytes   = wrappedOff + crypt.WrappedBytes
 
 	slotsMax = 2
 )
@@ -55,8 +55,8 @@ func appendKeyFile(dst []byte, f *keyFile) []byte {
 	header := make([]byte, headerBytes)
 	copy(header[magicOff:], magic)
 	binary.LittleEndian.PutUint16(header[versionOff:], formatVersion)
-	header[slotsOff] = byte(len(f.slots))
-	copy(header[databaseOff:], f.databaseID[:])
+	header[slotCountOff] = byte(len(f.slots))
+	copy(header[databaseIDOff:], f.databaseID[:])
 	dst = append(dst, header...)
 	for i := range f.slots {
 		s := &f.slots[i]
@@ -74,15 +74,15 @@ func decodeKeyFile(b []byte, name string) (*keyFile, error) {
 	if version := binary.LittleEndian.Uint16(b[versionOff:]); version != formatVersion {
 		return nil, &NewerFormatError{Name: name, Found: version}
 	}
-	n := int(b[slotsOff])
+	n := int(b[slotCountOff])
 	if n == 0 || n > slotsMax || len(b) != headerBytes+n*slotBytes {
 		return nil, &KeyFileError{Name: name, What: "it is damaged: its length does not agree"}
 	}
-	f := &keyFile{databaseID: [idBytes]byte(b[databaseOff:]), slots: make([]slot, n)}
+	f := &keyFile{databaseID: [idBytes]byte(b[databaseIDOff:]), slots: make([]slot, n)}
 	for i := range f.slots {
 		raw := b[headerBytes+i*slotBytes:]
 		f.slots[i] = slot{
-			masterID: [crypt.MasterIDBytes]byte(raw[masterOff:]),
+			masterID: [crypt.MasterIDBytes]byte(raw[masterIDOff:]),
 			nonce:    [crypt.WrapNonceBytes]byte(raw[nonceOff:]),
 			wrapped:  [crypt.WrappedBytes]byte(raw[wrappedOff:]),
 		}

@@ -65,7 +65,7 @@ func FuzzDecodeKeyFile(f *testing.F) {
 	f.Add(file)
 	f.Add(append(append(bytes.Clone(file[:10]), 2), append(file[11:], file[32:]...)...))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		reencoded, err := keyring.DecodeKeyFile(b)
+		reencoded, err := keyring.ReencodeKeyFile(b)
 		if err != nil {
 			return
 		}

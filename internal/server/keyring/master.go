@@ -119,11 +119,11 @@ func (k *Keyring) readMasterFile(key *[crypt.KeyBytes]byte) error {
 // exists: the loss of a master key must be reported, not hidden by a new one. The file is the only
 // copy of the new key, so the key is lost with the disk unless an operator backs it up.
 func (k *Keyring) createMasterFile(key *[crypt.KeyBytes]byte) error {
-	wrapped, err := k.databases()
+	databasesWithKeys, err := k.databases()
 	if err != nil {
 		return err
 	}
-	if len(wrapped) > 0 || !k.options.Master.CreateIfMissing {
+	if len(databasesWithKeys) > 0 || !k.options.Master.CreateIfMissing {
 		return &SourceError{Source: describeFile(k.options.Master.Path), Reason: Missing}
 	}
 	if _, err := io.ReadFull(k.options.Random, key[:]); err != nil {

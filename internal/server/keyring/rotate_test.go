@@ -69,12 +69,12 @@ func TestRotate_SurvivesPowerCut(t *testing.T) {
 		keys := createAll(t, openKeyring(t, fileOptions(disk)))
 		return disk, keys, disk.OpCount()
 	}
-	_, _, start := build()
+	_, _, setupOps := build()
 	step := 1
 	if testing.Short() {
 		step = 9
 	}
-	for op := start; ; op += step {
+	for op := setupOps; ; op += step {
 		disk, keys, _ := build(memfs.DieAtOp(op))
 		err := keyring.New(fileOptions(disk)).Rotate(t.Context())
 		for _, mode := range memfs.CrashModes() {
@@ -146,11 +146,11 @@ func TestAddAndDropMasterKeys_RotateExternalKey(t *testing.T) {
 	if _, err := k.AddMasterKey(t.Context(), next); err != nil {
 		t.Fatal(err)
 	}
-	changed := openKeyring(t, textOptions(disk, next))
-	if n, err := changed.DropOtherMasterKeys(t.Context()); n != 3 || err != nil {
+	withNewMaster := openKeyring(t, textOptions(disk, next))
+	if n, err := withNewMaster.DropOtherMasterKeys(t.Context()); n != 3 || err != nil {
 		t.Fatalf("rewrapped %d keys, %v, want 3, nil", n, err)
 	}
-	wantKeys(t, changed, keys)
+	wantKeys(t, withNewMaster, keys)
 	for _, unusable := range []*[32]byte{old, third} {
 		_, err := loadKey(t, openKeyring(t, textOptions(disk, unusable)), database("b", idA))
 		wantError[*keyring.WrongMasterError](t, err, fault.Forbidden)

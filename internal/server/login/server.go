@@ -20,14 +20,14 @@ import (
 // tag. A response consists of the encapsulated key, the encrypted content (the token, its lifetime
 // in seconds and a MAC), and the tag.
 const (
-	RequestBytes  = hintBytes + shareBytes + len(ID{}) + shareBytes + ed25519.SignatureSize + tagBytes
-	ResponseBytes = shareBytes + tokenBytes + 8 + sha256.Size + tagBytes
+	RequestBytes  = hintBytes + publicKeyBytes + len(ID{}) + publicKeyBytes + ed25519.SignatureSize + tagBytes
+	ResponseBytes = publicKeyBytes + tokenBytes + 8 + sha256.Size + tagBytes
 )
 
 const (
-	hintBytes  = 8  // prefix of the SHA-256 hash of the server's public key
-	shareBytes = 32 // an X25519 public key
-	tagBytes   = 16 // an AES-GCM authentication tag
+	hintBytes      = 8  // prefix of the SHA-256 hash of the server's public key
+	publicKeyBytes = 32 // an X25519 public key
+	tagBytes       = 16 // an AES-GCM authentication tag
 
 	requestLabel  = "rookery login 1 request"
 	responseLabel = "rookery login 1 response"
@@ -117,7 +117,7 @@ func (s *Server) Open(now time.Time, message []byte, origin string) (*Request, e
 	if err != nil {
 		return nil, ErrMalformed
 	}
-	fields, signature := plain[:len(ID{})+shareBytes], plain[len(ID{})+shareBytes:]
+	fields, signature := plain[:len(ID{})+publicKeyBytes], plain[len(ID{})+publicKeyBytes:]
 	client, err := kem.NewPublicKey(fields[len(ID{}):])
 	if err != nil {
 		return nil, ErrMalformed

@@ -27,8 +27,8 @@ func (s *Service) AwaitMembers(ctx context.Context, name string, position change
 	if err != nil {
 		return 0, err
 	}
-	switch _, localID := rep.DB.Store().LastWriter(); position.DatabaseID {
-	case localID:
+	switch _, localDatabaseID := rep.DB.Store().LastWriter(); position.DatabaseID {
+	case localDatabaseID:
 	case "":
 		err = rep.DB.View(func(tx *storage.ReadTx) (err error) { position.Etag, err = rep.DB.Store().LastEtag(tx); return err })
 		position.Tag, position.DatabaseID = rep.DB.Store().LastWriter()

@@ -39,7 +39,7 @@ func (s *Service) Resume(ctx context.Context, requestID, tag string) error {
 
 // RunDrain hands over leadership and moves replicas whenever this node is draining, until ctx ends.
 func (s *Service) RunDrain(ctx context.Context) {
-	var lastOffer time.Time
+	var lastLeadershipOffer time.Time
 	for ctx.Err() == nil {
 		st, changed := s.cluster.Changed()
 		self, _ := st.Node(s.cluster.Tag())
@@ -52,8 +52,8 @@ func (s *Service) RunDrain(ctx context.Context) {
 		}
 		available := s.availableNodes(ctx, st)
 		if s.cluster.Leadership().Role == raft.Leader &&
-			s.now().Sub(lastOffer) >= offerRetryElectionTimeouts*s.config.Cluster.ElectionTimeout {
-			lastOffer = s.now()
+			s.now().Sub(lastLeadershipOffer) >= offerRetryElectionTimeouts*s.config.Cluster.ElectionTimeout {
+			lastLeadershipOffer = s.now()
 			// OfferLeadership fails only when the node is stopping.
 			_ = s.cluster.OfferLeadership(ctx, func(tag string) bool { return available[tag] })
 		}

@@ -30,9 +30,9 @@ func (s *Service) RemoveNode(ctx context.Context, removal Removal) (result clust
 		return result, nil, err
 	}
 	if _, reserved := s.cluster.State().Reservation(tag); reserved {
-		canceled, err := s.node.Propose(ctx, "", state.ReserveTag{Tag: tag, Cancel: true})
+		cancelResult, err := s.node.Propose(ctx, "", state.ReserveTag{Tag: tag, Cancel: true})
 		if _, ok := s.cluster.State().Node(tag); err != nil || !ok {
-			return cluster.MemberResult{Index: canceled.Index, Tag: tag}, nil, err
+			return cluster.MemberResult{Index: cancelResult.Index, Tag: tag}, nil, err
 		}
 	}
 	return s.removeNode(ctx, removal)
@@ -95,7 +95,7 @@ func (s *Service) leaveDatabaseGroups(ctx context.Context, tag string) (pending 
 		case <-changed:
 		case <-ticker.C:
 		case <-ctx.Done():
-			return nil, &DrainError{
+			return nil, &RemovalError{
 				Tag: tag, Reason: "it is still handing over " + strings.Join(pending, ", "), Remedy: "repeat the command",
 			}
 		}
@@ -141,9 +141,9 @@ func (s *Service) dropReplicas(ctx context.Context, tag string, names []string, 
 		case err != nil:
 			return err
 		case d.Disabled:
-			return &DrainError{Tag: tag, Reason: fmt.Sprintf("database %q is disabled, and does not replicate", name), Remedy: "enable it"}
+			return &RemovalError{Tag: tag, Reason: fmt.Sprintf("database %q is disabled, and does not replicate", name), Remedy: "enable it"}
 		case !slices.ContainsFunc(d.Topology.Members, func(other string) bool { return other != tag && !unreachable[other] }):
-			return &DrainError{
+			return &RemovalError{
 				Tag: tag, Reason: fmt.Sprintf("no other member of database %q is reachable", name), Remedy: "start one, or add a replica",
 			}
 		}
@@ -156,11 +156,11 @@ func (s *Service) dropReplicas(ctx context.Context, tag string, names []string, 
 
 // RemovalError reports a node that stays in the cluster because it may have writes that no other
 // node has.
-type DrainError struct{ Tag, Reason, Remedy string }
+type RemovalError struct{ Tag, Reason, Remedy string }
 
-func (e *DrainError) Kind() fault.Kind { return fault.Conflict }
+func (e *RemovalError) Kind() fault.Kind { return fault.Conflict }
 
-func (e *DrainError) Error() string {
+func (e *RemovalError) Error() string {
 	return fmt.Sprintf("node %s was not removed because %s: %s. To remove it without its unreplicated writes, stop it first",
 		e.Tag, e.Reason, e.Remedy)
 }

@@ -43,11 +43,11 @@ func readCPUTimes(root fs.FS) (t CPUTimes, ok bool) {
 	}
 	firstLine, _, _ := strings.Cut(string(machine), "\n")
 	fields := strings.Fields(firstLine)
-	const user, idle, ioWait, steal = 1, 4, 5, 8
+	const userField, idleField, ioWaitField, stealField = 1, 4, 5, 8
 	// Skip to the last ')', because the command name may contain any character, even ')'.
 	processFields := strings.Fields(string(process[strings.LastIndexByte(string(process), ')')+1:]))
-	const userTime, systemTime = 11, 12
-	if len(fields) <= steal || fields[0] != "cpu" || len(processFields) <= systemTime {
+	const userTimeField, systemTimeField = 11, 12
+	if len(fields) <= stealField || fields[0] != "cpu" || len(processFields) <= systemTimeField {
 		return t, false
 	}
 	parseTicks := func(text string) time.Duration {
@@ -56,10 +56,10 @@ func readCPUTimes(root fs.FS) (t CPUTimes, ok bool) {
 		return time.Duration(n) * tick
 	}
 	ok = true
-	for i := user; i <= steal; i++ {
+	for i := userField; i <= stealField; i++ {
 		t.Machine += parseTicks(fields[i])
 	}
-	t.Idle = parseTicks(fields[idle]) + parseTicks(fields[ioWait])
-	t.Process = parseTicks(processFields[userTime]) + parseTicks(processFields[systemTime])
+	t.Idle = parseTicks(fields[idleField]) + parseTicks(fields[ioWaitField])
+	t.Process = parseTicks(processFields[userTimeField]) + parseTicks(processFields[systemTimeField])
 	return t, ok
 }

@@ -22,7 +22,7 @@ type watcher struct {
 	problems map[string]gossip.Record // the last reported problems and unreachable peers of each node, by tag
 	// joinedAt is when this node moved to another cluster. Reports from before then are this node's
 	// own, sent under its former tag.
-	joined time.Time
+	joinedAt time.Time
 	// failing holds the nodes that this node cannot connect to, by tag.
 	failing      map[string]failingLink
 	lastRefusal  uint64 // number of the last refused connection that was recorded
@@ -61,7 +61,7 @@ func (w *watcher) checkState() {
 	switch previous := w.previous.State; {
 	case previous == nil:
 	case previous.ClusterID != current.State.ClusterID:
-		w.joined = w.service.now()
+		w.joinedAt = w.service.now()
 		w.record(eventlog.Event{
 			Kind: eventlog.MembershipEvent, Node: w.service.cluster.Tag(),
 			Text: fmt.Sprintf("This node is now node %s of cluster %s", w.service.cluster.Tag(), current.State.ClusterID),
@@ -121,7 +121,7 @@ func (w *watcher) recordElections() {
 func (w *watcher) compareLiveness(current ClusterOverview) {
 	for _, n := range current.Nodes {
 		switch prev, _ := w.previous.Node(n.Tag); {
-		case !prev.LastReport.After(w.joined) || n.LastReport.IsZero() || n.Tag == w.service.cluster.Tag():
+		case !prev.LastReport.After(w.joinedAt) || n.LastReport.IsZero() || n.Tag == w.service.cluster.Tag():
 			// There is nothing to compare: n is this node, or this node has just started or joined,
 			// or was paused.
 		case prev.Responsive && !n.Responsive:

@@ -269,8 +269,8 @@ func TestCertificatePrograms_LoadRenewAndStore(t *testing.T) {
 	settings := append(fixture.writeScript("Load", "grep -q LoadCertificate && cat vault"), fixture.writeScript("Password", "echo >>asked; echo open sesame")...)
 	fixture.must(fixture.tryStart(settings...))
 	fixture.wantResponse(first, "POST", refreshPath, nil, "status 204")
-	if passwordRequests, _ := os.ReadFile(filepath.Join(fixture.dir, "asked")); len(passwordRequests) != 1 {
-		t.Errorf("the password program ran %d times, want 1", len(passwordRequests))
+	if runMarks, _ := os.ReadFile(filepath.Join(fixture.dir, "asked")); len(runMarks) != 1 {
+		t.Errorf("the password program ran %d times, want 1", len(runMarks))
 	}
 	fixture.kill()
 
@@ -389,11 +389,11 @@ func TestReload_FailsNoRequest(t *testing.T) {
 	fixture.must(fixture.tryStart(fixture.writeServerCert(fixture.newCert()), "--Security.WellKnownCertificates.Admin="+cert.Thumbprint(user.Leaf)))
 	requests := make(chan struct{})
 	var clients sync.WaitGroup
-	var served, connections atomic.Int64
+	var served, keepAliveConnections atomic.Int64
 	for i := range 8 {
 		transport := fixture.newTransport(user)
 		if transport.DisableKeepAlives = i%2 == 0; !transport.DisableKeepAlives {
-			transport.TLSClientConfig.VerifyConnection = func(tls.ConnectionState) error { connections.Add(1); return nil }
+			transport.TLSClientConfig.VerifyConnection = func(tls.ConnectionState) error { keepAliveConnections.Add(1); return nil }
 		}
 		clients.Go(func() {
 			defer transport.CloseIdleConnections()
@@ -419,8 +419,8 @@ func TestReload_FailsNoRequest(t *testing.T) {
 		}
 	}
 	close(requests)
-	if clients.Wait(); connections.Load() > 4 {
-		t.Errorf("4 keep-alive clients opened %d connections, want at most 4", connections.Load())
+	if clients.Wait(); keepAliveConnections.Load() > 4 {
+		t.Errorf("4 keep-alive clients opened %d connections, want at most 4", keepAliveConnections.Load())
 	}
 	t.Logf("%d of %d requests succeeded over %d reloads", served.Load(), reloads*requestsPerReload, reloads)
 }

@@ -123,7 +123,7 @@ func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 // Six nodes start to join with a token that allows six uses, and each is killed at a random step.
 // All are then restarted on other ports with the same token, and must join without using it up
 // again.
-func TestJoin_KilledNodesJoinWithTheSameCommand(t *testing.T) {
+func TestJoin_KilledNodesResumeWithTheSameToken(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts twelve nodes")
 	}

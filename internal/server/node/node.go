@@ -194,7 +194,7 @@ func (n *Node) Handler() http.Handler { return n.http.Handler }
 
 // ServeErrors returns a channel that receives an error for each listener that stops serving. Before
 // Stop is called, that is a failure.
-func (n *Node) Served() <-chan error { return n.serveErrs }
+func (n *Node) ServeErrors() <-chan error { return n.serveErrs }
 
 // Failed returns a channel that receives an error if the node can never join the cluster that it is
 // configured to join. The caller should then stop the node.

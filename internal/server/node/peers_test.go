@@ -52,21 +52,21 @@ func TestPeers_OnlyMembersCanConnect(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	copied, err := cert.ParsePair(text, "", "node.pem")
+	certOfB, err := cert.ParsePair(text, "", "node.pem")
 	if err != nil {
 		t.Fatal(err)
 	}
-	self, _ := cert.NodeIdentity(copied.Leaf)
+	identityOfB, _ := cert.NodeIdentity(certOfB.Leaf)
 	issueByForeignCA := func(n cert.Node) *cert.Pair {
 		ca, err := cert.NewAuthority(time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
-		leaf, err := ca.IssueNode(n, copied.Key.Public(), time.Now())
+		leaf, err := ca.IssueNode(n, certOfB.Key.Public(), time.Now())
 		if err != nil {
 			t.Fatal(err)
 		}
-		return &cert.Pair{Key: copied.Key, Leaf: leaf}
+		return &cert.Pair{Key: certOfB.Key, Leaf: leaf}
 	}
 	wantRefused := func(code *errcode.Descriptor, pair *cert.Pair, instance string) {
 		t.Helper()
@@ -77,14 +77,14 @@ func TestPeers_OnlyMembersCanConnect(t *testing.T) {
 		}
 		wantLogged(t, code, a)
 	}
-	wantRefused(errcode.NotANode, nil, self.Instance)
-	wantRefused(errcode.NotANode, a.Admin, self.Instance)
-	wantRefused(errcode.NotANode, issueByForeignCA(self), self.Instance)
-	wantRefused(errcode.NotANode, copied, "somebody else")
-	wantRefused(errcode.OtherCluster, issueByForeignCA(cert.Node{ClusterID: "other", Instance: self.Instance}), self.Instance)
-	a.Want(copied, 403, "GET", "/databases", "") // a node certificate is not a user credential
+	wantRefused(errcode.NotANode, nil, identityOfB.Instance)
+	wantRefused(errcode.NotANode, a.Admin, identityOfB.Instance)
+	wantRefused(errcode.NotANode, issueByForeignCA(identityOfB), identityOfB.Instance)
+	wantRefused(errcode.NotANode, certOfB, "somebody else")
+	wantRefused(errcode.OtherCluster, issueByForeignCA(cert.Node{ClusterID: "other", Instance: identityOfB.Instance}), identityOfB.Instance)
+	a.Want(certOfB, 403, "GET", "/databases", "") // a node certificate is not a user credential
 
-	conn, err := dialAs(t, a, copied, self.Instance, "members")
+	conn, err := dialAs(t, a, certOfB, identityOfB.Instance, "members")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,5 +93,5 @@ func TestPeers_OnlyMembersCanConnect(t *testing.T) {
 	if _, _, err := conn.Receive(); err == nil {
 		t.Error("Receive succeeded after the node was removed, want an error")
 	}
-	wantRefused(errcode.NodeRemoved, copied, self.Instance)
+	wantRefused(errcode.NodeRemoved, certOfB, identityOfB.Instance)
 }

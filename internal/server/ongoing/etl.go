@@ -19,7 +19,7 @@ import (
 )
 
 // etlHooks returns the hooks that all five kinds of ETL share.
-func etlKind() kindHooks {
+func etlHooks() kindHooks {
 	return kindHooks{
 		Check: checkETL, Run: runETL, Lag: etlLag, Position: etlPosition, Seek: seekETL, Details: addETLDetails,
 		AddProperties: addETLProperties,

@@ -109,7 +109,7 @@ func (s *Service) authorizePeer(st *state.State, peer InboundPeer) (terms sessio
 	if terms.record != nil && peer.Hub != "" {
 		terms.task, _ = hubByName(terms.record, peer.Hub)
 	}
-	registeredPaths, isRegistered, err := s.identifyPeer(&terms, peer)
+	registeredPaths, isHubCertificate, err := s.identifyPeer(&terms, peer)
 	switch {
 	case err != nil:
 		return terms, err
@@ -134,7 +134,7 @@ func (s *Service) authorizePeer(st *state.State, peer InboundPeer) (terms sessio
 		return terms, err
 	}
 	switch {
-	case isRegistered:
+	case isHubCertificate:
 		terms.rights = terms.hub.CertificateRights(registeredPaths)
 	case terms.hub.WithFiltering:
 		return terms, errNoHubAccess(terms.task.Name, "it filters")
@@ -151,7 +151,7 @@ func (s *Service) authorizePeer(st *state.State, peer InboundPeer) (terms sessio
 // certificate that is registered for the hub, isHubCertificate is true and paths are those of the
 // registration; any other permissions of that certificate are ignored. Otherwise the peer needs
 // read access to the database to connect to a hub, and write access for an external replication.
-func (s *Service) identifyPeer(terms *sessionTerms, peer InboundPeer) (paths repldef.Paths, isRegistered bool, err error) {
+func (s *Service) identifyPeer(terms *sessionTerms, peer InboundPeer) (paths repldef.Paths, isHubCertificate bool, err error) {
 	if terms.task.Key != 0 && s.security != nil {
 		if found, ok, err := s.security.IdentifySink(hubID(terms.record, terms.task), peer.Chain); ok {
 			terms.caller = access.Caller{Via: access.ViaCertificate, ID: found.Thumbprint, Name: found.Name}
@@ -203,26 +203,26 @@ func errMissingHub(d *state.Database, name string) error {
 // ignorePreferred, because a peer behind a tunnel can reach only one node.
 func (s *Service) buildResponse(st *state.State, terms sessionTerms, ignorePreferred bool) dial.Response {
 	self := s.cluster.Tag()
-	response, tags, hub := dial.Response{DatabaseID: terms.record.ID, NodeTag: self, Mode: terms.mode}, slices.Clone(terms.record.Topology.Members), terms.record.Task(terms.task.Task())
-	if i := slices.Index(tags, hub.Mentor); i >= 0 {
+	response, tags, hubTask := dial.Response{DatabaseID: terms.record.ID, NodeTag: self, Mode: terms.mode}, slices.Clone(terms.record.Topology.Members), terms.record.Task(terms.task.Task())
+	if i := slices.Index(tags, hubTask.Mentor); i >= 0 {
 		tags[0], tags[i] = tags[i], tags[0]
 	}
-	if hub.Pinned {
-		tags = slices.DeleteFunc(tags, func(tag string) bool { return tag != hub.Mentor })
+	if hubTask.Pinned {
+		tags = slices.DeleteFunc(tags, func(tag string) bool { return tag != hubTask.Mentor })
 	}
 	for _, tag := range tags[:min(len(tags), dial.LearnedMax)] {
 		if n, ok := st.Node(tag); ok && n.URL != "" {
 			response.URLs = append(response.URLs, n.URL)
 		}
 	}
-	switch preferred, _ := st.Node(hub.Mentor); {
-	case hub.Pinned && hub.Mentor != self:
-		response.Why = fmt.Sprintf("the hub is pinned to node %s, and this is node %s", hub.Mentor, self)
+	switch preferred, _ := st.Node(hubTask.Mentor); {
+	case hubTask.Pinned && hubTask.Mentor != self:
+		response.Why = fmt.Sprintf("the hub is pinned to node %s, and this is node %s", hubTask.Mentor, self)
 	case !slices.Contains(tags, self):
 		response.Why = fmt.Sprintf("node %s has no up-to-date replica of the database: connect to node %s", self,
 			strings.Join(tags, " or "))
-	case !ignorePreferred && hub.Mentor != self && tags[0] == hub.Mentor && preferred.URL != "":
-		response.Why, response.Otherwise = "the hub prefers node "+hub.Mentor, true
+	case !ignorePreferred && hubTask.Mentor != self && tags[0] == hubTask.Mentor && preferred.URL != "":
+		response.Why, response.Otherwise = "the hub prefers node "+hubTask.Mentor, true
 	}
 	return response
 }

@@ -155,7 +155,7 @@ func (s *Service) localSinks(req sinksRequest) (list []ConnectedSink) {
 	for _, p := range rep.Links.Peers(req.Link) {
 		if p.Connected {
 			list = append(list, ConnectedSink{
-				Node: s.cluster.Tag(), Access: p.Peer, Address: p.Address, Database: p.Database, Mode: sinkMode(p), Since: p.Since,
+				Node: s.cluster.Tag(), Access: p.Peer, Address: p.Address, Database: p.Database, Mode: peerMode(p), Since: p.Since,
 				Lag: p.Behind.Items, HeldTombstones: p.HeldTombstones,
 			})
 		}
@@ -164,7 +164,7 @@ func (s *Service) localSinks(req sinksRequest) (list []ConnectedSink) {
 }
 
 // peerMode returns the directions in which a hub replicates with the connected sink p.
-func sinkMode(p replication.PeerStatus) (m repldef.Mode) {
+func peerMode(p replication.PeerStatus) (m repldef.Mode) {
 	if p.Sends {
 		m |= repldef.HubToSink
 	}

@@ -23,15 +23,15 @@ const (
 	sinkPasswordProperty    = "CertificatePassword"
 )
 
-func externalKind() kindHooks {
+func externalHooks() kindHooks {
 	return kindHooks{Check: checkExternal, Run: runExternal, Lag: linkLag, Details: addLinkDetails, AddProperties: addExternalProperties}
 }
 
-func hubKind() kindHooks {
+func hubHooks() kindHooks {
 	return kindHooks{Check: checkHub, Lag: linkLag, Details: addHubDetails, AddProperties: addHubProperties}
 }
 
-func sinkKind() kindHooks {
+func sinkHooks() kindHooks {
 	return kindHooks{Check: checkSink, Run: runSink, Lag: linkLag, Details: addLinkDetails, AddProperties: addSinkProperties}
 }
 

@@ -40,7 +40,7 @@ type externalSession struct {
 type sessionInputs struct {
 	// taskSummary encodes, as a comparable string, whether this node is a member of the database
 	// group, and the etag, paused flag and assignment of each replication task.
-	tasks       string
+	taskSummary string
 	hubAccesses *state.SecurityTable
 }
 
@@ -164,7 +164,7 @@ func currentSessionInputs(st *state.State, d *state.Database, tag string) sessio
 			fmt.Fprintln(&text, def.Etag, t.Paused, t.Mentor, t.Pinned)
 		}
 	}
-	return sessionInputs{tasks: text.String(), hubAccesses: st.Security(security.HubAccessKind)}
+	return sessionInputs{taskSummary: text.String(), hubAccesses: st.Security(security.HubAccessKind)}
 }
 
 // close ends all sessions, and waits for them.

@@ -13,19 +13,19 @@ import (
 func hooksForKind(kind string) kindHooks {
 	switch kind {
 	case state.RavenEtlKind, state.SQLEtlKind, state.OlapEtlKind, state.ElasticSearchEtlKind, state.QueueEtlKind:
-		return etlKind()
+		return etlHooks()
 
 	case state.QueueSinkKind:
-		return queueSinkKind()
+		return queueSinkHooks()
 
 	case state.ReplicationKind:
-		return externalKind()
+		return externalHooks()
 
 	case state.HubKind:
-		return hubKind()
+		return hubHooks()
 
 	case state.SinkKind:
-		return sinkKind()
+		return sinkHooks()
 	}
 	return kindHooks{}
 }

@@ -18,7 +18,7 @@ import (
 )
 
 // queueSinkHooks returns the hooks of queue sinks.
-func queueSinkKind() kindHooks {
+func queueSinkHooks() kindHooks {
 	return kindHooks{
 		Check: checkQueueSink, Run: runQueueSink, Lag: queueSinkLag, Seek: seekQueueSink, Details: addQueueSinkDetails,
 		AddProperties: addQueueSinkProperties,

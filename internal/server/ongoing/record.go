@@ -176,21 +176,21 @@ func equivalentValues(property string, sent, shown any) bool {
 	case nil:
 		return true
 	case map[string]any:
-		known, ok := shown.(map[string]any)
+		shownTyped, ok := shown.(map[string]any)
 		for name, value := range sent {
-			if shownValue, found := known[name]; found && !equivalentValues(name, value, shownValue) {
+			if shownValue, found := shownTyped[name]; found && !equivalentValues(name, value, shownValue) {
 				return false
 			}
 		}
 		return ok || len(sent) == 0
 	case []any:
-		known, _ := shown.([]any)
-		return slices.EqualFunc(sent, known, func(a, b any) bool { return equivalentValues(property, a, b) })
+		shownTyped, _ := shown.([]any)
+		return slices.EqualFunc(sent, shownTyped, func(a, b any) bool { return equivalentValues(property, a, b) })
 	case string:
-		known, _ := shown.(string)
+		shownTyped, _ := shown.(string)
 		isFlags := strings.HasSuffix(property, "Mode") // a list of flags, such as "HubToSink, SinkToHub"
-		return sent == known || shown == nil && sent == "00:00:00" ||
-			isFlags && strings.ReplaceAll(sent, " ", "") == strings.ReplaceAll(known, " ", "")
+		return sent == shownTyped || shown == nil && sent == "00:00:00" ||
+			isFlags && strings.ReplaceAll(sent, " ", "") == strings.ReplaceAll(shownTyped, " ", "")
 	}
 	return sent == shown || shown == nil && (sent == false || sent == 0.0)
 }

@@ -53,7 +53,7 @@ func (r *Replica) ExternalKeys() func() *crypt.ExternalKeys {
 // LagFiller returns a function that fills in the lag in the status of a task, for use in one
 // listing of tasks. After lagTimeMax, the function returns statuses unchanged, because thousands of
 // subscriptions may each have a long backlog to count.
-func (r *Replica) LagCounter(now func() time.Time) func(job.TaskStatus) job.TaskStatus {
+func (r *Replica) LagFiller(now func() time.Time) func(job.TaskStatus) job.TaskStatus {
 	deadline := now().Add(lagTimeMax)
 	return func(status job.TaskStatus) job.TaskStatus {
 		if now().After(deadline) {

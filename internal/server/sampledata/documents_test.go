@@ -128,9 +128,9 @@ func TestDocuments_HiLoCoversEveryID(t *testing.T) {
 		t.Fatalf("prefixes: got %v, want 8", slices.Sorted(maps.Keys(highest)))
 	}
 	for prefix, n := range highest {
-		counter := docs["Raven/Hilo/"+prefix]
-		if limit, ok := counter["Max"].(float64); !ok || limit < n {
-			t.Errorf("Raven/Hilo/%s: got Max %v, want at least %v", prefix, counter["Max"], n)
+		hilo := docs["Raven/Hilo/"+prefix]
+		if limit, ok := hilo["Max"].(float64); !ok || limit < n {
+			t.Errorf("Raven/Hilo/%s: got Max %v, want at least %v", prefix, hilo["Max"], n)
 		}
 	}
 }

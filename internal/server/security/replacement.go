@@ -29,7 +29,7 @@ type replacementState struct {
 
 	// renewExecAt and changeExecAt are the earliest times of the next runs of Renew.Exec and
 	// Change.Exec. Each is only used by the goroutine that runs the program.
-	renewAt, announceAt time.Time
+	renewExecAt, changeExecAt time.Time
 }
 
 type upload struct {
@@ -138,26 +138,26 @@ func (s *Service) updateMarker(change func(*uploadMarker)) (marker uploadMarker,
 // certificate that the program prints. That certificate only replaces the current one if it expires
 // later, so that a program that prints an outdated certificate cannot undo a replacement.
 func (s *Service) renewIfDue(ctx context.Context) error {
-	replacement, renewer, now := &s.serving.replacement, s.opts.Config.Certificates.Renew, s.opts.Now()
-	if _, keyErr := s.newAEAD(); keyErr != nil || now.Before(replacement.renewAt) || s.opts.Cluster.Leadership().Leader != s.opts.Cluster.Tag() {
+	replacement, renewProgram, now := &s.serving.replacement, s.opts.Config.Certificates.Renew, s.opts.Now()
+	if _, keyErr := s.newAEAD(); keyErr != nil || now.Before(replacement.renewExecAt) || s.opts.Cluster.Leadership().Leader != s.opts.Cluster.Tag() {
 		// Only the leader renews. A joining node leads a cluster of its own, but has no cluster
 		// key, and nothing to renew.
 		return nil
 	}
-	replacement.renewAt = now.Add(programInterval)
-	data, err := runProgram(ctx, renewer, "RenewCertificate", certificateBytesMax)
+	replacement.renewExecAt = now.Add(programInterval)
+	data, err := runProgram(ctx, renewProgram, "RenewCertificate", certificateBytesMax)
 	if err != nil || len(data) == 0 {
 		return err
 	}
 	defer clear(data)
-	pair, err := s.parseWithPassword(ctx, data, describeOutput(renewer))
+	pair, err := s.parseWithPassword(ctx, data, describeOutput(renewProgram))
 	if err != nil {
 		return err
 	}
 	if list := s.currentCerts().list; len(list) > 0 && list[0].Source != FromACME && !pair.Leaf.NotAfter.After(list[0].Leaf.NotAfter) {
 		return nil
 	}
-	if err := checkValidityPeriod(pair.Leaf, s.opts.Now(), describeOutput(renewer)); err != nil {
+	if err := checkValidityPeriod(pair.Leaf, s.opts.Now(), describeOutput(renewProgram)); err != nil {
 		return err
 	}
 	return s.storeUpload(ctx, "", pair)
@@ -167,7 +167,7 @@ func (s *Service) renewIfDue(ctx context.Context) error {
 // program succeeds.
 func (s *Service) announceReplacement(ctx context.Context) error {
 	replacement, pair := &s.serving.replacement, s.currentCerts().uploaded
-	if pair == nil || s.opts.Now().Before(replacement.announceAt) {
+	if pair == nil || s.opts.Now().Before(replacement.changeExecAt) {
 		return nil
 	}
 	update := func(change func(*uploadMarker)) (uploadMarker, error) {
@@ -179,7 +179,7 @@ func (s *Service) announceReplacement(ctx context.Context) error {
 	if marker, err := update(func(*uploadMarker) {}); err != nil || marker.Announced == fingerprint {
 		return err
 	}
-	replacement.announceAt = s.opts.Now().Add(retryInterval)
+	replacement.changeExecAt = s.opts.Now().Add(retryInterval)
 	pfx, err := pair.PFX(s.password())
 	if err != nil {
 		return err
@@ -190,7 +190,7 @@ func (s *Service) announceReplacement(ctx context.Context) error {
 	if _, err := update(func(marker *uploadMarker) { marker.Announced = fingerprint }); err != nil {
 		return err
 	}
-	replacement.announceAt = time.Time{}
+	replacement.changeExecAt = time.Time{}
 	s.opts.Logger.Info("passed server certificate to Change.Exec", "thumbprint", cert.Thumbprint(pair.Leaf))
 	return nil
 }

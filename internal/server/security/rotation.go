@@ -134,7 +134,7 @@ func (s *Service) RotateNow(ctx context.Context) error {
 		return err
 	}
 	st := s.awaitRenewals(ctx)
-	if tags, voters := s.nodesNotRenewed(st); 2*voters >= st.Voters() {
+	if tags, votersNotRenewed := s.nodesNotRenewed(st); 2*votersNotRenewed >= st.Voters() {
 		return fault.Errorf(fault.Invalid,
 			"the old authority is still trusted, because the cluster would lose its majority without node %s:"+
 				" check its log, and rotate again",
@@ -224,11 +224,11 @@ func (s *Service) finishRotation(ctx context.Context) error {
 // trusted, and removes the oldest retired CAs.
 func (s *Service) retireAuthorities(ctx context.Context, st *state.State) error {
 	var changes []state.SecurityChange
-	var retired []uint64
+	var retiredEtags []uint64
 	rows := s.authorities.rows(st)
 	for name, r := range rows {
 		if r.value.Retired {
-			retired = append(retired, r.etag)
+			retiredEtags = append(retiredEtags, r.etag)
 		} else if r.value.Sealed == nil {
 			changes = append(changes, s.authorities.put(name, authority{Certificate: r.value.Certificate, Retired: true}).IfEtag(r.etag))
 		}
@@ -236,9 +236,9 @@ func (s *Service) retireAuthorities(ctx context.Context, st *state.State) error 
 	if len(changes) == 0 {
 		return nil
 	}
-	slices.Sort(retired)
+	slices.Sort(retiredEtags)
 	for name, r := range rows {
-		if r.value.Retired && len(retired) > retiredMax && r.etag < retired[len(retired)-retiredMax] {
+		if r.value.Retired && len(retiredEtags) > retiredMax && r.etag < retiredEtags[len(retiredEtags)-retiredMax] {
 			changes = append(changes, s.authorities.remove(name))
 		}
 	}

@@ -28,7 +28,7 @@ func busyOrRefusal(waitErr, refusal error) error {
 
 // DelayUnregistered counts a request with an unregistered certificate as a failed login, and waits
 // for the throttling delay.
-func (s *Service) DelayUnknown(ctx context.Context, source string, leaf *x509.Certificate) {
+func (s *Service) DelayUnregistered(ctx context.Context, source string, leaf *x509.Certificate) {
 	// the caller's own error is more informative than a *throttle.BusyError
 	_ = s.failLogin(ctx, source, cert.Fingerprint(leaf), nil)
 }

@@ -58,7 +58,7 @@ func (s *Service) Status(ctx context.Context, database string, ref taskconfig.Re
 		return nil, err
 	}
 	responses, errs := v.callOwners(ctx, found, workersRequest{})
-	list, withLag := make([]LiveStatus, len(found)), v.replica.LagCounter(s.now)
+	list, withLag := make([]LiveStatus, len(found)), v.replica.LagFiller(s.now)
 	for i, sub := range found {
 		if sub.Status.Lag = responses[i].Lag; errs[i] != nil || sub.Status.Owner.Tag == "" {
 			sub.Status = withLag(sub.Status)
@@ -149,7 +149,7 @@ func (s *Service) ServeWorkers(conn *transport.Conn) {
 
 // handleRequest executes req on this node, and returns one response for each of req.Names.
 func (v *subscriptionView) handleRequest(req workersRequest) []workersResponse {
-	responses, withLag := make([]workersResponse, len(req.Names)), v.replica.LagCounter(v.service.now)
+	responses, withLag := make([]workersResponse, len(req.Names)), v.replica.LagFiller(v.service.now)
 	for i, name := range req.Names {
 		switch def, ok := v.record.Subscription(name); {
 		case !ok: // The subscription is unknown here, because the requesting node has a newer or an older state.

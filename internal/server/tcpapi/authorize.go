@@ -43,7 +43,7 @@ func (n serverNode) authorize(ctx context.Context, conn net.Conn, database strin
 		return sec.Watch(closerFunc(revoke), func() error { _, err := check(); return err }), nil
 	}
 	if errcode.Of(err) == errcode.Unregistered {
-		sec.DelayUnknown(ctx, conn.RemoteAddr().String(), chain[0])
+		sec.DelayUnregistered(ctx, conn.RemoteAddr().String(), chain[0])
 	}
 	n.Audit(refusalEntry(caller, conn, database, err))
 	return nil, err

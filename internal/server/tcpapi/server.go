@@ -78,8 +78,8 @@ type Server struct {
 
 // New returns a Server without connections, which serves the subscriptions of host. Close the
 // returned Server before closing host.
-func New(s *server.Server, log *slog.Logger) *Server {
-	return newServer(serverNode{s}, s.Config().StalledClientTimeout, log)
+func New(host *server.Server, log *slog.Logger) *Server {
+	return newServer(serverNode{host}, host.Config().StalledClientTimeout, log)
 }
 
 func newServer(n node, writeTimeout time.Duration, log *slog.Logger) *Server {

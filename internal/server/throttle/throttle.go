@@ -17,11 +17,11 @@ import (
 // header, which the caller could forge. A name is the identity that the caller claims, such as the
 // ID of a key, or empty if there is none.
 type Throttle struct {
-	mu             sync.Mutex   // guards the fields below
-	sources, names counterTable // recent failures
-	trusted        counterTable // recent successes, by source and name
-	waiting        map[string]int
-	waitingTotal   int
+	mu              sync.Mutex   // guards the fields below
+	sources, names  counterTable // recent failures
+	successes       counterTable // recent successes, by source and name
+	waitingBySource map[string]int
+	waitingTotal    int
 }
 
 // Wait delays an attempt according to the recent failures of its source and name. It returns a
@@ -52,7 +52,7 @@ func (t *Throttle) Failed(source, name string) {
 func (t *Throttle) Succeeded(source, name string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.trusted.add(sourceKey(source)+" "+name, successTTL)
+	t.successes.add(sourceKey(source)+" "+name, successTTL)
 }
 
 // acquireSlot returns the delay for an attempt. If the delay is not zero, the attempt holds a
@@ -61,19 +61,19 @@ func (t *Throttle) acquireSlot(source, name string) (time.Duration, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	failures := t.sources.count(source)
-	if t.trusted.count(source+" "+name) == 0 {
+	if t.successes.count(source+" "+name) == 0 {
 		failures = max(failures, t.names.count(name))
 	}
 	if failures < freeFailures {
 		return 0, nil
 	}
-	if t.waitingTotal >= waitingMax || t.waiting[source] >= waitingPerSourceMax {
+	if t.waitingTotal >= waitingMax || t.waitingBySource[source] >= waitingPerSourceMax {
 		return 0, &BusyError{}
 	}
-	if t.waiting == nil {
-		t.waiting = map[string]int{}
+	if t.waitingBySource == nil {
+		t.waitingBySource = map[string]int{}
 	}
-	t.waiting[source]++
+	t.waitingBySource[source]++
 	t.waitingTotal++
 	return min(delayMin<<min(failures-freeFailures, 16), delayMax), nil
 }
@@ -82,8 +82,8 @@ func (t *Throttle) releaseSlot(source string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.waitingTotal--
-	if t.waiting[source]--; t.waiting[source] == 0 {
-		delete(t.waiting, source)
+	if t.waitingBySource[source]--; t.waitingBySource[source] == 0 {
+		delete(t.waitingBySource, source)
 	}
 }
 

@@ -81,8 +81,8 @@ func TestThrottle_LimitsWaitingAttempts(t *testing.T) {
 		cancel()
 		synctest.Wait()
 		wantDelay(t, &th, "first", "ann", delayMin)
-		if len(th.waiting) > 0 {
-			t.Errorf("%d sources still hold waiting slots", len(th.waiting))
+		if len(th.waitingBySource) > 0 {
+			t.Errorf("%d sources still hold waiting slots", len(th.waitingBySource))
 		}
 	})
 }
@@ -96,7 +96,7 @@ func TestThrottle_BoundsItsMemory(t *testing.T) {
 		}
 		th.recordFailures(5, "new", "")
 		wantDelay(t, &th, "new", "", delayMin)
-		if got := max(len(th.sources), len(th.names), len(th.trusted)); got != entriesMax {
+		if got := max(len(th.sources), len(th.names), len(th.successes)); got != entriesMax {
 			t.Errorf("the largest table has %d entries, want entriesMax", got)
 		}
 	})

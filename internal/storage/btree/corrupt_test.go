@@ -266,8 +266,8 @@ func TestCheck_FindsKeyThatBelongsToNextLeaf(t *testing.T) {
 		mustPut(t, tree, string(key), strings.Repeat("v", 2000))
 	}
 	leaf := pages.runs[3]
-	last := page.Lower(leaf) - 2
-	leaf[int(binary.LittleEndian.Uint16(leaf[last:]))+4]++ // the last key now equals the first key of the next leaf
+	lastSlotOff := page.Lower(leaf) - 2
+	leaf[int(binary.LittleEndian.Uint16(leaf[lastSlotOff:]))+4]++ // the last key now equals the first key of the next leaf
 	var got []error
 	for err := range btree.Check(tree.View(), nil) {
 		got = append(got, err)

@@ -153,9 +153,9 @@ func (n fixedNode) moveHead(moved int, dst fixedNode) {
 
 // copyHead appends the first count entries of n to dst, which must have space for them. It does not
 // modify n.
-func (n fixedNode) copyHead(copied int, dst fixedNode) {
+func (n fixedNode) copyHead(count int, dst fixedNode) {
 	dstCount := dst.count()
-	copy(dst.page[fixedKeyOff(dstCount):], n.page[fixedKeyOff(0):fixedKeyOff(copied)])
-	copy(dst.page[dst.valueOff(dstCount):], n.page[n.valueOff(0):n.valueOff(copied)])
-	dst.setCount(dstCount + copied)
+	copy(dst.page[fixedKeyOff(dstCount):], n.page[fixedKeyOff(0):fixedKeyOff(count)])
+	copy(dst.page[dst.valueOff(dstCount):], n.page[n.valueOff(0):n.valueOff(count)])
+	dst.setCount(dstCount + count)
 }

@@ -272,14 +272,14 @@ func TestFixedTree_PropagatesPageErrors(t *testing.T) {
 		return nil
 	}
 	countingPages := newMemPages()
-	countingPages.failAt = 1 << 30
+	countingPages.failCountdown = 1 << 30
 	if err := workload(countingPages); err != nil {
 		t.Fatal(err)
 	}
-	calls := 1<<30 - countingPages.failAt
+	calls := 1<<30 - countingPages.failCountdown
 	for i := 1; i <= calls; i += 1 + i/20 {
 		pages := newMemPages()
-		pages.failAt = i
+		pages.failCountdown = i
 		if err := workload(pages); !errors.Is(err, errInjected) {
 			t.Fatalf("page operation %d of %d failed, but the tree returned %v", i, calls, err)
 		}

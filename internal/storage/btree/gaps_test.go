@@ -135,14 +135,14 @@ func TestPut_ReusesOnlyTheLastLookup(t *testing.T) {
 		"put":    func(tree *btree.Tree, _ *memPages, key string) { mustPut(t, tree, key, "new") },
 		"delete": func(tree *btree.Tree, _ *memPages, key string) { _, _ = tree.Delete([]byte(key)) },
 		"failing get": func(tree *btree.Tree, pages *memPages, _ string) {
-			pages.failAt = 2 // fail on the page below the root
+			pages.failCountdown = 2 // fail on the page below the root
 			if _, _, err := tree.Get([]byte("key/0001")); err == nil {
 				t.Fatal("Get succeeded, want the injected error")
 			}
-			pages.failAt = 0
+			pages.failCountdown = 0
 		},
 	}
-	wantEntries := func(key string, want uint64, steps ...string) {
+	wantEntryCount := func(key string, want uint64, steps ...string) {
 		t.Helper()
 		pages := newMemPages()
 		tree := btree.New(pages, btree.State{})
@@ -157,21 +157,21 @@ func TestPut_ReusesOnlyTheLastLookup(t *testing.T) {
 		}
 		wantValid(t, pages, tree.State())
 	}
-	wantEntries("key/3001", 2001, "get", "put")
-	wantEntries("key/3001", 2001, "get", "put", "put")
-	wantEntries("key/3001", 2000, "get", "put", "delete")
-	wantEntries("key/3001", 2000, "get", "delete")
-	wantEntries("key/3000", 2000, "get", "put")
-	wantEntries("key/3000", 1999, "get", "delete")
-	wantEntries("key/3000", 1999, "get", "delete", "delete")
-	wantEntries("key/3000", 2000, "get", "delete", "put")
-	wantEntries("key/3001", 2001, "get", "failing get", "put")
-	wantEntries("key/3000", 1999, "get", "failing get", "delete")
+	wantEntryCount("key/3001", 2001, "get", "put")
+	wantEntryCount("key/3001", 2001, "get", "put", "put")
+	wantEntryCount("key/3001", 2000, "get", "put", "delete")
+	wantEntryCount("key/3001", 2000, "get", "delete")
+	wantEntryCount("key/3000", 2000, "get", "put")
+	wantEntryCount("key/3000", 1999, "get", "delete")
+	wantEntryCount("key/3000", 1999, "get", "delete", "delete")
+	wantEntryCount("key/3000", 2000, "get", "delete", "put")
+	wantEntryCount("key/3001", 2001, "get", "failing get", "put")
+	wantEntryCount("key/3000", 1999, "get", "failing get", "delete")
 }
 
 // A gap may duplicate the slot of an entry that has an overflow run. Check, Drop and every other
 // walk must count that run only once.
-func TestDrop_FreesOverflowRunBehindGapOnce(t *testing.T) {
+func TestDrop_FreesOverflowRunOnceDespiteGaps(t *testing.T) {
 	pages := newMemPages()
 	tree := btree.New(pages, btree.State{})
 	for i := range 300 {

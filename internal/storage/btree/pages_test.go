@@ -16,11 +16,11 @@ type memPages struct {
 	runs   map[page.No][]byte
 	copied map[page.No]bool // pages that are writable in this transaction
 	// checksums holds the hash of each page at the last commit.
-	checksums map[page.No]uint64
-	free      map[int][]page.No // freed runs by length, for reuse
-	next      page.No
-	failAt    int // countdown to the page operation that fails; zero means never
-	copies    int
+	checksums     map[page.No]uint64
+	free          map[int][]page.No // freed runs by length, for reuse
+	next          page.No
+	failCountdown int // countdown to the page operation that fails; zero means never
+	copies        int
 }
 
 var (
@@ -38,8 +38,8 @@ func newMemPages() *memPages {
 
 // shouldFail counts a page operation and reports whether it should fail.
 func (m *memPages) shouldFail() bool {
-	m.failAt--
-	return m.failAt == 0
+	m.failCountdown--
+	return m.failCountdown == 0
 }
 
 func (m *memPages) Page(no page.No) ([]byte, error) {

@@ -193,9 +193,9 @@ func (t *Tree) inCurrentLeaf(key []byte) (bool, error) {
 	if err != nil || parentStep.childIndex < 1 || parentStep.childIndex+1 >= parent.slotCount() {
 		return false, err
 	}
-	low, ok := parent.compareAt(parentStep.childIndex, key)
-	high, highOK := parent.compareAt(parentStep.childIndex+1, key)
-	return ok && highOK && low <= 0 && high > 0, nil
+	lowOrder, ok := parent.compareAt(parentStep.childIndex, key)
+	highOrder, highOK := parent.compareAt(parentStep.childIndex+1, key)
+	return ok && highOK && lowOrder <= 0 && highOrder > 0, nil
 }
 
 // newEntry returns the leaf entry for key and value. It writes a long value to a new overflow run.

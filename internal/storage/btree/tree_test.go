@@ -201,7 +201,7 @@ func wantSeek(t fatalHelper, view btree.View, model map[string]string, key strin
 	}
 }
 
-func TestPut_RefusesKeysAndValuesOutOfBounds(t *testing.T) {
+func TestPut_RejectsKeysAndValuesOfInvalidSize(t *testing.T) {
 	tree := btree.New(newMemPages(), btree.State{})
 	wantKeyRejected := func(bytes int, want fault.Kind) {
 		t.Helper()
@@ -530,14 +530,14 @@ func TestTree_PropagatesPageErrors(t *testing.T) {
 		return nil
 	}
 	countingPages := newMemPages()
-	countingPages.failAt = 1 << 30
+	countingPages.failCountdown = 1 << 30
 	if err := workload(countingPages); err != nil {
 		t.Fatal(err)
 	}
-	calls := 1<<30 - countingPages.failAt
+	calls := 1<<30 - countingPages.failCountdown
 	for i := 1; i <= calls; i += 1 + i/50 {
 		pages := newMemPages()
-		pages.failAt = i
+		pages.failCountdown = i
 		if err := workload(pages); !errors.Is(err, errInjected) {
 			t.Fatalf("page operation %d of %d failed, but the tree returned %v", i, calls, err)
 		}

@@ -105,7 +105,7 @@ func (c *checker) checkCurrent() {
 
 // checkUsages looks for reference counts of missing dictionaries.
 func (c *checker) checkUsages() {
-	tree, found := c.tx.FixedTree(valuesTree)
+	tree, found := c.tx.FixedTree(usageTree)
 	if !found {
 		return
 	}

@@ -14,16 +14,16 @@ func CopyParts() []storage.Part {
 // There are at most dictionariesMax entries, which fit into one batch.
 type usagePart struct{}
 
-func (usagePart) Names() []string { return []string{valuesTree} }
+func (usagePart) Names() []string { return []string{usageTree} }
 
 func (usagePart) Entries(src storage.Tx) uint64 {
-	tree, _ := src.FixedTree(valuesTree)
+	tree, _ := src.FixedTree(usageTree)
 	return tree.Entries()
 }
 
 func (usagePart) Copy(b *storage.Batch) (done bool, err error) {
-	src, _ := b.From.FixedTree(valuesTree)
-	dst, err := b.To.WriteFixedTree(valuesTree, usageBytes)
+	src, _ := b.From.FixedTree(usageTree)
+	dst, err := b.To.WriteFixedTree(usageTree, usageBytes)
 	if err != nil {
 		return false, err
 	}

@@ -17,7 +17,7 @@ import (
 //	values    ID           reference count (8); transaction that registered the dictionary (8)
 const (
 	registryTree = "compression.registry"
-	valuesTree   = "compression.values"
+	usageTree    = "compression.values"
 
 	dictionaryKey = 'd'
 	nameKey       = 'n'

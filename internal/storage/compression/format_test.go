@@ -28,7 +28,7 @@ func TestFormat_MatchesDocumentedEncoding(t *testing.T) {
 	}
 	for _, phrase := range []string{
 		"| `" + registryTree + "` | `d`, then the id (4 bytes) |", "| `n`, then a name |", "| `" + stateKey + "` | version, 1 (1 byte)",
-		"| `" + valuesTree + "`, fixed-size, 16 bytes | id |",
+		"| `" + usageTree + "`, fixed-size, 16 bytes | id |",
 	} {
 		if !strings.Contains(string(text), phrase) {
 			t.Errorf("docs/format/compression.md does not contain %q", phrase)

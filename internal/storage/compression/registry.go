@@ -47,7 +47,7 @@ func loadNextID(tx storage.Tx) (uint32, error) {
 
 // loadUsage returns the usage of a dictionary. found is false if it is not registered.
 func loadUsage(tx storage.Tx, id uint32) (u usage, found bool, err error) {
-	tree, found := tx.FixedTree(valuesTree)
+	tree, found := tx.FixedTree(usageTree)
 	if !found {
 		return u, false, nil
 	}
@@ -114,20 +114,20 @@ func register(tx *storage.WriteTx, d zdict.Dictionary) error {
 	if err := tree.Put([]byte(stateKey), appendState(nil, max(next, d.ID+1))); err != nil {
 		return err
 	}
-	values, err := tx.WriteFixedTree(valuesTree, usageBytes)
+	usages, err := tx.WriteFixedTree(usageTree, usageBytes)
 	if err != nil {
 		return err
 	}
-	return values.Put(uint64(d.ID), appendUsage(nil, usage{registeredTx: tx.ID()}))
+	return usages.Put(uint64(d.ID), appendUsage(nil, usage{registeredTx: tx.ID()}))
 }
 
 // adjustRefCount increments or decrements the reference count of dictionary id.
 func adjustRefCount(tx *storage.WriteTx, id uint32, increment bool) error {
-	values, err := tx.WriteFixedTree(valuesTree, usageBytes)
+	usages, err := tx.WriteFixedTree(usageTree, usageBytes)
 	if err != nil {
 		return err
 	}
-	stored, found, err := values.Get(uint64(id))
+	stored, found, err := usages.Get(uint64(id))
 	if err != nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func adjustRefCount(tx *storage.WriteTx, id uint32, increment bool) error {
 		u.refCount--
 	}
 	var buf [usageBytes]byte
-	return values.Put(uint64(id), appendUsage(buf[:0], u))
+	return usages.Put(uint64(id), appendUsage(buf[:0], u))
 }
 
 // dropUnused removes the dictionaries that have no references and are not current, and returns
@@ -158,7 +158,7 @@ func dropUnused(tx *storage.WriteTx) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	values, err := tx.WriteFixedTree(valuesTree, usageBytes)
+	usages, err := tx.WriteFixedTree(usageTree, usageBytes)
 	if err != nil {
 		return 0, err
 	}
@@ -166,7 +166,7 @@ func dropUnused(tx *storage.WriteTx) (int, error) {
 		if _, err := tree.Delete(appendDictionaryKey(nil, id)); err != nil {
 			return 0, err
 		}
-		if _, err := values.Delete(uint64(id)); err != nil {
+		if _, err := usages.Delete(uint64(id)); err != nil {
 			return 0, err
 		}
 	}

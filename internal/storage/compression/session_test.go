@@ -157,7 +157,7 @@ func TestCompress_AcceptsValuesOfAnyLength(t *testing.T) {
 
 // Compression is turned off by not calling Compress. Existing values stay readable and are released
 // as usual.
-func TestCompress_OldValuesAreReadableWhenOff(t *testing.T) {
+func TestCompress_OldValuesAreReadableWhenCompressionIsOff(t *testing.T) {
 	s, orders, all := trainedStore(t)
 	s.reopen(t)
 	s.update(t, func(w *writeTx) {

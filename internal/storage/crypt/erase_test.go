@@ -29,7 +29,7 @@ func TestErase_SupportsCurrentCipherTypes(t *testing.T) {
 			return
 		}
 		key := [32]byte(sequentialBytes(32, 50))
-		memory, erase = k.DerivingBlock(key)
+		memory, erase = k.BlockCipher(key)
 		if !bytes.Contains(memory, key[:]) && !bytes.Contains(memory, swapWordBytes(key[:])) {
 			t.Error("the key is not in the memory that is erased")
 		}

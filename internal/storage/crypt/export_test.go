@@ -81,7 +81,7 @@ func (k *Keys) SealingCipher(number uint64) (memory []byte, erase func()) {
 }
 
 // BlockCipher is like SealingCipher for the block cipher from which GCM is created.
-func (k *Keys) DerivingBlock(key [KeyBytes]byte) (memory []byte, erase func()) {
+func (k *Keys) BlockCipher(key [KeyBytes]byte) (memory []byte, erase func()) {
 	block := mustAES(key[:])
 	return erasableMemory(k.blockEraser, block), func() { k.blockEraser.erase(block) }
 }

@@ -18,14 +18,14 @@ type compactEvent struct {
 	failed                 bool
 }
 
-func (r *ring) add(s compactEvent) {
+func (r *ring) add(e compactEvent) {
 	// The ring only grows before it has wrapped, so the events keep their indexes.
 	if int(r.last) == len(r.slots) && len(r.slots) < EventsMax {
 		grown := make([]compactEvent, min(EventsMax, max(eventsMin, 2*len(r.slots))))
 		copy(grown, r.slots)
 		r.slots = grown
 	}
-	r.slots[r.last%uint64(len(r.slots))] = s
+	r.slots[r.last%uint64(len(r.slots))] = e
 	r.last++
 }
 
@@ -39,9 +39,9 @@ func (r *ring) oldest() uint64 {
 
 // event returns the event with the given sequence number, which must be between oldest and last.
 func (r *ring) event(sequence uint64) Event {
-	s := r.slots[(sequence-1)%uint64(len(r.slots))]
+	e := r.slots[(sequence-1)%uint64(len(r.slots))]
 	return Event{
-		Sequence: sequence, Kind: s.kind, File: s.file, Start: time.Unix(0, s.start).UTC(), Duration: time.Duration(s.duration),
-		Bytes: s.bytes, Failed: s.failed,
+		Sequence: sequence, Kind: e.kind, File: e.file, Start: time.Unix(0, e.start).UTC(), Duration: time.Duration(e.duration),
+		Bytes: e.bytes, Failed: e.failed,
 	}
 }

@@ -199,14 +199,14 @@ func formatBytes(n int64) string {
 	return fmt.Sprintf("%d B", n)
 }
 
-func formatThreeDigits(export float64) string {
+func formatThreeDigits(value float64) string {
 	switch {
-	case export >= 100:
-		return fmt.Sprintf("%.0f", export)
-	case export >= 10:
-		return fmt.Sprintf("%.1f", export)
+	case value >= 100:
+		return fmt.Sprintf("%.0f", value)
+	case value >= 10:
+		return fmt.Sprintf("%.1f", value)
 	default:
-		return fmt.Sprintf("%.2f", export)
+		return fmt.Sprintf("%.2f", value)
 	}
 }
 

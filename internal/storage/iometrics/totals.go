@@ -66,28 +66,28 @@ type minuteStats struct {
 	time, longest int64
 }
 
-func (k *kindStats) add(s *compactEvent) {
+func (k *kindStats) add(e *compactEvent) {
 	t := &k.totals
 	t.Count++
-	t.Bytes += s.bytes
-	t.Time += time.Duration(s.duration)
-	t.Longest = max(t.Longest, time.Duration(s.duration))
-	t.Histogram.Add(time.Duration(s.duration))
-	if s.failed {
+	t.Bytes += e.bytes
+	t.Time += time.Duration(e.duration)
+	t.Longest = max(t.Longest, time.Duration(e.duration))
+	t.Histogram.Add(time.Duration(e.duration))
+	if e.failed {
 		t.Failed++
 	}
 	if k.minutes == nil {
 		k.minutes = new([MinutesMax]minuteStats)
 	}
-	number := (s.start + s.duration) / int64(time.Minute)
+	number := (e.start + e.duration) / int64(time.Minute)
 	m := &k.minutes[uint64(number)%MinutesMax]
 	if m.number != number {
 		*m = minuteStats{number: number}
 	}
 	m.count++
-	m.bytes += s.bytes
-	m.time += s.duration
-	m.longest = max(m.longest, s.duration)
+	m.bytes += e.bytes
+	m.time += e.duration
+	m.longest = max(m.longest, e.duration)
 }
 
 // Totals returns the statistics of every kind that has a completed or a hanging operation, in the

@@ -157,7 +157,7 @@ func TestPart_RejectsCorruptTable(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		_, err = rows.Insert(row.Append(nil, 77, newPerson().fields()...))
+		_, err = rows.Insert(row.Append(nil, 77, strayPerson().fields()...))
 		return err
 	})
 	wantCopyError("a malformed row", func(tx *storage.WriteTx) error {
@@ -193,4 +193,4 @@ func TestPart_RejectsCorruptTable(t *testing.T) {
 }
 
 // strayPerson returns a person whose keys no row of a churnTable in these tests has.
-func newPerson() person { return person{key: "k", number: 1000, town: "zz", name: "n", body: "b"} }
+func strayPerson() person { return person{key: "k", number: 1000, town: "zz", name: "n", body: "b"} }

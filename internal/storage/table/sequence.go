@@ -32,7 +32,7 @@ func (t *Table) Sequence(tx storage.Tx, index string, from uint64) (s Sequence, 
 }
 
 // Peek returns the key of the next row without consuming it, or false if there is none.
-func (s *Sequence) Next() (key uint64, ok bool) {
+func (s *Sequence) Peek() (key uint64, ok bool) {
 	if !s.cursor.Valid() {
 		return 0, false
 	}

@@ -34,7 +34,7 @@ func TestSequence_MatchesAscend(t *testing.T) {
 			s, err := rows.Sequence(tx, byNumber, from)
 			must(t, err)
 			var got []person
-			for next, ok := s.Next(); ok; next, ok = s.Next() {
+			for next, ok := s.Peek(); ok; next, ok = s.Peek() {
 				last := next + rapid.Uint64Range(0, 150).Draw(t, "piece")
 				if !s.Take(last, func(key uint64, row table.Row, err error) bool {
 					must(t, err)

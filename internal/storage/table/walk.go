@@ -58,7 +58,7 @@ func (s *walkSegment) walk(tx *storage.ReadTx, from []byte) (more bool) {
 			return false
 		}
 		s.bytes += int64(len(row.Bytes()))
-		exhausted := s.bytes >= tx.PulseBytes() || tx.HeldBytes() >= tx.PulseBytes()
+		exhausted := s.bytes >= tx.PulseBytes() || tx.PinnedBytes() >= tx.PulseBytes()
 		if exhausted {
 			s.next = s.index.appendKey(nil, &row)
 		}

@@ -19,7 +19,7 @@ import (
 // previous audit. In that case nothing up to the current position is trusted, and the log is
 // restorable again only after a new snapshot.
 func (s *shipper) audit(ctx context.Context, hold *storage.LogHold) error {
-	began, startTx := time.Now(), s.position.Tx
+	start, txAtStart := time.Now(), s.position.Tx
 	listing, err := s.listWhileSending(ctx, hold)
 	if err != nil {
 		return err
@@ -31,8 +31,8 @@ func (s *shipper) audit(ctx context.Context, hold *storage.LogHold) error {
 	}
 	// Ignore the files that were uploaded while the listing ran. The listing may lack any of them,
 	// which would look like a gap.
-	if log := listing.catalog.Log(s.timeline.Name()); log != nil && s.position.Tx > startTx {
-		log.Files = slices.DeleteFunc(log.Files, func(f archive.LogFile) bool { return f.First > startTx })
+	if log := listing.catalog.Log(s.timeline.Name()); log != nil && s.position.Tx > txAtStart {
+		log.Files = slices.DeleteFunc(log.Files, func(f archive.LogFile) bool { return f.First > txAtStart })
 		listing.analyze(s.dest.state.Damaged)
 	}
 	contiguousAfter, gap := listing.log.after, listing.log.gap
@@ -47,7 +47,7 @@ func (s *shipper) audit(ctx context.Context, hold *storage.LogHold) error {
 			s.recordGap(*gap)
 		}
 	}
-	s.lastAudit, s.auditedTx = time.Now().Add(max(0, auditPauseFactor*time.Since(began)-auditEvery)), s.position.Tx
+	s.lastAudit, s.auditedTx = time.Now().Add(max(0, auditPauseFactor*time.Since(start)-auditEvery)), s.position.Tx
 	s.updateSafePoint()
 	return nil
 }

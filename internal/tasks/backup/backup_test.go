@@ -61,7 +61,7 @@ func TestBackup_RestoresEachBackupOfAChain(t *testing.T) {
 	})
 }
 
-func TestBackup_KeepsIndexes(t *testing.T) {
+func TestBackup_IncludesIndexesUnlessExcluded(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 2, 1, func(f *fixture) {
 		f.start()
@@ -262,7 +262,7 @@ func TestBackup_TargetsShareTheRateLimit(t *testing.T) {
 	})
 }
 
-func TestBackup_CancelLeavesNothingHeld(t *testing.T) {
+func TestBackup_OneTimeBackupLeavesNoStateOrHolds(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 8, 1, func(f *fixture) {
 		f.config.TaskID = 0

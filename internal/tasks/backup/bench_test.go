@@ -76,15 +76,15 @@ func BenchmarkThirtyDays(b *testing.B) {
 				wg.Go(func() { _ = runner.Ship(ctx) })
 			}
 		}
-		full := map[string]float64{}
+		fullMB := map[string]float64{}
 		for day := range days + 1 {
 			for name, runner := range runners {
 				_, err := runner.Backup(ctx, false, nil)
 				if must(b, err); day == 0 {
-					full[name] = storedMB(b, targets[name])
+					fullMB[name] = storedMB(b, targets[name])
 				} else if day == days {
-					b.ReportMetric(full[name], name+"-full-MB")
-					b.ReportMetric(storedMB(b, targets[name])-full[name], name+"-increments-MB")
+					b.ReportMetric(fullMB[name], name+"-full-MB")
+					b.ReportMetric(storedMB(b, targets[name])-fullMB[name], name+"-increments-MB")
 				}
 			}
 			for i := 0; i < documents/100 && day < days; i++ {

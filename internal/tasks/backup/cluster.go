@@ -101,9 +101,9 @@ type clusterCapture struct {
 	mark   *clusterdata.Mark
 }
 
-// captureCluster writes the current cluster data to a spool. It returns nil if the runner has no
+// captureClusterData writes the current cluster data to a spool. It returns nil if the runner has no
 // cluster.
-func (r *Runner) captureCluster(ctx context.Context, lastClusterTx uint64) (_ *clusterCapture, err error) {
+func (r *Runner) captureClusterData(ctx context.Context, lastClusterTx uint64) (_ *clusterCapture, err error) {
 	if r.opts.Cluster == nil {
 		return nil, nil
 	}
@@ -146,7 +146,7 @@ type clusterLog struct {
 	index uint64            // Raft log index of the last stored file
 	mark  *clusterdata.Mark // position of the last stored file; nil if the next file must be a full one
 	// pending is the file that is packed but not stored yet, or nil.
-	pending   *packedCluster
+	pending   *packedClusterFile
 	coveredTx storage.TxID // the stored files have the values of all cluster-wide transactions up to this commit
 
 	// The time and size of the last full file, and the number and size of the deltas since.
@@ -156,8 +156,8 @@ type clusterLog struct {
 	deltaBytes int64
 }
 
-// packedCluster is a file of cluster data that is ready for upload.
-type packedCluster struct {
+// packedClusterFile is a file of cluster data that is ready for upload.
+type packedClusterFile struct {
 	archive.ClusterFile
 	bytes []byte
 	mark  *clusterdata.Mark
@@ -175,16 +175,16 @@ func resumeClusterLog(log *archive.LogFolder) (c clusterLog) {
 // sendClusterData stores the current cluster data. It returns an error only if the target failed,
 // in which case the log must wait. Other problems do not hold up the log, and are left in
 // s.clusterErr.
-func (s *shipper) sendCluster(ctx context.Context) error {
+func (s *shipper) sendClusterData(ctx context.Context) error {
 	if s.runner.opts.Cluster == nil {
 		return nil
 	}
 	last := s.runner.env.LastCommit().Tx
-	err := s.uploadPendingCluster(ctx) // retry a file whose upload failed earlier
+	err := s.uploadPendingClusterData(ctx) // retry a file whose upload failed earlier
 	if err == nil {
 		s.runner.awaitClusterLog(ctx)
-		s.clusterErr = s.packCluster()
-		err = s.uploadPendingCluster(ctx)
+		s.clusterErr = s.packClusterData()
+		err = s.uploadPendingClusterData(ctx)
 	}
 	if isBadUpload(err) {
 		s.clusterErr = err
@@ -199,7 +199,7 @@ func (s *shipper) sendCluster(ctx context.Context) error {
 // packClusterData prepares the next file in s.cluster.pending, if the cluster data has changed. The
 // file is a delta, unless the deltas since the last full file are too many or too large, or that
 // file is too old.
-func (s *shipper) packCluster() error {
+func (s *shipper) packClusterData() error {
 	r, log := s.runner, &s.cluster
 	source := r.clusterSource()
 	source.Changes = s.changes
@@ -228,13 +228,13 @@ func (s *shipper) packCluster() error {
 	f := archive.ClusterFile{Index: mark.Index(), Previous: log.index, Delta: since != nil, Tx: r.env.LastCommit().Tx, Time: r.opts.Now()}
 	f, b, err := s.timeline.PackCluster(f, data.Bytes(), r.packing)
 	if err == nil {
-		log.pending = &packedCluster{ClusterFile: f, bytes: b, mark: mark}
+		log.pending = &packedClusterFile{ClusterFile: f, bytes: b, mark: mark}
 	}
 	return err
 }
 
-// uploadPendingCluster uploads the pending file of cluster data, if there is one.
-func (s *shipper) uploadPendingCluster(ctx context.Context) error {
+// uploadPendingClusterData uploads the pending file of cluster data, if there is one.
+func (s *shipper) uploadPendingClusterData(ctx context.Context) error {
 	r, log := s.runner, &s.cluster
 	pending := log.pending
 	if pending == nil {

@@ -205,10 +205,10 @@ func (fi *faultInjector) wantListedPoint(target *targettest.Memory) {
 func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 	tiertest.Medium(t)
 	first, _ := strconv.ParseUint(os.Getenv("SEED"), 10, 64)
-	schedules, seen := iterations(t, "ROOKERY_BACKUP_SCHEDULES", 0, 30), map[string]int{}
+	schedules, coverage := iterations(t, "ROOKERY_BACKUP_SCHEDULES", 0, 30), map[string]int{}
 	for seed := first; seed < first+uint64(schedules) && !t.Failed(); seed++ {
 		withFixture(t, seed, 1+int(seed%2), func(f *fixture) {
-			injector := &faultInjector{fixture: f, coverage: seen, faultRand: rand.New(rand.NewPCG(seed, 3)), faultPercent: []int{0, 2, 5, 15}[f.rng.IntN(4)]}
+			injector := &faultInjector{fixture: f, coverage: coverage, faultRand: rand.New(rand.NewPCG(seed, 3)), faultPercent: []int{0, 2, 5, 15}[f.rng.IntN(4)]}
 			injector.faults = []targettest.Fault{targettest.FailBefore, targettest.FailAfter, targettest.Lose, targettest.Stale, targettest.Refuse, targettest.Hang}
 			if f.rng.IntN(2) == 0 {
 				injector.faults = append(injector.faults, targettest.Flip, targettest.Shorten)
@@ -237,16 +237,16 @@ func TestRunner_ReportedPointsRestoreUnderFaults(t *testing.T) {
 			}
 		})
 	}
-	t.Log(seen)
+	t.Log(coverage)
 	// The order of calls is not deterministic, so a small number of schedules may miss a case.
 	if schedules < 300 || t.Failed() {
 		return
 	}
-	for _, rare := range []string{
+	for _, situation := range []string{
 		"a power cut in a call", "a resumed backup", "a removal", "a gap", "a reported point compared", "Incremental", "Log", "Unchanged",
 	} {
-		if seen[rare] == 0 {
-			t.Errorf("no schedule had %s", rare)
+		if coverage[situation] == 0 {
+			t.Errorf("no schedule had %s", situation)
 		}
 	}
 }

@@ -194,7 +194,7 @@ func (f *fixture) catalog(target *targettest.Memory) *archive.Catalog {
 // restoredDB is a restored copy of the database. The caller must close it.
 type restoredDB struct {
 	*database.DB
-	path  plan.Path
+	path  plan.RestorePath
 	point storage.LogPoint
 }
 

@@ -106,7 +106,7 @@ func (l *logicalBackup) export(ctx context.Context) (logical.Result, error) {
 		l.close()
 		l.manifest.Time, l.spool = l.opts.Now(), &spool{runner: l.Runner}
 		l.stream = archive.NewStreamWriter(l.spool, archive.Packing{Compression: archive.NoCompression, Key: l.config.Key})
-		l.cluster, err = l.captureCluster(ctx, lastClusterTx)
+		l.cluster, err = l.captureClusterData(ctx, lastClusterTx)
 		return writerFunc(func(b []byte) (int, error) {
 			if err := pace.step(ctx); err != nil {
 				return 0, err

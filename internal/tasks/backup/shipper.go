@@ -206,7 +206,7 @@ func (s *shipper) send(ctx context.Context, hold *storage.LogHold) error {
 		return err
 	}
 	if s.cluster.coveredTx == covered { // the cluster data was not sent along with a log file
-		if err := s.sendCluster(ctx); err != nil {
+		if err := s.sendClusterData(ctx); err != nil {
 			return err
 		}
 	}
@@ -429,7 +429,7 @@ func (s *shipper) sendPending(ctx context.Context, hold *storage.LogHold) error 
 	// Cluster data goes first, so that the target never has the documents of a cluster-wide
 	// transaction without its values. A restore ignores values that are ahead of its point.
 	if s.cluster.coveredTx < pending.Last {
-		if err := s.sendCluster(ctx); err != nil {
+		if err := s.sendClusterData(ctx); err != nil {
 			return err
 		}
 	}

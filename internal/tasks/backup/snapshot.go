@@ -85,7 +85,7 @@ func (s *snapshot) write(ctx context.Context) error {
 		return func() (err error) {
 			defer release()
 			s.cluster.close()
-			s.cluster, err = s.captureCluster(ctx, lastClusterTx)
+			s.cluster, err = s.captureClusterData(ctx, lastClusterTx)
 			return err
 		}, err
 	})

@@ -12,7 +12,7 @@ import (
 func TargetPrivileges(settings, old objstore.Settings) (list []Privilege) {
 	previous := summarizeTargets(old)
 	for i, t := range summarizeTargets(settings) {
-		if t.identity == "" || t.identity == previous[i].identity {
+		if t.settingsJSON == "" || t.settingsJSON == previous[i].settingsJSON {
 			continue
 		}
 		prefix := t.name + "Settings."
@@ -38,10 +38,10 @@ func TargetPrivileges(settings, old objstore.Settings) (list []Privilege) {
 
 // targetSummary holds the settings that all kinds of targets have in common.
 type targetSummary struct {
-	name       string
-	identity   string // all settings except Disabled, as JSON; empty if the target is not configured
-	script     *objstore.Script
-	secretName string
+	name         string
+	settingsJSON string // all settings except Disabled, as JSON; empty if the target is not configured
+	script       *objstore.Script
+	secretName   string
 }
 
 // summarizeTargets returns one summary for each kind of target. It includes disabled targets,

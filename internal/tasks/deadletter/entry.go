@@ -82,11 +82,11 @@ func scriptPrefix(task uint64, script string) string {
 	if script == "" {
 		return taskPrefix(task)
 	}
-	return taskPrefix(task) + hexHash(docstore.Folded(script))[:scriptHashBytes] + "-"
+	return taskPrefix(task) + hexHash(docstore.Folded(script))[:scriptHashDigits] + "-"
 }
 
 // scriptHashDigits is the number of hex digits of the hash of a script's name in an entry's ID.
-const scriptHashBytes = 16
+const scriptHashDigits = 16
 
 // storedID returns the ID of the document that holds an entry. It contains a hash of the failed
 // document's ID, which may already have the maximum length.

@@ -94,7 +94,7 @@ func (l List) selectedIDs(tx storage.Tx, s Selection) (ids []string, err error) 
 // the list. It takes one lookup per script.
 func (l List) scriptPrefixes(tx storage.Tx) ([]string, error) {
 	prefixes := []string{l.prefix()}
-	end := len(taskPrefix(l.Task)) + scriptHashBytes
+	end := len(taskPrefix(l.Task)) + scriptHashDigits
 	for after, found := "", l.Script == ""; found; {
 		found = false
 		for d, err := range l.DB.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: l.prefix(), StartAfter: after, Limit: 1}) {

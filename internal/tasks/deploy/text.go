@@ -131,8 +131,8 @@ func marshal(v any) []byte { return appendValue(nil, v, "\n", false) }
 // appendValue appends v as indented JSON, with Name first and the other properties sorted.
 // lineBreak is a newline followed by the indentation of the line on which v begins. For byLines,
 // see Kind.format.
-func appendValue(dst []byte, v any, indent string, byLines bool) []byte {
-	inner := indent + "  "
+func appendValue(dst []byte, v any, lineBreak string, byLines bool) []byte {
+	innerLineBreak := lineBreak + "  "
 	switch v := v.(type) {
 	case Object:
 		names := slices.Sorted(maps.Keys(v))
@@ -141,18 +141,18 @@ func appendValue(dst []byte, v any, indent string, byLines bool) []byte {
 		}
 		dst = append(dst, '{')
 		for _, name := range names {
-			dst = append(appendValue(append(jsondoc.AppendString(append(dst, inner...), name), ": "...), v[name], inner, byLines), ',')
+			dst = append(appendValue(append(jsondoc.AppendString(append(dst, innerLineBreak...), name), ": "...), v[name], innerLineBreak, byLines), ',')
 		}
-		return closeList(dst, indent, '}')
+		return closeList(dst, lineBreak, '}')
 	case []any:
 		dst = append(dst, '[')
 		for _, item := range v {
-			dst = append(appendValue(append(dst, inner...), item, inner, byLines), ',')
+			dst = append(appendValue(append(dst, innerLineBreak...), item, innerLineBreak, byLines), ',')
 		}
-		return closeList(dst, indent, ']')
+		return closeList(dst, lineBreak, ']')
 	case string:
 		if byLines && strings.Contains(v, "\n") {
-			return append(dst, `"""`+inner+strings.NewReplacer("\n", inner, "\r", `\r`).Replace(v)+indent+`"""`...)
+			return append(dst, `"""`+innerLineBreak+strings.NewReplacer("\n", innerLineBreak, "\r", `\r`).Replace(v)+lineBreak+`"""`...)
 		}
 		return jsondoc.AppendString(dst, v)
 	}
@@ -161,9 +161,9 @@ func appendValue(dst []byte, v any, indent string, byLines bool) []byte {
 }
 
 // closeList ends an object or array, and removes the comma after its last item.
-func closeList(dst []byte, indent string, bracket byte) []byte {
+func closeList(dst []byte, lineBreak string, bracket byte) []byte {
 	if last := len(dst) - 1; dst[last] == ',' {
-		dst = append(dst[:last], indent...)
+		dst = append(dst[:last], lineBreak...)
 	}
 	return append(dst, bracket)
 }

@@ -137,7 +137,7 @@ func (u *Update) DryRun(ctx context.Context, id string) (dryRun DryRunResult, er
 func (c *Change) Run(ctx context.Context, report func(Progress)) (total int64, err error) {
 	r := &changeRun{Change: c, report: report}
 	err = r.run(ctx)
-	return r.total, c.locateError(err)
+	return r.changedCount, c.locateError(err)
 }
 
 // changeRun holds the state of one call of Change.Run.
@@ -147,8 +147,8 @@ type changeRun struct {
 	matches    idList
 	writeStart time.Time // when writing started
 
-	mu    sync.Mutex // guards changedCount, and is held during calls of OnChanged
-	total int64
+	mu           sync.Mutex // guards changedCount, and is held during calls of OnChanged
+	changedCount int64
 }
 
 func (r *changeRun) run(ctx context.Context) error {
@@ -219,14 +219,14 @@ func (r *changeRun) collectMatches(ctx context.Context) error {
 
 // dispatch sends the matches to the writers in batches, within the rate limit.
 func (r *changeRun) dispatch(ctx context.Context, batches chan<- []string) error {
-	size := changeBatchSize
+	batchSize := changeBatchSize
 	if r.DocumentsPerSecond > 0 {
-		size = min(size, max(r.DocumentsPerSecond/4, 1))
+		batchSize = min(batchSize, max(r.DocumentsPerSecond/4, 1))
 	}
-	dispatched, bytes, ids := 0, 0, make([]string, 0, size)
-	for id, n := range r.matches.entries() {
-		bytes += n
-		if ids = append(ids, id); len(ids) < size && bytes < changeBatchBytes && int64(dispatched+len(ids)) < r.matches.count {
+	dispatched, bytes, ids := 0, 0, make([]string, 0, batchSize)
+	for id, documentBytes := range r.matches.entries() {
+		bytes += documentBytes
+		if ids = append(ids, id); len(ids) < batchSize && bytes < changeBatchBytes && int64(dispatched+len(ids)) < r.matches.count {
 			continue
 		}
 		if err := r.throttle(ctx, dispatched); err != nil {
@@ -238,7 +238,7 @@ func (r *changeRun) dispatch(ctx context.Context, batches chan<- []string) error
 			return ctx.Err()
 		}
 		dispatched += len(ids)
-		bytes, ids = 0, make([]string, 0, size)
+		bytes, ids = 0, make([]string, 0, batchSize)
 	}
 	return nil
 }
@@ -271,13 +271,13 @@ func (r *changeRun) write(ctx context.Context, ids []string) (total int64, err e
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.total += int64(len(ids))
+	r.changedCount += int64(len(ids))
 	if r.OnChanged != nil {
 		for _, c := range batch.Commands {
 			r.OnChanged(newChangeResult(c))
 		}
 	}
-	return r.total, nil
+	return r.changedCount, nil
 }
 
 func newChangeResult(c database.Command) ChangeResult {

@@ -28,7 +28,7 @@ func TestModel_MirrorEqualsDatabase(t *testing.T) {
 		seeds = 2
 	}
 	for seed := range seeds {
-		if !t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { newCopyModel(t, seed).run() }) }) {
+		if !t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { synctest.Test(t, func(t *testing.T) { newMirrorModel(t, seed).run() }) }) {
 			return
 		}
 	}
@@ -38,12 +38,12 @@ func TestModel_MirrorEqualsDatabase(t *testing.T) {
 // with "c"), and the timestamps of time series entries (prefixed with "s").
 type mirroredDoc map[string]string
 
-type copyModel struct {
+type mirrorModel struct {
 	*model
 	mirror map[string]mirroredDoc
 }
 
-func newCopyModel(t *testing.T, seed uint64) *copyModel {
+func newMirrorModel(t *testing.T, seed uint64) *mirrorModel {
 	t.Helper()
 	m := &model{group: newGroup(t, 3), rand: rand.New(rand.NewPCG(seed, 1)), docs: []int{2, 8}[seed%2]}
 	m.source = feed.Source{Collections: []string{"items", "Others"}, Deletes: true, Counters: true, TimeSeries: true, PositionBytes: []int{0, 0, 1}[seed%3]}
@@ -53,10 +53,10 @@ func newCopyModel(t *testing.T, seed uint64) *copyModel {
 			t.Log(strings.Join(m.trace, "\n"))
 		}
 	})
-	return &copyModel{model: m, mirror: map[string]mirroredDoc{}}
+	return &mirrorModel{model: m, mirror: map[string]mirroredDoc{}}
 }
 
-func (m *copyModel) run() {
+func (m *mirrorModel) run() {
 	actions := []func(){
 		m.put, m.put, m.delete, m.changeCounter, m.changeCounter, m.changeCounter, m.changeSeries, m.changeSeries,
 		m.changeSeries, m.deliver, m.deliver, m.deliver, m.follow, m.moveOwnership,
@@ -102,7 +102,7 @@ func (m *copyModel) run() {
 
 // wasNeverInSource reports whether the owner has only ever stored the document in a collection
 // outside the source. Only replicas that stored it in a source collection know that it was there.
-func (m *copyModel) wasNeverInSource(tx storage.Tx, id string) bool {
+func (m *mirrorModel) wasNeverInSource(tx storage.Tx, id string) bool {
 	_, inSource, err := m.cursor.Get(tx, id, 0)
 	must(m.t, err)
 	step, _, err := m.cursor.r.Store().ChangeFeed().DocumentStep(tx, "", id)
@@ -111,7 +111,7 @@ func (m *copyModel) wasNeverInSource(tx storage.Tx, id string) bool {
 }
 
 // put writes a document, and occasionally moves it to another collection.
-func (m *copyModel) put() {
+func (m *mirrorModel) put() {
 	r, id, collection := m.anyReplica(), m.anyID(), []string{"Items", "Items", "Others", "Third"}[m.rand.IntN(4)]
 	put := func() error {
 		return r.Do(m.t.Context(), &database.Put{In: docstore.Put{ID: id, Data: newDocument(collection, len(m.trace))}})
@@ -125,7 +125,7 @@ func (m *copyModel) put() {
 	m.logf("%s puts %s in %s: %v", r.tag, id, collection, err)
 }
 
-func (m *copyModel) changeCounter() {
+func (m *mirrorModel) changeCounter() {
 	r, id := m.anyReplica(), m.anyID()
 	op := counter.Op{
 		Kind: []counter.OpKind{counter.Increment, counter.Increment, counter.Increment, counter.Delete}[m.rand.IntN(4)],
@@ -134,7 +134,7 @@ func (m *copyModel) changeCounter() {
 	m.logf("%s changes %s %+v: %v", r.tag, id, op, r.Do(m.t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{op}}))
 }
 
-func (m *copyModel) changeSeries() {
+func (m *mirrorModel) changeSeries() {
 	r, at := m.anyReplica(), timeseries.Instant(m.rand.IntN(6))<<34 // in different segments
 	change := bundle.SeriesChange{ID: m.anyID(), Name: "s"}
 	if m.rand.IntN(4) == 0 {
@@ -145,7 +145,7 @@ func (m *copyModel) changeSeries() {
 	m.logf("%s changes %+v: %v", r.tag, change, r.Do(m.t.Context(), &database.ChangeSeries{In: change}))
 }
 
-func (m *copyModel) moveOwnership() {
+func (m *mirrorModel) moveOwnership() {
 	if old := m.cursor.r; !m.degraded && m.rand.IntN(8) == 0 {
 		m.sync() // otherwise the mirror would contain lost writes
 		m.degraded = true
@@ -158,9 +158,9 @@ func (m *copyModel) moveOwnership() {
 	m.logf("%s owns, and starts after %d", m.cursor.r.tag, m.cursor.StartsAfter())
 }
 
-func (m *copyModel) deliver() { m.deliverSome([]int{1, 3, noLimit, noLimit}[m.rand.IntN(4)]) }
+func (m *mirrorModel) deliver() { m.deliverSome([]int{1, 3, noLimit, noLimit}[m.rand.IntN(4)]) }
 
-func (m *copyModel) deliverSome(limit int) {
+func (m *mirrorModel) deliverSome(limit int) {
 	m.cursor.r.view(func(tx *storage.ReadTx) {
 		for row, err := range m.cursor.Read(tx) {
 			must(m.t, err)
@@ -176,7 +176,7 @@ func (m *copyModel) deliverSome(limit int) {
 }
 
 // apply updates the mirror with a row, as an ETL task and its destination would.
-func (m *copyModel) apply(tx storage.Tx, row *feed.Row) {
+func (m *mirrorModel) apply(tx storage.Tx, row *feed.Row) {
 	doc, extension := m.mirror[row.ID], row.ExtensionChange
 	switch {
 	case row.Deleted:
@@ -219,14 +219,14 @@ func (m *copyModel) apply(tx storage.Tx, row *feed.Row) {
 	}
 }
 
-func (m *copyModel) setCounters(tx storage.Tx, id string, doc mirroredDoc) {
+func (m *mirrorModel) setCounters(tx storage.Tx, id string, doc mirroredDoc) {
 	for c, err := range m.cursor.r.Store().Counters(tx, id) {
 		must(m.t, err)
 		doc[c.Name] = fmt.Sprint(c.Total)
 	}
 }
 
-func (m *copyModel) setEntries(tx storage.Tx, id string, doc mirroredDoc, from, to timeseries.Instant) {
+func (m *mirrorModel) setEntries(tx storage.Tx, id string, doc mirroredDoc, from, to timeseries.Instant) {
 	view, _, ok, err := m.cursor.r.Store().StoredSeries(tx, id, "s")
 	if must(m.t, err); !ok {
 		return

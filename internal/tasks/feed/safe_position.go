@@ -95,9 +95,9 @@ func (l *lookahead) discardUpTo(upTo int64) {
 // cutConstraints collects what pending rows require of a cut: upper limits for its entries,
 // versions to list as exceptions, and whether a departure is pending.
 type cutConstraints struct {
-	limits     vector
-	exceptions []vector
-	departures bool
+	limits              vector
+	exceptions          []vector
+	hasPendingDeparture bool
 }
 
 func (c *cutConstraints) addLimit(e changevector.Entry) {
@@ -118,7 +118,7 @@ func (c *Cursor) openRowConstraints() (constraints cutConstraints, upTo int64) {
 		switch r := &c.rows[i]; {
 		case r.state != rowOpen || r.local:
 		case r.departure:
-			constraints.departures = true
+			constraints.hasPendingDeparture = true
 		case r.isStraggler && len(constraints.exceptions) < stragglersMax:
 			constraints.exceptions = append(constraints.exceptions, r.vector)
 		default:
@@ -170,7 +170,7 @@ func (c *Cursor) scanUnread(tx storage.Tx, constraints *cutConstraints, upTo, la
 	if singleWriter, err := isSingleWriter(tx, store); err != nil || singleWriter && !c.source.Revisions {
 		tag, id := store.LastWriter()
 		constraints.addLimit(changevector.Entry{Tag: tag, Etag: upTo, DatabaseID: id})
-		constraints.departures = constraints.departures || c.source.Deletes && upTo < last
+		constraints.hasPendingDeparture = constraints.hasPendingDeparture || c.source.Deletes && upTo < last
 		return err == nil, err
 	}
 	if mutation.Is(mutation.ClaimUnread) {
@@ -192,7 +192,7 @@ func (c *Cursor) scanUnread(tx storage.Tx, constraints *cutConstraints, upTo, la
 			return false, nil
 		}
 	}
-	ahead.scannedUpTo, constraints.departures = last, constraints.departures || ahead.lastDeparture > upTo
+	ahead.scannedUpTo, constraints.hasPendingDeparture = last, constraints.hasPendingDeparture || ahead.lastDeparture > upTo
 	for _, s := range ahead.watermarks {
 		constraints.addLimit(changevector.Entry{Tag: s.replica.Tag, Etag: s.marks[0].limit, DatabaseID: s.replica.DatabaseID})
 	}
@@ -238,5 +238,5 @@ func (c *cutConstraints) buildCut(known vector) cut {
 		bound = bound.Lower(limit)
 	}
 	exceptions := slices.DeleteFunc(c.exceptions, func(v vector) bool { return !docstore.Contains(bound, v) || mutation.Is(mutation.OmitPending) })
-	return cut{bound: withoutZeros(bound), exceptions: newVersionSet(exceptions), departures: !c.departures}
+	return cut{bound: withoutZeros(bound), exceptions: newVersionSet(exceptions), departures: !c.hasPendingDeparture}
 }

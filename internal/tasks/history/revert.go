@@ -31,7 +31,7 @@ type RevertProgress struct{ Revisions, Documents, Changed int64 }
 func RevertTo(ctx context.Context, db *database.DB, options RevertOptions, report func(RevertProgress)) (RevertProgress, error) {
 	s := revertScan{RevertOptions: options, db: db}
 	stats, err := db.Stats()
-	s.start, s.next = stats.Documents.LastEtag, stats.Documents.LastEtag
+	s.newestEtag, s.nextEtag = stats.Documents.LastEtag, stats.Documents.LastEtag
 	for err == nil && !s.ended {
 		cmd := database.RevertTo{At: options.To}
 		if cmd.IDs, err = s.nextIDs(); err == nil && len(cmd.IDs) > 0 {
@@ -49,10 +49,10 @@ func RevertTo(ctx context.Context, db *database.DB, options RevertOptions, repor
 // revertScan iterates over revisions, newest first.
 type revertScan struct {
 	RevertOptions
-	db          *database.DB
-	start, next int64 // etags of the newest revision to consider, and of the next one to visit
-	ended       bool
-	progress    RevertProgress
+	db                   *database.DB
+	newestEtag, nextEtag int64 // etags of the newest revision to consider, and of the next one to visit
+	ended                bool
+	progress             RevertProgress
 }
 
 // nextIDs returns the next batch of documents that have changed since s.To. Each document is
@@ -60,7 +60,7 @@ type revertScan struct {
 func (s *revertScan) nextIDs() (ids []string, err error) {
 	err = s.db.View(func(tx *storage.ReadTx) error {
 		scanned := 0
-		for header, err := range s.db.Store().RevisionHeaders(tx, s.next) {
+		for header, err := range s.db.Store().RevisionHeaders(tx, s.nextEtag) {
 			if err != nil {
 				return err
 			}
@@ -68,7 +68,7 @@ func (s *revertScan) nextIDs() (ids []string, err error) {
 				break
 			}
 			if scanned == scanBatchMax || len(ids) == revertBatchMax {
-				s.next = header.Etag
+				s.nextEtag = header.Etag
 				return nil
 			}
 			scanned++
@@ -76,7 +76,7 @@ func (s *revertScan) nextIDs() (ids []string, err error) {
 			if !header.LastModified.After(s.To) || !s.includes(header) {
 				continue
 			}
-			newest, err := s.db.Store().IsNewestRevision(tx, header, s.start)
+			newest, err := s.db.Store().IsNewestRevision(tx, header, s.newestEtag)
 			if err != nil {
 				return err
 			}

@@ -10,29 +10,29 @@ import (
 
 // expiration deletes the documents whose @expires time has passed.
 var expiration = Job{
-	Name: "Expiration", Placement: OneNode, Tasks: FromRecord("Expiration", planSchedule(docstore.Expiration)),
+	Name: "Expiration", Placement: OneNode, Tasks: FromRecord("Expiration", planDueDocuments(docstore.Expiration)),
 	InvalidConfigMessage: "failed to apply the expiration configuration",
 	FailureMessage:       "failed to delete expired documents",
 }
 
 // planDueDocuments returns the function that FromRecord uses to plan a job that processes the
 // documents whose time has come. kind selects which time: @expires or @refresh.
-func planSchedule(schedule docstore.Schedule) func(Options, []byte) (Plan, error) {
+func planDueDocuments(kind docstore.Schedule) func(Options, []byte) (Plan, error) {
 	return func(o Options, text []byte) (Plan, error) {
-		c, err := expiry.ParseConfiguration(schedule, text)
+		c, err := expiry.ParseConfiguration(kind, text)
 		if err != nil || c == nil {
 			return Plan{}, err
 		}
 		pass := func(ctx context.Context) (int64, error) {
 			now := o.Now()
-			done, err := expiry.Apply(ctx, o.ownedDB(), schedule, now, c.ItemsMax)
+			done, err := expiry.Apply(ctx, o.ownedDB(), kind, now, c.ItemsMax)
 			if err == nil && done > 0 && done != c.ItemsMax {
 				o.Task.Advance(timePosition(now))
 			}
 			return done, err
 		}
 		lag := func(string) (Lag, error) {
-			due, since, err := expiry.CountDue(o.DB, schedule, o.Now(), lagItemsMax)
+			due, since, err := expiry.CountDue(o.DB, kind, o.Now(), lagItemsMax)
 			return newLag(due, since), err
 		}
 		return Plan{Interval: c.Interval, Pass: pass, Lag: lag}, nil

@@ -28,7 +28,7 @@ var refresh = Job{
 // subscription.
 func refreshTasks(d *state.Database) iter.Seq[Definition] {
 	if !slices.ContainsFunc(d.Subscriptions, func(s state.Subscription) bool { return s.Delayed }) {
-		return FromRecord("Refresh", planSchedule(docstore.Refresh))(d)
+		return FromRecord("Refresh", planDueDocuments(docstore.Refresh))(d)
 	}
 	// This Config is not JSON, so it differs from every configuration in a record, and the Set
 	// restarts the task when it enters or leaves prompt mode.
@@ -36,7 +36,7 @@ func refreshTasks(d *state.Database) iter.Seq[Definition] {
 }
 
 func planPromptRefresh(o Options) (Plan, error) {
-	plan, err := planSchedule(docstore.Refresh)(o, []byte("{}")) // only for plan.Lag
+	plan, err := planDueDocuments(docstore.Refresh)(o, []byte("{}")) // only for plan.Lag
 	plan.Interval = promptRefreshRetryDelay
 	plan.Pass = func(ctx context.Context) (int64, error) {
 		for {

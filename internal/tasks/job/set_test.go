@@ -213,7 +213,7 @@ func TestSet_ContinuesAfterFailure(t *testing.T) {
 }
 
 // At the first cluster version, a node does not run tasks while another node is the first live one.
-func TestSet_LeavesWorkToAnotherNode(t *testing.T) {
+func TestSet_RunsTasksOnlyOnFirstLiveNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		passes := int64(0)
 		f := newFixture(t, []job.Job{countingJob(func(context.Context) (int64, error) {

@@ -41,21 +41,21 @@ type fixture struct {
 	logID    string // consume.Position.Log of the topic; empty if the broker has no offsets
 	messages []consume.Message
 	// indexes in messages: the next one to deliver, and the first unacknowledged one
-	next, acked int
-	opens       int
-	delivered   int // messages that were delivered at least once
-	ackFailure  error
-	saved       string // the position at the last Save
-	brokerErr   error
-	connecting  bool
+	next, acked       int
+	opens             int
+	delivered         int // messages that were delivered at least once
+	ackFailure        error
+	saved             string // the position at the last Save
+	brokerErr         error
+	replicaConnecting bool
 	// Acknowledge succeeds, but the broker does not record it
 	losesAcks bool
 	// the etag that the other replica has confirmed; negative if it is not live
-	replicated  int64
-	position    string
-	failure     error
-	pauseReason error
-	onConfirm   func() error
+	replicatedEtag int64
+	position       string
+	reportedErr    error
+	pauseReason    error
+	onConfirm      func() error
 }
 
 // withFixture calls test in a synctest bubble, with a fixture whose sink runs the script source.
@@ -64,7 +64,7 @@ func withFixture(t *testing.T, source string, test func(f *fixture)) {
 	synctest.Test(t, func(t *testing.T) {
 		engine := script.New(script.Options{})
 		defer engine.Close()
-		f := &fixture{t: t, db: databasetest.OpenWith(t, time.Now(), engine), changed: make(chan struct{}), replicated: 1 << 60, stop: func() {}}
+		f := &fixture{t: t, db: databasetest.OpenWith(t, time.Now(), engine), changed: make(chan struct{}), replicatedEtag: 1 << 60, stop: func() {}}
 		defer f.db.MustClose()
 		f.options = queuesink.Options{
 			DB: f.db.DB, Now: time.Now, Key: taskKey, Task: f, Replicas: f, Logger: slog.New(slog.DiscardHandler),
@@ -236,21 +236,21 @@ func (f *fixture) Acknowledge(context.Context) (err error) {
 func (f *fixture) Close() {}
 
 // redeliveringBroker is the fake broker as a consume.Redeliverer.
-type countingBroker struct{ *fixture }
+type redeliveringBroker struct{ *fixture }
 
-func (b countingBroker) HadBacklog() (had bool) {
+func (b redeliveringBroker) HadBacklog() (had bool) {
 	b.withLock(func() { had = b.acked < len(b.messages) })
 	return had
 }
 
-func (f *fixture) useCountingBroker() {
-	f.options.Consumer = func([]string) (consume.Consumer, error) { return countingBroker{f}, nil }
+func (f *fixture) useRedeliveringBroker() {
+	f.options.Consumer = func([]string) (consume.Consumer, error) { return redeliveringBroker{f}, nil }
 }
 
 // The methods below implement queuesink.Replicas.
 
 func (f *fixture) Replicated() (etag int64, live bool, changed <-chan struct{}) {
-	f.withLock(func() { etag, changed = f.replicated, f.changed })
+	f.withLock(func() { etag, changed = f.replicatedEtag, f.changed })
 	return etag, etag >= 0, changed
 }
 
@@ -260,7 +260,7 @@ func (f *fixture) ReplicatedToAll() int64 {
 }
 
 func (f *fixture) WrittenElsewhere() (written changevector.Vector, complete bool, changed <-chan struct{}) {
-	f.withLock(func() { complete, changed = !f.connecting, f.changed })
+	f.withLock(func() { complete, changed = !f.replicaConnecting, f.changed })
 	return nil, complete, changed
 }
 
@@ -299,7 +299,7 @@ func (f *fixture) Position() (position string) {
 
 func (f *fixture) Advance(position string) { f.withLock(func() { f.position = position }) }
 func (f *fixture) Count(int64)             {}
-func (f *fixture) Report(err error)        { f.withLock(func() { f.failure = err }) }
+func (f *fixture) Report(err error)        { f.withLock(func() { f.reportedErr = err }) }
 
 func (f *fixture) Save(context.Context) error {
 	f.withLock(func() { f.saved = f.position })

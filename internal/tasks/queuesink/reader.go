@@ -54,7 +54,7 @@ func (r *reader) read(ctx context.Context, onProgress func(backlog int64)) error
 // open connects the consumer.
 func (r *reader) open(ctx context.Context, consumer consume.Consumer) error {
 	if redeliverer, ok := consumer.(consume.Redeliverer); ok {
-		return r.openLimited(ctx, redeliverer)
+		return r.openWithDeliveryLimit(ctx, redeliverer)
 	}
 	stored, err := r.storedOffsets()
 	if err != nil {
@@ -66,7 +66,7 @@ func (r *reader) open(ctx context.Context, consumer consume.Consumer) error {
 // openWithDeliveryLimit connects to a broker that counts deliveries. It does not connect while this
 // node could not store messages, and pauses the task before the broker would drop messages that it
 // keeps redelivering.
-func (r *reader) openLimited(ctx context.Context, consumer consume.Redeliverer) error {
+func (r *reader) openWithDeliveryLimit(ctx context.Context, consumer consume.Redeliverer) error {
 	if err := r.DB.CanWrite(); err != nil {
 		return err
 	}

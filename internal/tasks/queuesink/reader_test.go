@@ -54,7 +54,7 @@ func TestRun_KeepsItsStartOffsetWhileWritesFail(t *testing.T) {
 
 func TestRun_TakesNoMessagesThatItCannotStore(t *testing.T) {
 	withFixture(t, countingScript, func(f *fixture) {
-		f.useCountingBroker()
+		f.useRedeliveringBroker()
 		f.onConfirm = func() error { return errors.New("no leader") }
 		f.send(`{"By":1}`)
 		f.start()
@@ -66,7 +66,7 @@ func TestRun_TakesNoMessagesThatItCannotStore(t *testing.T) {
 
 func TestRun_PausesBeforeTheDeliveryLimit(t *testing.T) {
 	withFixture(t, countingScript, func(f *fixture) {
-		f.useCountingBroker()
+		f.useRedeliveringBroker()
 		f.ackFailure = errors.New("connection reset")
 		f.send(`a={"By":1}`)
 		f.start()
@@ -87,8 +87,8 @@ func TestRun_PausesBeforeTheDeliveryLimit(t *testing.T) {
 
 func TestRun_CountsDeliveriesAcrossCrashes(t *testing.T) {
 	withFixture(t, countingScript, func(f *fixture) {
-		f.useCountingBroker()
-		f.replicated = 0 // No batch is ever acknowledged.
+		f.useRedeliveringBroker()
+		f.replicatedEtag = 0 // No batch is ever acknowledged.
 		f.send(`a={"By":1}`)
 		for range 9 {
 			f.stop()
@@ -103,7 +103,7 @@ func TestRun_CountsDeliveriesAcrossCrashes(t *testing.T) {
 
 func TestRun_DoesNotPauseForUnreachableBroker(t *testing.T) {
 	withFixture(t, countingScript, func(f *fixture) {
-		f.useCountingBroker()
+		f.useRedeliveringBroker()
 		f.brokerErr = errors.New("connection refused")
 		f.send(`{"By":1}`)
 		f.start()

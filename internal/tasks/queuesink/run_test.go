@@ -79,24 +79,24 @@ func TestRun_RestartsASinkThatHasNeverRun(t *testing.T) {
 
 func TestRun_AcknowledgesOnlyAfterReplication(t *testing.T) {
 	withFixture(t, countingScript, func(fx *fixture) {
-		fx.replicated = 0
+		fx.replicatedEtag = 0
 		fx.start()
 		fx.send(`{"By":1}`)
 		fx.sleep(time.Hour)
 		fx.wantDocument("count", `{"N":1}`)
 		fx.wantAcked(0)
-		fx.update(func() { fx.replicated = 1 })
+		fx.update(func() { fx.replicatedEtag = 1 })
 		fx.wantAcked(1)
 		fx.send(`{"By":1}`)
 		fx.wantAcked(1)
-		fx.update(func() { fx.replicated = -1 }) // the other replica is no longer live
+		fx.update(func() { fx.replicatedEtag = -1 }) // the other replica is no longer live
 		fx.wantAcked(2)
 
-		fx.update(func() { fx.replicated = 0 })
+		fx.update(func() { fx.replicatedEtag = 0 })
 		fx.send(`{"By":1}`)
 		go fx.stop()
 		synctest.Wait()
-		fx.update(func() { fx.replicated = 3 })
+		fx.update(func() { fx.replicatedEtag = 3 })
 		fx.wantAcked(3)
 	})
 }
@@ -114,11 +114,11 @@ func TestRun_WaitsForPreviousOwnersWrites(t *testing.T) {
 
 func TestRun_IgnoresReceiptsReplicatedAfterFirstWrite(t *testing.T) {
 	withFixture(t, countingScript, func(fx *fixture) {
-		fx.connecting = true
+		fx.replicaConnecting = true
 		fx.send(`a={"By":1}`, `b={"By":10}`)
 		fx.start()
 		fx.db.MustDo(replicatedReceipt{"a", 1})
-		fx.update(func() { fx.connecting = false })
+		fx.update(func() { fx.replicaConnecting = false })
 		fx.wantDocument("count", `{"N":10}`)
 
 		// the write of "count" that came with this receipt lost a conflict with the write above
@@ -212,14 +212,14 @@ func TestRun_BacksOffFromUnreachableBroker(t *testing.T) {
 		fx.brokerErr = errors.New("no answer for hunter2")
 		fx.start()
 		fx.sleep(10 * time.Minute)
-		if s := fx.status(); fx.opens != 15 || s.Reason != `script "s": no answer for ***` || !s.NextTry.After(time.Now()) || fx.failure == nil {
+		if s := fx.status(); fx.opens != 15 || s.Reason != `script "s": no answer for ***` || !s.NextTry.After(time.Now()) || fx.reportedErr == nil {
 			fx.t.Errorf("got %d attempts and status %+v; want 15, a redacted reason and a future NextTry", fx.opens, s)
 		}
 		fx.update(func() { fx.brokerErr = nil })
 		fx.send(`{"By":1}`)
 		fx.sleep(time.Minute)
 		fx.wantDocument("count", `{"N":1}`)
-		if s := fx.status(); s.Reason != "" || fx.failure != nil {
+		if s := fx.status(); s.Reason != "" || fx.reportedErr != nil {
 			fx.t.Errorf("status after the broker recovered = %+v, want no failure", s)
 		}
 	})

@@ -4,13 +4,13 @@ import "github.com/rookerydb/rookery/internal/documents/bundle"
 
 // Message kinds, exported for tests that act as the peer.
 const (
-	HelloKind  = openKind
-	RefuseKind = refuseKind
-	BatchKind  = batchKind
-	AckKind    = ackKind
-	ChunkKind  = chunkKind
-	EndKind    = contentEndKind
-	GoneKind   = contentMissingKind
+	HelloKind          = openKind
+	RefuseKind         = refuseKind
+	BatchKind          = batchKind
+	AckKind            = ackKind
+	ChunkKind          = chunkKind
+	ContentEndKind     = contentEndKind
+	ContentMissingKind = contentMissingKind
 )
 
 // Ack is the acknowledgement that the receiving side of external replication sends.

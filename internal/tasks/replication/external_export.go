@@ -14,7 +14,7 @@ type exporter struct {
 	*exchange
 	reader          externalReader
 	lastAck         externalAck          // the latest acknowledgement
-	requests        int                  // number of batches and offers sent
+	requestsSent    int                  // number of batches and offers sent
 	sentUpTo        int64                // etag at which the last batch ended
 	allowedContents []map[blob.Hash]bool // per unacknowledged request, the contents that the receiver may ask for
 }
@@ -77,7 +77,7 @@ func (e *exporter) start() error {
 func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
 	r := &e.reader
 	defer e.recordProgress()
-	if e.requests-e.lastAck.Answered >= inFlightMax {
+	if e.requestsSent-e.lastAck.Answered >= inFlightMax {
 		return progressInterval, nil
 	}
 	if r.needsOffer() {
@@ -88,7 +88,7 @@ func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
 		return r.pause, err
 	}
 	text := appendBatch(nil, &b)
-	e.requests, e.sentUpTo, e.allowedContents = e.requests+1, r.at, append(e.allowedContents, r.contents)
+	e.requestsSent, e.sentUpTo, e.allowedContents = e.requestsSent+1, r.at, append(e.allowedContents, r.contents)
 	e.updatePeer(func(p *peer) { p.sent.Rows, p.sent.Bytes = p.sent.Rows+int64(b.Items), p.sent.Bytes+int64(len(text)) })
 	return 0, e.conn.Send(batchKind, text)
 }
@@ -145,7 +145,7 @@ func (e *exporter) await(ctx context.Context, pause time.Duration) error {
 
 // handleAck records an acknowledgement, and sends the contents that it requests.
 func (e *exporter) handleAck(a externalAck) error {
-	if a.Answered < e.lastAck.Answered || a.Answered > e.requests {
+	if a.Answered < e.lastAck.Answered || a.Answered > e.requestsSent {
 		return refusedf("an answer is about no batch that was sent")
 	}
 	if a.Answered > e.lastAck.Answered {
@@ -189,11 +189,11 @@ func (e *exporter) sendOffer(ctx context.Context) error {
 	if err != nil || len(etags) == 0 {
 		return err
 	}
-	e.requests, e.allowedContents, e.lastAck.Has = e.requests+1, append(e.allowedContents, nil), nil
+	e.requestsSent, e.allowedContents, e.lastAck.Has = e.requestsSent+1, append(e.allowedContents, nil), nil
 	if err := e.sendJSON(offerKind, nextOffer); err != nil {
 		return err
 	}
-	for e.lastAck.Answered < e.requests {
+	for e.lastAck.Answered < e.requestsSent {
 		select {
 		case a := <-e.acks:
 			if err := e.handleAck(a); err != nil {

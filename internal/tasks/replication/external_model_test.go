@@ -30,13 +30,13 @@ func TestExchange_RandomHistories(t *testing.T) {
 // externalHistory is a random history that spans all groups of a testEnv.
 type externalHistory struct {
 	*testEnv
-	rng *rand.Rand
-	log history // performs the actions within a group, and records the actions of all groups
+	rng    *rand.Rand
+	shared history // performs the actions within a group, and records the actions of all groups
 }
 
 func runExternalHistory(env *testEnv, seed uint64) {
 	h := &externalHistory{testEnv: env, rng: rand.New(rand.NewPCG(seed, 2))}
-	h.log.rng, h.log.runsSchedules = h.rng, usesOrigins(seed)
+	h.shared.rng, h.shared.runsSchedules = h.rng, usesOrigins(seed)
 	topology, keepsConflicts, keepsRevisions := seed%4, h.rng.IntN(3) == 0, h.rng.IntN(2) == 0
 	for range 2 + min(topology/2, 1) {
 		env.addGroup(1+h.rng.IntN(3), func(g *group) {
@@ -52,7 +52,7 @@ func runExternalHistory(env *testEnv, seed uint64) {
 	h.connectTopology(topology)
 	env.t.Cleanup(func() {
 		if env.t.Failed() {
-			env.t.Logf("topology %d, conflicts %v, revisions %v\n%s", topology, keepsConflicts, keepsRevisions, strings.Join(h.log.trace, "\n"))
+			env.t.Logf("topology %d, conflicts %v, revisions %v\n%s", topology, keepsConflicts, keepsRevisions, strings.Join(h.shared.trace, "\n"))
 		}
 	})
 	for range 20 + h.rng.IntN(80) {
@@ -102,7 +102,7 @@ func (h *externalHistory) connectTopology(topology uint64) {
 func (h *externalHistory) reconnect(task *externalTask) {
 	h.wantNoRefusal(task)
 	from, to := h.rng.IntN(len(task.from.replicas)), h.rng.IntN(len(task.to.replicas))
-	h.log.logf("", "connect task %s from %d/%c to %d/%c", task.clientSession.Link, task.from.idBase, 'A'+from, task.to.idBase, 'A'+to)
+	h.shared.logf("", "connect task %s from %d/%c to %d/%c", task.clientSession.Link, task.from.idBase, 'A'+from, task.to.idBase, 'A'+to)
 	task.connect(from, to)
 }
 
@@ -121,32 +121,32 @@ func (h *externalHistory) step() {
 	task, g := h.tasks[h.rng.IntN(len(h.tasks))], h.groups[h.rng.IntN(len(h.groups))]
 	switch n := h.rng.IntN(30); {
 	case n < 2:
-		h.log.logf("", "disconnect task %s", task.clientSession.Link)
+		h.shared.logf("", "disconnect task %s", task.clientSession.Link)
 		task.disconnect()
 	case n < 6:
 		task.clientSession.Delay = time.Duration(max(0, h.rng.IntN(8)-5)) * time.Second
 		h.reconnect(task)
 	case n == 6 && h.rng.IntN(2) == 0:
-		h.log.logf("", "clean %d", g.idBase)
+		h.shared.logf("", "clean %d", g.idBase)
 		g.purgeAndCount()
 	case n == 7:
-		replica, id := g.replicas[h.rng.IntN(len(g.replicas))], h.log.randomID()
-		h.log.logf(replica.tag, "remove the revisions of %s in %d", id, g.idBase)
-		h.log.group = g
-		h.log.checkWriteError(replica.db.Do(h.t.Context(), &database.RemoveRevisions{
+		replica, id := g.replicas[h.rng.IntN(len(g.replicas))], h.shared.randomID()
+		h.shared.logf(replica.tag, "remove the revisions of %s in %d", id, g.idBase)
+		h.shared.group = g
+		h.shared.checkWriteError(replica.db.Do(h.t.Context(), &database.RemoveRevisions{
 			IDs: []string{id}, Filter: docstore.RevisionFilter{To: time.Now().Add(time.Hour)}, Limit: 1 + h.rng.IntN(3),
 		}))
 	default:
-		h.log.group = g
-		h.log.step()
-		h.log.trace[len(h.log.trace)-1] += fmt.Sprint(" in ", g.idBase)
+		h.shared.group = g
+		h.shared.step()
+		h.shared.trace[len(h.shared.trace)-1] += fmt.Sprint(" in ", g.idBase)
 	}
 }
 
 // hasPurgedTombstones reports whether any step has purged tombstones. Such a step is logged as
 // "clean".
 func (h *externalHistory) hasPurgedTombstones() bool {
-	return strings.Contains(strings.Join(h.log.trace, "\n"), "clean")
+	return strings.Contains(strings.Join(h.shared.trace, "\n"), "clean")
 }
 
 // heal ends all partitions, and widens all paths.

@@ -73,7 +73,7 @@ func (m *mockPeer) roundTrip(kind byte, body []byte) error {
 			return nil
 		}
 		for range ack.Wants {
-			must(m.t, m.conn.Send(replication.GoneKind, nil))
+			must(m.t, m.conn.Send(replication.ContentMissingKind, nil))
 		}
 	}
 }

@@ -163,7 +163,7 @@ type session struct {
 	conn            *sealedConn
 	reader          reader
 	consumer        *database.Consumer
-	durable         int64      // the receiver needs no more changes up to this etag
+	deliveredEtag   int64      // the receiver needs no more changes up to this etag
 	ackedConsumerAt time.Time  // when the consumer was last advanced
 	acks            chan ack   // capacity inFlightMax
 	readErr         chan error // capacity 1
@@ -282,9 +282,9 @@ func (s *session) run(ctx context.Context) error {
 		}
 		if !ok {
 			if s.inFlight == 0 { // the receiver also has everything that the reader skipped
-				s.durable = min(s.reader.at.Own, s.reader.at.Relayed)
+				s.deliveredEtag = min(s.reader.at.Own, s.reader.at.Relayed)
 				s.updateState(func(st *LinkState) {
-					st.Confirmed, st.Relayed, st.CaughtUpTo = s.reader.at.Own, s.durable, s.reader.caughtUpTo
+					st.Confirmed, st.Relayed, st.CaughtUpTo = s.reader.at.Own, s.deliveredEtag, s.reader.caughtUpTo
 				})
 				s.markDrained(s.reader.at.Own)
 			}
@@ -341,7 +341,7 @@ func (s *session) idle(ctx context.Context) error {
 func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 	var due <-chan time.Time
 	wait, ok := s.reader.timeUntilRelay()
-	if s.durable > s.consumer.Position() {
+	if s.deliveredEtag > s.consumer.Position() {
 		if until := s.ackedConsumerAt.Add(consumerAckInterval).Sub(s.set.opts.Now()); !ok || until < wait {
 			wait, ok = max(0, until), true
 		}
@@ -385,8 +385,8 @@ func (s *session) handleAck(a ack) error {
 	if a.Hold {
 		s.reader.relayPausedUntil = s.set.opts.Now().Add(relayDelay)
 	}
-	s.durable = min(a.To.Own, a.To.Relayed)
-	s.updateState(func(st *LinkState) { st.Confirmed, st.Relayed = a.To.Own, s.durable })
+	s.deliveredEtag = min(a.To.Own, a.To.Relayed)
+	s.updateState(func(st *LinkState) { st.Confirmed, st.Relayed = a.To.Own, s.deliveredEtag })
 	s.confirm(known) // Do this last, because it wakes the bulk loads that wait for Confirmed.
 	return nil
 }
@@ -394,9 +394,9 @@ func (s *session) handleAck(a ack) error {
 // advanceConsumer saves the receiver's position in the change feed consumer, at most once per
 // consumerAckInterval.
 func (s *session) advanceConsumer(ctx context.Context) error {
-	if now := s.set.opts.Now(); s.durable > s.consumer.Position() && now.Sub(s.ackedConsumerAt) >= consumerAckInterval {
+	if now := s.set.opts.Now(); s.deliveredEtag > s.consumer.Position() && now.Sub(s.ackedConsumerAt) >= consumerAckInterval {
 		s.ackedConsumerAt = now
-		if err := s.consumer.Acknowledge(ctx, s.durable); !s.set.handsOver() { // an excluded node rejects the write
+		if err := s.consumer.Acknowledge(ctx, s.deliveredEtag); !s.set.handsOver() { // an excluded node rejects the write
 			return err
 		}
 	}

@@ -288,10 +288,10 @@ func TestSet_IndexOutputLosesToUserWrite(t *testing.T) {
 		for _, id := range []string{"docs/1", "docs/2"} {
 			b.do(t, &database.Put{In: docstore.Put{ID: id, Data: mustParse(t, `{}`), IndexOutput: true}})
 		}
-		b.do(t, deleteOutput{"docs/2"})
+		b.do(t, deleteOutputCommand{"docs/2"})
 		g.network.Heal("B")
 		g.wantSame()
-		b.do(t, deleteOutput{"docs/1"})
+		b.do(t, deleteOutputCommand{"docs/1"})
 		if text := g.wantSame(); strings.Count(text, freshBody) != 2 {
 			t.Errorf("want both of the user's documents:\n%s", text)
 		}
@@ -372,11 +372,11 @@ func TestSet_TransactionOverrulesExpiration(t *testing.T) {
 }
 
 // deleteOutputCommand deletes a document as an index with the output collection Reports would.
-type deleteOutput struct{ id string }
+type deleteOutputCommand struct{ id string }
 
-func (c deleteOutput) Run(tx *storage.WriteTx, store *bundle.Store) error {
+func (c deleteOutputCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	_, _, err := store.DeleteOutput(tx, c.id, "Reports")
 	return err
 }
 
-func (deleteOutput) SizeBytes() int { return 0 }
+func (deleteOutputCommand) SizeBytes() int { return 0 }

@@ -15,17 +15,17 @@ type Pacer struct {
 	now      func() time.Time
 	requests func() uint64
 
-	mu         sync.Mutex // guards the fields below
-	sampledAt  time.Time
-	count      uint64 // request count at sampledAt
-	busy       bool
-	nextStepAt time.Time // earliest start of the next step
+	mu              sync.Mutex // guards the fields below
+	sampledAt       time.Time
+	sampledRequests uint64 // request count at sampledAt
+	busy            bool
+	nextStepAt      time.Time // earliest start of the next step
 }
 
 // NewPacer returns a Pacer for a node. requests returns the total number of requests that the node
 // has served.
 func NewPacer(now func() time.Time, requests func() uint64) *Pacer {
-	return &Pacer{now: now, requests: requests, sampledAt: now(), count: requests()}
+	return &Pacer{now: now, requests: requests, sampledAt: now(), sampledRequests: requests()}
 }
 
 // pace blocks until the next step of feeding the replica on the given node is due, or ctx ends. It
@@ -49,8 +49,8 @@ func (p *Pacer) reserve() (pause time.Duration, busy bool) {
 		count := p.requests()
 		// After a long gap between samples, a few requests suffice to count as busy. That errs in
 		// favor of the clients.
-		p.busy = count-p.count >= busyRequests
-		p.sampledAt, p.count = now, count
+		p.busy = count-p.sampledRequests >= busyRequests
+		p.sampledAt, p.sampledRequests = now, count
 	}
 	if !p.busy {
 		return 0, false

@@ -107,12 +107,12 @@ func (s *Set) isNeededForWrites(tag string) bool {
 			return true
 		}
 	}
-	return len(s.currentLinksLocked(q)) < q.Needed
+	return len(s.upToDateLinksLocked(q)) < q.Needed
 }
 
 // upToDateLinksLocked returns the links to the replicas of the quorum that receive new writes at
 // once, in the order of q.Tags.
-func (s *Set) currentLinksLocked(q *Quorum) (links []*link) {
+func (s *Set) upToDateLinksLocked(q *Quorum) (links []*link) {
 	for _, tag := range q.Tags {
 		l := s.links[tag]
 		if l == nil {

@@ -185,7 +185,7 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 		r.set.opts.OnCaughtUp(Member{Tag: r.source.Tag, Replica: r.source.Replica})
 	}
 	moreToCome := known == nil && len(items) > 0 && h.To.Own > h.From.Own
-	return ack{To: h.To, Known: cmd.Out.String(), Hold: r.set.backlogs.observe(r.source.Replica, moreToCome, r.set.opts.Now())}, nil
+	return ack{To: h.To, Known: cmd.Out.String(), Hold: r.set.backlogDetector.observe(r.source.Replica, moreToCome, r.set.opts.Now())}, nil
 }
 
 // store fetches the missing contents of a batch, and stores the batch.

@@ -64,15 +64,15 @@ type Member struct {
 
 // Set replicates one database with the other members of its group. It is safe for concurrent use.
 type Set struct {
-	backlogs   backlogDetector
-	mentorTurn mentorTurn
-	external   externalState
-	epochs     *epochGuard
-	staging    staging
-	quorum     atomic.Pointer[Quorum] // never nil
-	opts       Options
-	ctx        context.Context //nolint:containedctx // Close cancels it to stop the links
-	cancel     context.CancelFunc
+	backlogDetector backlogDetector
+	mentorTurn      mentorTurn
+	external        externalState
+	epochs          *epochGuard
+	staging         staging
+	quorum          atomic.Pointer[Quorum] // never nil
+	opts            Options
+	ctx             context.Context //nolint:containedctx // Close cancels it to stop the links
+	cancel          context.CancelFunc
 
 	censusLock  *rwLock // held exclusively during a census, and shared while storing a received batch
 	censusCount int     // number of censuses received; guarded by censusLock

@@ -53,7 +53,7 @@ type stagedContent struct {
 func (s *Set) Stage(ctx context.Context, hash blob.Hash) error {
 	quorum := s.quorum.Load()
 	s.mu.Lock()
-	links := s.currentLinksLocked(quorum)
+	links := s.upToDateLinksLocked(quorum)
 	s.mu.Unlock()
 
 	var requests sync.WaitGroup

@@ -50,15 +50,15 @@ func (s *Set) Throttle(ctx context.Context) error {
 		return nil // the write fails with the same error
 	}
 	arrived := s.opts.Now()
-	retry := s.tryAdmit(lastEtag, arrived)
-	if retry == nil {
+	progress := s.tryAdmit(lastEtag, arrived)
+	if progress == nil {
 		return nil
 	}
 	stall := time.NewTicker(loadStallTimeout)
 	defer stall.Stop()
-	for ; retry != nil; retry = s.tryAdmit(lastEtag, arrived) {
+	for ; progress != nil; progress = s.tryAdmit(lastEtag, arrived) {
 		select {
-		case <-retry:
+		case <-progress:
 		case <-stall.C:
 			s.markStalled(lastEtag)
 		case <-s.ctx.Done():

@@ -100,10 +100,10 @@ func toInstant(at time.Time) timeseries.Instant { return timeseries.InstantOf(at
 // bruteForce aggregates all entries ever written, frame by frame, into first, last, minimum,
 // maximum, sum and count. It includes the frames that are complete at until and do not end before
 // from.
-func bruteForce(written map[timeseries.Instant]float64, length timeseries.Instant, from, until timeseries.Instant) (want []timeseries.Entry) {
+func bruteForce(written map[timeseries.Instant]float64, frameLength timeseries.Instant, from, until timeseries.Instant) (want []timeseries.Entry) {
 	for _, at := range slices.Sorted(maps.Keys(written)) {
-		start, v := at-at%length, written[at]
-		if start+length <= from || start+length > until {
+		start, v := at-at%frameLength, written[at]
+		if start+frameLength <= from || start+frameLength > until {
 			continue
 		}
 		if n := len(want); n == 0 || want[n-1].At != start {

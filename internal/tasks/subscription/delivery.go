@@ -110,7 +110,7 @@ func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*deliver
 	// not imply permission to affect what a webhook receives.
 	if d == nil || d.sentAt.IsZero() || d.worker != w && (w != nil || d.worker.kind == kindWebhook) {
 		switch {
-		case slices.Contains(r.confirmed, batchID):
+		case slices.Contains(r.confirmedIDs, batchID):
 			return nil, nil
 		case w != nil && w.err != nil:
 			return nil, w.err
@@ -183,10 +183,10 @@ func (r *run) confirmLocked(d *delivery, delivered int64) {
 	r.delivered += delivered
 	r.history.delivered += delivered
 	d.worker.delivered += delivered
-	if len(r.confirmed) == confirmedIDsMax {
-		r.confirmed = slices.Delete(r.confirmed, 0, 1)
+	if len(r.confirmedIDs) == confirmedIDsMax {
+		r.confirmedIDs = slices.Delete(r.confirmedIDs, 0, 1)
 	}
-	r.confirmed = append(r.confirmed, d.batch.ID)
+	r.confirmedIDs = append(r.confirmedIDs, d.batch.ID)
 	close(d.confirmed)
 	r.finishLocked(d)
 	r.wakeDispatcher() // a worker with CloseWhenNoDocsLeft may be waiting for this batch

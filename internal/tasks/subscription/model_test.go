@@ -36,7 +36,7 @@ type queueModel struct {
 	rand *rand.Rand
 	opts queueOptions
 	// number of distinct ordering keys; 0 if documents have none
-	keys       int
+	keyCount   int
 	now        time.Time
 	caseCounts map[string]int // how often each interesting case occurred, over all runs
 
@@ -65,7 +65,7 @@ func TestQueue_MatchesModel(t *testing.T) {
 	for seed := first; seed <= last; seed++ {
 		r := rand.New(rand.NewPCG(seed, 0))
 		model := &queueModel{
-			t: t, seed: seed, rand: r, keys: r.IntN(3) * 3, now: time.Unix(1e9, 0), caseCounts: caseCounts,
+			t: t, seed: seed, rand: r, keyCount: r.IntN(3) * 3, now: time.Unix(1e9, 0), caseCounts: caseCounts,
 			opts: queueOptions{
 				revisions: seed%5 == 0, retries: r.IntN(4), retryAfter: time.Second, retryAfterMax: 4 * time.Second,
 				readAheadMax: 4 << r.IntN(4), pauseThreshold: 3 << r.IntN(4),
@@ -105,7 +105,7 @@ func (m *queueModel) step() {
 	case roll < 97:
 		m.save()
 	case roll < 98:
-		m.requeue()
+		m.retryDeadLetters()
 	default:
 		m.failOver()
 	}
@@ -115,8 +115,8 @@ func (m *queueModel) write() {
 	v := &version{matches: m.rand.IntN(8) > 0, throws: m.opts.retries > 0 && m.rand.IntN(25) == 0}
 	v.etag, v.id = int64(len(m.versions)+1), fmt.Sprint("d", m.rand.IntN(25))
 	v.vector = fmt.Sprint(v.etag)
-	if m.keys > 0 {
-		v.key = fmt.Sprint("k", m.rand.IntN(m.keys))
+	if m.keyCount > 0 {
+		v.key = fmt.Sprint("k", m.rand.IntN(m.keyCount))
 	}
 	m.versions, m.current[v.id] = append(m.versions, v), v
 }
@@ -142,7 +142,7 @@ func (m *queueModel) loadRetry(v *version) {
 }
 
 // retryDeadLetters marks the dead letters for retry.
-func (m *queueModel) requeue() {
+func (m *queueModel) retryDeadLetters() {
 	for _, v := range m.versions {
 		if record, ok := m.lookupRecord(v); ok && record.Dead {
 			record.Dead, record.Tries, record.NextTry = false, 0, m.now

@@ -26,7 +26,7 @@ func (ft *fakeTask) retryDeadLetters() {
 	}
 }
 
-func TestRetries_BackOffUntilTheDocumentIsDead(t *testing.T) {
+func TestRetries_BackOffUntilDocumentBecomesDeadLetter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)
 		n.put("a", "b")

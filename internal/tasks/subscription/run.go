@@ -23,16 +23,16 @@ type run struct {
 	ended    chan struct{} // closed when err is set
 
 	// The fields below are guarded by Hub.mu.
-	err         error // the error that ended the workers
-	history     *history
-	workers     []*Worker            // accepted workers
-	standby     []*Worker            // workers waiting to be accepted, in order
-	requesting  []*Worker            // workers waiting for a batch, in order
-	deliveries  map[string]*delivery // by batch ID, until confirmed or returned to the queue
-	settled     []*delivery          // deliveries whose results the dispatcher has not applied yet
-	confirmed   []string             // IDs of the most recently confirmed batches
-	delivered   int64
-	stallReason string // why no new documents are read
+	err          error // the error that ended the workers
+	history      *history
+	workers      []*Worker            // accepted workers
+	standby      []*Worker            // workers waiting to be accepted, in order
+	requesting   []*Worker            // workers waiting for a batch, in order
+	deliveries   map[string]*delivery // by batch ID, until confirmed or returned to the queue
+	settled      []*delivery          // deliveries whose results the dispatcher has not applied yet
+	confirmedIDs []string             // IDs of the most recently confirmed batches
+	delivered    int64
+	stallReason  string // why no new documents are read
 }
 
 // Run serves a subscription until ctx is canceled, and returns the number of acknowledged

@@ -11,7 +11,7 @@ import (
 
 // backupHeldDefault is the default of Cleaner.BackupHeldMax. That many tombstones take about 200
 // MB.
-const backupHeldMax = 1_000_000
+const backupHeldDefault = 1_000_000
 
 // Cleaner purges tombstones on each call of Pass. It remembers the last etag from one pass to the
 // next.
@@ -34,7 +34,7 @@ func (c *Cleaner) Pass(ctx context.Context) (removed int, err error) {
 	}); err != nil {
 		return 0, err
 	}
-	isOverdue := func(_ string, held int64) bool { return held > cmp.Or(c.BackupHeldMax, backupHeldMax) }
+	isOverdue := func(_ string, held int64) bool { return held > cmp.Or(c.BackupHeldMax, backupHeldDefault) }
 	if err := c.DB.RemoveConsumers(ctx, bundle.BackupConsumerPrefix, isOverdue); err != nil {
 		return 0, err
 	}

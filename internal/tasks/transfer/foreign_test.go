@@ -22,7 +22,7 @@ func importForeign(t *testing.T, db *database.DB, file string, o transfer.Import
 	return transfer.Import(t.Context(), db, nil, strings.NewReader(file), o, ignoreReport)
 }
 
-func lastEtag(t *testing.T, db *database.DB, id string) (etag int64) {
+func documentEtag(t *testing.T, db *database.DB, id string) (etag int64) {
 	t.Helper()
 	if err := db.View(func(tx *storage.ReadTx) error {
 		d, _, err := db.Store().Get(tx, id)
@@ -94,8 +94,8 @@ func TestImport_StoresForeignAttachments(t *testing.T) {
 		t.Fatalf("got %+v and %v, want %+v", r.Items, err, want)
 	}
 
-	before := lastEtag(t, db, "b")
-	if _, err = importForeign(t, db, couchDump, transfer.ImportOptions{}); err != nil || lastEtag(t, db, "b") != before {
+	before := documentEtag(t, db, "b")
+	if _, err = importForeign(t, db, couchDump, transfer.ImportOptions{}); err != nil || documentEtag(t, db, "b") != before {
 		t.Errorf("a repeated import rewrote the document or failed: %v", err)
 	}
 	// Import the document with different attachments, and then with the same ones into another

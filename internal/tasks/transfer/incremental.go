@@ -138,12 +138,12 @@ func (e *exporter) liveDocument(tx storage.Tx, id string) (d docstore.Document, 
 func (e *exporter) recordIfHidden(tx storage.Tx, id string) error {
 	extensions, err := e.db.Store().ExistingExtensions(tx, docstore.Folded(id))
 	if extensions.Flags() != 0 {
-		e.backup.hide(id)
+		e.backup.markHidden(id)
 	}
 	return err
 }
 
-func (b *backupState) hide(id string) {
+func (b *backupState) markHidden(id string) {
 	if len(b.hidden) <= hiddenMax {
 		b.hidden[string(docstore.Folded(id))] = true
 	}
@@ -198,7 +198,7 @@ func (e *exporter) exportChangedTombstones() error {
 	return e.eachConflict(dump.Tombstones, func(_ *storage.ReadTx, versions []docstore.Version) error {
 		if v := &versions[0]; docstore.MainVersion(versions) < 0 {
 			add(&docstore.Tombstone{ID: v.ID, Collection: v.Collection, ChangeVector: v.ChangeVector, DeletedAt: v.LastModified})
-			e.backup.hide(v.ID)
+			e.backup.markHidden(v.ID)
 		}
 		return nil
 	})

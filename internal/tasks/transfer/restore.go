@@ -128,7 +128,7 @@ func (imp *importer) prepareBackupItem(item *dump.Item, e *entry) (handled bool,
 	}
 	switch item.Kind {
 	case dump.Documents:
-		imp.restoreDocument(item.Doc, e)
+		imp.prepareVerbatimDocument(item.Doc, e)
 		return true, nil
 	case dump.Tombstones:
 		e.id = stringField(root, "Id")
@@ -141,12 +141,12 @@ func (imp *importer) prepareBackupItem(item *dump.Item, e *entry) (handled bool,
 		}
 		return true, nil
 	case dump.RevisionDocuments:
-		imp.restoreRevision(item.Doc, e)
+		imp.prepareVerbatimRevision(item.Doc, e)
 		return true, nil
 	case dump.RevisionsKept:
 		return true, prepareKeptRevisions(root, e)
 	case dump.Conflicts:
-		return true, restoreVersion(root, e)
+		return true, prepareVerbatimVersion(root, e)
 	case dump.CounterGroups:
 		err = prepareCounters(root, e)
 	case dump.TimeSeries:
@@ -188,7 +188,7 @@ func (v *putVerbatim) Run(tx *storage.WriteTx, store *bundle.Store) error {
 
 func (v *putVerbatim) SizeBytes() int { return len(v.Data) }
 
-func (imp *importer) restoreDocument(doc jsondoc.Doc, e *entry) {
+func (imp *importer) prepareVerbatimDocument(doc jsondoc.Doc, e *entry) {
 	meta, _ := doc.Root().Field("@metadata")
 	e.id = stringField(meta, "@id")
 	d := docstore.Document{
@@ -204,7 +204,7 @@ func (imp *importer) restoreDocument(doc jsondoc.Doc, e *entry) {
 	e.command = &putVerbatim{Document: d, contents: &imp.contents, isNew: imp.restore.Previous == nil}
 }
 
-func (imp *importer) restoreRevision(doc jsondoc.Doc, e *entry) {
+func (imp *importer) prepareVerbatimRevision(doc jsondoc.Doc, e *entry) {
 	cmd := imp.newRevisionCommand(doc, e)
 	cmd.In.Verbatim = true
 	e.command = &verbatimCommand{sizeBytes: cmd.SizeBytes(), run: func(tx *storage.WriteTx, store *bundle.Store) error {
@@ -228,7 +228,7 @@ func prepareKeptRevisions(item jsondoc.Value, e *entry) error {
 	return nil
 }
 
-func restoreVersion(item jsondoc.Value, e *entry) error {
+func prepareVerbatimVersion(item jsondoc.Value, e *entry) error {
 	e.id = stringField(item, "Id")
 	doc, err := parseVersionDoc(item)
 	if err != nil {

@@ -36,12 +36,12 @@ func encodeBackupTasks(d *state.Database) ([]byte, error) {
 
 // importBackupTasks creates the backup tasks in list. They are disabled, have no secrets even if
 // the file has some, and lack an operator's approval.
-func (imp *importer) importSchedules(ctx context.Context, list jsondoc.Value, note func(format string, args ...any)) error {
+func (imp *importer) importBackupTasks(ctx context.Context, list jsondoc.Value, note func(format string, args ...any)) error {
 	if list.Kind() != jsondoc.Array {
 		return &dump.ShapeError{Msg: state.RecordBackups + " of the database record are no array"}
 	}
 	for item := range list.Items() {
-		name, err := imp.putSchedule(ctx, item)
+		name, err := imp.putBackupTask(ctx, item)
 		switch kind := fault.Of(err); {
 		case err == nil:
 			note("backup task %q was imported disabled: check its targets, enter its credentials and key again if it has any, and enable it",
@@ -55,7 +55,7 @@ func (imp *importer) importSchedules(ctx context.Context, list jsondoc.Value, no
 	return nil
 }
 
-func (imp *importer) putSchedule(ctx context.Context, item jsondoc.Value) (name string, err error) {
+func (imp *importer) putBackupTask(ctx context.Context, item jsondoc.Value) (name string, err error) {
 	task, err := backupdef.Parse(item.Raw())
 	if err == nil {
 		err = task.Validate()

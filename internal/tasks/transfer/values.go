@@ -165,7 +165,7 @@ func (imp *importer) importRecord(ctx context.Context, record jsondoc.Value, not
 			}
 			imp.revisionsConfiguration = slices.Clone(value.Raw())
 		case name == state.RecordBackups:
-			if err := imp.importSchedules(ctx, value, note); err != nil {
+			if err := imp.importBackupTasks(ctx, value, note); err != nil {
 				return err
 			}
 		case name == string(state.Analyzers), name == string(state.Sorters):

@@ -279,7 +279,7 @@ func TestRun_RetriesOrFailsDocumentsByResponse(t *testing.T) {
 	check("ab@0, ab@1, ack", "no response from receiver.test", "raw private banner\r\n")
 }
 
-func TestRun_GetsPastADocumentThatAlwaysGets500(t *testing.T) {
+func TestRun_FailsDocumentThatAlwaysCausesStatus500(t *testing.T) {
 	newPoisonedFixture := func(retries int, batches ...[]string) *fixture {
 		fx := newFixture(batches...)
 		fx.def.Retries, fx.def.RetryAfterMax = retries, 20*time.Minute

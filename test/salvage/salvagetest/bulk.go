@@ -14,7 +14,7 @@ import (
 
 // BuildBulkDocuments creates a database in dir with a data file of at least the given size, filled
 // with orders of about 1 KB. It returns the number of documents.
-func BuildBulk(t testing.TB, fs vfs.FS, dir string, megabytes int) (documents int) {
+func BuildBulkDocuments(t testing.TB, fs vfs.FS, dir string, megabytes int) (documents int) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(1, 2))
 	now := func() time.Time { return time.Unix(1_900_000_000, 0) }

@@ -224,7 +224,7 @@ func Import(t testing.TB, fsys vfs.FS, name string) *database.DB {
 
 // BuildBulkExtensions creates a database with the given number of documents. Each has an attachment
 // of 900 KB, 200 counters and a time series of 5,000 entries.
-func BuildBulkFixture(t testing.TB, fsys vfs.FS, dir string, documents int) {
+func BuildBulkExtensions(t testing.TB, fsys vfs.FS, dir string, documents int) {
 	t.Helper()
 	var err error
 	f := &Fixture{random: rand.New(rand.NewPCG(1, 2))}

@@ -39,7 +39,7 @@ func newCertCommand() *cobra.Command {
   rookery cert rotate-authority https://localhost:8080
   rookery cert replace https://localhost:8080 server.pfx`,
 	}
-	create := newGrantCommand("create URL FILE",
+	create := newCertPermissionsCommand("create URL FILE",
 		"Create a certificate, and write it with its key to a .pfx or .pem file", createCertificate)
 	create.Flags().Int("days", int(cert.ClientLifetime/(24*time.Hour)), "how long it is valid")
 	cmd.AddCommand(
@@ -47,9 +47,9 @@ func newCertCommand() *cobra.Command {
 		newAuthorityCommand(),
 		newRotateAuthorityCommand(),
 		cli.Requires(access.Operate, "PUT /admin/certificates",
-			newGrantCommand("add URL FILE", "Register an existing certificate (PEM, DER or PFX); its key is not sent", addCertificate)),
+			newCertPermissionsCommand("add URL FILE", "Register an existing certificate (PEM, DER or PFX); its key is not sent", addCertificate)),
 		cli.Requires(access.Operate, "POST /admin/certificates/edit",
-			newGrantCommand("edit URL THUMBPRINT",
+			newCertPermissionsCommand("edit URL THUMBPRINT",
 				"Change the name, the clearance or the database access of a certificate", editCertificate)),
 		cli.Requires(access.Operate, "GET /admin/certificates",
 			&cobra.Command{Use: "list URL", Short: "List the certificates", Args: cobra.ExactArgs(1), RunE: listCertificates}),
@@ -81,7 +81,7 @@ func certificatesURL(server string) string {
 // newCertPermissionsCommand returns a command with the flags that set the name, clearance and
 // database access of a certificate. It calls run with the URL of the server's certificates route,
 // the command's second argument (a file or a thumbprint), and the values of the flags.
-func newGrantCommand(use, short string, run func(cmd *cobra.Command, address, argument string, c certificate) error) *cobra.Command {
+func newCertPermissionsCommand(use, short string, run func(cmd *cobra.Command, address, argument string, c certificate) error) *cobra.Command {
 	var c certificate
 	cmd := &cobra.Command{
 		Use: use, Short: short, Args: cobra.ExactArgs(2),

@@ -86,9 +86,9 @@ func exportDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 		return err
 	}
 	defer root.Close()
-	pathByIdentity, taken, written := map[string]string{}, map[string]bool{}, map[string]bool{}
+	pathByIdentity, takenLowerPaths, writtenPaths := map[string]string{}, map[string]bool{}, map[string]bool{}
 	for _, f := range existing {
-		pathByIdentity[f.identity()], taken[strings.ToLower(f.File)] = f.File, true
+		pathByIdentity[f.identity()], takenLowerPaths[strings.ToLower(f.File)] = f.File, true
 	}
 	for _, f := range resp.Definitions {
 		name := pathByIdentity[f.identity()]
@@ -96,11 +96,11 @@ func exportDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 			if name = f.File; n > 1 {
 				name = fmt.Sprintf("%s-%d.json", strings.TrimSuffix(f.File, ".json"), n)
 			}
-			if taken[strings.ToLower(name)] { // The file of another definition has this name.
+			if takenLowerPaths[strings.ToLower(name)] { // The file of another definition has this name.
 				name = ""
 			}
 		}
-		taken[strings.ToLower(name)], written[name] = true, true
+		takenLowerPaths[strings.ToLower(name)], writtenPaths[name] = true, true
 		if err := writeDefinition(root, name, f.Definition); err != nil {
 			return err
 		}
@@ -108,7 +108,7 @@ func exportDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 	prune, _ := cmd.Flags().GetBool("prune")
 	for _, f := range existing {
 		switch {
-		case written[f.File] || !isDefinitionsFolder(path.Dir(f.File)):
+		case writtenPaths[f.File] || !isDefinitionsFolder(path.Dir(f.File)):
 		case !prune:
 			cli.Notef(cmd, "The database does not have %s; --prune deletes such files.", f.File)
 		default:

@@ -84,7 +84,7 @@ func nodeRoute(server, action, tag string) string {
 func drainNode(cmd *cobra.Command, server, tag string, moveReplicas bool, timeout time.Duration) error {
 	route, out, start := nodeRoute(server, "drain", tag), cmd.OutOrStdout(), time.Now()
 	method, address := http.MethodPost, route+"&moveReplicas="+strconv.FormatBool(moveReplicas)
-	var waiting, warned []string
+	var lastReasons, printedWarnings []string
 	for {
 		var progress struct {
 			Draining, SafeToStop bool
@@ -97,13 +97,13 @@ func drainNode(cmd *cobra.Command, server, tag string, moveReplicas bool, timeou
 			fmt.Fprintf(out, "draining node %s\n", tag)
 		}
 		for _, reason := range progress.Waiting {
-			if !slices.Contains(waiting, reason) {
+			if !slices.Contains(lastReasons, reason) {
 				fmt.Fprintln(out, "waiting:", reason)
 			}
 		}
-		progress.Warnings = slices.DeleteFunc(progress.Warnings, func(text string) bool { return slices.Contains(warned, text) })
+		progress.Warnings = slices.DeleteFunc(progress.Warnings, func(text string) bool { return slices.Contains(printedWarnings, text) })
 		cli.PrintWarnings(cmd.ErrOrStderr(), progress.Warnings)
-		method, address, waiting, warned = http.MethodGet, route, progress.Waiting, append(warned, progress.Warnings...)
+		method, address, lastReasons, printedWarnings = http.MethodGet, route, progress.Waiting, append(printedWarnings, progress.Warnings...)
 		switch {
 		case progress.SafeToStop:
 			fmt.Fprintf(out, "node %s is safe to stop\n", tag)
@@ -111,7 +111,7 @@ func drainNode(cmd *cobra.Command, server, tag string, moveReplicas bool, timeou
 		case !progress.Draining:
 			return errors.New("the node was resumed before it was safe to stop")
 		case timeout > 0 && time.Since(start) >= timeout:
-			return fmt.Errorf("node %s is not safe to stop after %v, and keeps draining: %s", tag, timeout, strings.Join(waiting, "; "))
+			return fmt.Errorf("node %s is not safe to stop after %v, and keeps draining: %s", tag, timeout, strings.Join(lastReasons, "; "))
 		}
 		select {
 		case <-time.After(drainPollInterval):

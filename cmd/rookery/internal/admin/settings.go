@@ -77,7 +77,7 @@ func getSetting(cmd *cobra.Command, target cli.Remote, key string) (remoteSettin
 }
 
 func newSettingsListCommand() *cobra.Command {
-	var changed bool
+	var onlyChanged bool
 	cmd := cli.ServerCommand("list URL[/DATABASE] [TEXT]", "List settings with their values and sources", cobra.RangeArgs(1, 2),
 		func(cmd *cobra.Command, target cli.Remote, args []string) error {
 			raw, settings, err := getSettings(cmd, target)
@@ -87,7 +87,7 @@ func newSettingsListCommand() *cobra.Command {
 			var matching []json.RawMessage
 			for i, s := range settings {
 				isDefault, matches := s.Source == "Default", strings.Contains(strings.ToLower(s.Key), strings.ToLower(strings.Join(args, "")))
-				if matches && (!isDefault || s.Acts && !changed) && (target.Name == "" || s.OfDatabases) {
+				if matches && (!isDefault || s.Acts && !onlyChanged) && (target.Name == "" || s.OfDatabases) {
 					matching = append(matching, raw[i])
 				}
 			}
@@ -95,7 +95,7 @@ func newSettingsListCommand() *cobra.Command {
 				return struct{ Key, Value, Default, Source string }{s.Key, s.Value, s.Default, s.Source}
 			}, cli.FullTable)
 		})
-	cmd.Flags().BoolVar(&changed, "changed", false, "only settings that were set")
+	cmd.Flags().BoolVar(&onlyChanged, "changed", false, "only settings that were set")
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/configuration/settings",
 		cli.WithLongHelp(cli.WithOutput(cmd),
 			`For a database, the list has the settings that it can override. With TEXT, it has only keys that contain the text. The formats

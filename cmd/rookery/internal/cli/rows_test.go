@@ -31,7 +31,7 @@ func TestPrintRows_TruncatesCellsButNotIDs(t *testing.T) {
 	}
 }
 
-func TestEscapeControls_KeepsTheValue(t *testing.T) {
+func TestEscapeControls_EscapesControlsThatJSONAllows(t *testing.T) {
 	text := []byte("{\"a\":\"ä\u009b2J\u007f\u202e\\n\"}\n")
 	if got, want := EscapeControls(text), `{"a":"ä\u009b2J\u007f\u202e\n"}`+"\n"; !bytes.Equal(got, []byte(want)) {
 		t.Errorf("EscapeControls() = %q, want %q", got, want)

@@ -148,7 +148,7 @@ func newDocumentListCommand() *cobra.Command {
 
 func newDocumentPutCommand() *cobra.Command {
 	var collection, ifMatch string
-	var isNew bool
+	var mustBeNew bool
 	cmd := cli.DatabaseCommand("put URL/DATABASE ID FILE", "Create or replace a document", cli.NonEmptyArgs(3, 3),
 		func(cmd *cobra.Command, db cli.Remote, args []string) error {
 			doc, err := cli.ReadJSON(cmd, args[1])
@@ -159,7 +159,7 @@ func newDocumentPutCommand() *cobra.Command {
 				return err
 			}
 			var expectedChangeVector *string
-			if isNew || cmd.Flags().Changed("if-match") {
+			if mustBeNew || cmd.Flags().Changed("if-match") {
 				expectedChangeVector = &ifMatch // An empty change vector requires that the document does not exist.
 			}
 			id, err := storeDocument(cmd, db, args[0], doc, expectedChangeVector)
@@ -167,7 +167,7 @@ func newDocumentPutCommand() *cobra.Command {
 		})
 	cmd.Flags().StringVar(&collection, "collection", "", "collection of the document, if FILE has none in @metadata")
 	cmd.Flags().StringVar(&ifMatch, "if-match", "", "fail unless the document has this `change-vector`")
-	cmd.Flags().BoolVar(&isNew, "new", false, "fail if the document exists")
+	cmd.Flags().BoolVar(&mustBeNew, "new", false, "fail if the document exists")
 	cmd.MarkFlagsMutuallyExclusive("if-match", "new")
 	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/bulk_docs",
 		cli.WithLongHelp(cmd, `FILE contains one JSON object, such as the output of "rookery document get". Use "-" for standard input. The server completes an

@@ -74,7 +74,7 @@ func getConflictVersions(cmd *cobra.Command, db cli.Remote, id string) ([]confli
 }
 
 func newResolveCommand() *cobra.Command {
-	var keep, file string
+	var keepChangeVector, file string
 	var latest, remove bool
 	cmd := cli.DatabaseCommand("resolve URL/DATABASE ID", "Resolve a conflict with one version, a merge or a delete", cli.NonEmptyArgs(2, 2),
 		func(cmd *cobra.Command, db cli.Remote, args []string) error {
@@ -83,14 +83,14 @@ func newResolveCommand() *cobra.Command {
 				return err
 			}
 			var doc *json.RawMessage
-			switch kept := slices.IndexFunc(versions, func(v conflictingVersion) bool { return v.ChangeVector == keep }); {
+			switch keepIndex := slices.IndexFunc(versions, func(v conflictingVersion) bool { return v.ChangeVector == keepChangeVector }); {
 			case remove:
 			case latest:
 				doc = slices.MaxFunc(versions, func(a, b conflictingVersion) int { return a.LastModified.Compare(b.LastModified) }).Doc
-			case kept >= 0:
-				doc = versions[kept].Doc
+			case keepIndex >= 0:
+				doc = versions[keepIndex].Doc
 			case file == "":
-				return cli.Usagef("no version has the change vector %q: 'rookery document conflict show' prints them", keep)
+				return cli.Usagef("no version has the change vector %q: 'rookery document conflict show' prints them", keepChangeVector)
 			default:
 				if doc, err = readMergedDocument(cmd, file, versions); err != nil {
 					return err
@@ -105,7 +105,7 @@ func newResolveCommand() *cobra.Command {
 			return cli.PrintIfOK(cmd, err, "Conflict in %q resolved.", args[0])
 		})
 	cmd.Flags().BoolVar(&latest, "latest", false, "keep the version that was modified last")
-	cmd.Flags().StringVar(&keep, "keep", "", "keep the version with this `change-vector`")
+	cmd.Flags().StringVar(&keepChangeVector, "keep", "", "keep the version with this `change-vector`")
 	cmd.Flags().StringVar(&file, "file", "", "save the merged document in this `file`; - reads standard input")
 	cmd.Flags().BoolVar(&remove, "delete", false, "delete the document")
 	cmd.MarkFlagsOneRequired("latest", "keep", "file", "delete")

@@ -26,9 +26,9 @@ func newTimeSeriesCommand() *cobra.Command {
 		cli.Requires(access.ReadDatabase, "GET /databases/{db}/timeseries/stats",
 			cli.WithOutput(cli.DatabaseCommand("list URL/DATABASE ID", "List the time series of a document",
 				cli.NonEmptyArgs(2, 2), listTimeSeries))),
-		newEntriesCommand(),
-		newAppendCommand(),
-		newEntriesDeleteCommand(),
+		newTimeSeriesGetCommand(),
+		newTimeSeriesAppendCommand(),
+		newTimeSeriesDeleteCommand(),
 	)
 	return cmd
 }
@@ -67,7 +67,7 @@ func getTimeSeriesEntries(
 	return resp.Entries, resp.TotalResults, cli.ReplaceNotFound(err, "time series %q of document %q does not exist", name, id)
 }
 
-func newEntriesCommand() *cobra.Command {
+func newTimeSeriesGetCommand() *cobra.Command {
 	var r timeRange
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/timeseries",
 		r.register(cli.WithLimit(cli.DatabaseCommand("get URL/DATABASE ID NAME", "List the entries of a time series, oldest first", cli.NonEmptyArgs(3, 3),
@@ -80,7 +80,7 @@ func newEntriesCommand() *cobra.Command {
 			}))))
 }
 
-func newAppendCommand() *cobra.Command {
+func newTimeSeriesAppendCommand() *cobra.Command {
 	var timestamp cli.TimeFlag
 	var tag string
 	cmd := cli.DatabaseCommand("append URL/DATABASE ID NAME VALUE…", "Add an entry to a time series", cli.NonEmptyArgs(4, cli.Unlimited),
@@ -115,7 +115,7 @@ func newAppendCommand() *cobra.Command {
 			"(INC:NAME), it adds to it. Put -- before negative values."))
 }
 
-func newEntriesDeleteCommand() *cobra.Command {
+func newTimeSeriesDeleteCommand() *cobra.Command {
 	var r timeRange
 	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/timeseries",
 		r.register(cli.WithConfirmation(cli.DatabaseCommand("delete URL/DATABASE ID NAME", "Delete a time series, or a range of it", cli.NonEmptyArgs(3, 3),

@@ -121,8 +121,8 @@ func restoreRevision(cmd *cobra.Command, db cli.Remote, args []string) error {
 
 func newRevisionConfigureCommand() *cobra.Command {
 	var collection string
-	var count uint32
-	var age cli.DurationFlag
+	var keepCount uint32
+	var keepAge cli.DurationFlag
 	var purge, remove bool
 	cmd := cli.Configuration{Verb: "configure", Short: "Show or set which revisions are kept", Path: "/revisions/config", Default: cli.Object{"Default": nil}, Change: func(cmd *cobra.Command, c cli.Object) error {
 		parent, name := c, "Default"
@@ -143,15 +143,15 @@ func newRevisionConfigureCommand() *cobra.Command {
 			config["Disabled"] = false
 		}
 		cli.ApplyEnableFlags(cmd, config)
-		cli.SetIfChanged(cmd, "keep", config, "MinimumRevisionsToKeep", cli.NullIfZero(count))
-		cli.SetIfChanged(cmd, "keep-for", config, "MinimumRevisionAgeToKeep", age)
+		cli.SetIfChanged(cmd, "keep", config, "MinimumRevisionsToKeep", cli.NullIfZero(keepCount))
+		cli.SetIfChanged(cmd, "keep-for", config, "MinimumRevisionAgeToKeep", keepAge)
 		cli.SetIfChanged(cmd, "purge-on-delete", config, "PurgeOnDelete", purge)
 		return nil
 	}}.Command(`The configuration of a collection replaces the default one. With both limits set, a revision is deleted when it exceeds both;
 with none, all are kept.`)
 	cmd.Flags().StringVar(&collection, "collection", "", "change the configuration of this collection, not the default one")
-	cmd.Flags().Uint32Var(&count, "keep", 0, "keep this `number` of revisions per document; 0 removes this limit")
-	cmd.Flags().Var(&age, "keep-for", "keep revisions for this time, such as 30d; 0 removes this limit")
+	cmd.Flags().Uint32Var(&keepCount, "keep", 0, "keep this `number` of revisions per document; 0 removes this limit")
+	cmd.Flags().Var(&keepAge, "keep-for", "keep revisions for this time, such as 30d; 0 removes this limit")
 	cmd.Flags().BoolVar(&purge, "purge-on-delete", false, "delete the revisions of a document together with it")
 	cmd.Flags().BoolVar(&remove, "remove", false, "remove the configuration; existing revisions stay")
 	cli.WithEnableFlags(cmd, "new revisions")

@@ -56,8 +56,8 @@ type clusterDemo struct {
 	out     io.Writer
 	logs    *logbuffer.Handler
 	// network connects the nodes, and can cut the links between them.
-	links  transport.Switch
-	client demoClient
+	network transport.Switch
+	client  demoClient
 
 	mu    sync.Mutex // guards nodes, and the field running of each node
 	nodes []*demoNode
@@ -113,7 +113,7 @@ func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) err
 			// unreachable is the point of the demo.
 			d.logs = launch.NewLogs(io.Discard, cfg)
 		}
-		node := &demoNode{tag: tag, cfg: cfg, faults: newFaultInjector(d.links.NodeNetwork(tag))}
+		node := &demoNode{tag: tag, cfg: cfg, faults: newFaultInjector(d.network.NodeNetwork(tag))}
 		if err := d.startNode(node); err != nil {
 			return err
 		}
@@ -216,7 +216,7 @@ func (d *clusterDemo) startNode(node *demoNode) error {
 	if err != nil {
 		return err
 	}
-	d.links.RegisterName(running.Server.Cluster().NodeAddress(), node.tag)
+	d.network.RegisterName(running.Server.Cluster().NodeAddress(), node.tag)
 	node.running = running
 	if node.url == "" { // On the first start, remember the port that was bound, so that restarts keep the same URL.
 		node.url = running.URL

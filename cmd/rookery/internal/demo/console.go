@@ -201,9 +201,9 @@ func (d *clusterDemo) partition(words []string) error {
 	for _, a := range sides[0] {
 		for _, b := range sides[1] {
 			if arrow < 0 {
-				d.links.Cut(a.tag, b.tag)
+				d.network.Cut(a.tag, b.tag)
 			} else {
-				d.links.CutOneWay(a.tag, b.tag)
+				d.network.CutOneWay(a.tag, b.tag)
 			}
 		}
 	}
@@ -272,7 +272,7 @@ func changeFillerDocuments(ctx context.Context, node *demoNode, command string, 
 }
 
 func (d *clusterDemo) heal(ctx context.Context) error {
-	d.links.Heal()
+	d.network.Heal()
 	for _, node := range d.nodes {
 		if node.faults.clearAll(); node.running == nil {
 			if err := d.startNode(node); err != nil {

@@ -200,12 +200,12 @@ func printQueryResult(out io.Writer, query string, response []byte) error {
 
 // truncateToLine truncates a document to fit on one line.
 func truncateToLine(doc []byte) string {
-	const lineRunes = 140
+	const lineRunesMax = 140
 	runes := []rune(string(doc))
-	if len(runes) <= lineRunes {
+	if len(runes) <= lineRunesMax {
 		return string(runes)
 	}
-	return string(runes[:lineRunes]) + "…"
+	return string(runes[:lineRunesMax]) + "…"
 }
 
 func indentJSON(text []byte) string {

@@ -95,8 +95,8 @@ func (d *clusterDemo) viewLocked() (view clusterView) {
 func (d *clusterDemo) printEvents(ctx context.Context) {
 	ticker := time.NewTicker(watchInterval)
 	defer ticker.Stop()
-	var term, index uint64
-	var owner string
+	var printedTerm, printedIndex uint64
+	var printedOwner string
 	for {
 		select {
 		case <-ticker.C:
@@ -106,23 +106,23 @@ func (d *clusterDemo) printEvents(ctx context.Context) {
 		d.mu.Lock()
 		view := d.viewLocked()
 		d.mu.Unlock()
-		if view.election.Term > term {
-			if term > 0 {
+		if view.election.Term > printedTerm {
+			if printedTerm > 0 {
 				fmt.Fprintln(d.out, "election:", view.election)
 			}
-			term = view.election.Term
+			printedTerm = view.election.Term
 		}
-		if view.state == nil || view.state.Index <= index {
+		if view.state == nil || view.state.Index <= printedIndex {
 			continue
 		}
 		for _, decision := range view.state.Decisions() {
-			if index > 0 && decision.Index > index {
+			if printedIndex > 0 && decision.Index > printedIndex {
 				fmt.Fprintln(d.out, "observer:", decision.Text())
 			}
 		}
-		if index = view.state.Index; view.owner != "" && view.owner != owner {
-			owner = view.owner
-			fmt.Fprintf(d.out, "task: node %s deletes the expired documents of %s\n", owner, sessionsDatabase)
+		if printedIndex = view.state.Index; view.owner != "" && view.owner != printedOwner {
+			printedOwner = view.owner
+			fmt.Fprintf(d.out, "task: node %s deletes the expired documents of %s\n", printedOwner, sessionsDatabase)
 		}
 	}
 }
@@ -138,12 +138,12 @@ func (d *clusterDemo) printStatus(ctx context.Context) (recovered bool) {
 	if recovered = view.leader != ""; recovered {
 		leader = "node " + view.leader + " leads"
 	}
-	counts := make([]string, len(d.nodes))
+	nodeStates := make([]string, len(d.nodes))
 	for i, node := range d.nodes {
 		text, count := node.status(ctx)
-		counts[i], recovered = node.tag+" "+text, recovered && count >= stats.written
+		nodeStates[i], recovered = node.tag+" "+text, recovered && count >= stats.written
 	}
-	text := fmt.Sprintf("  %s; %v; the nodes have: %s\n", leader, stats, strings.Join(counts, ", "))
+	text := fmt.Sprintf("  %s; %v; the nodes have: %s\n", leader, stats, strings.Join(nodeStates, ", "))
 	if view.state != nil {
 		for db := range view.state.Databases() {
 			topology := &db.Topology

@@ -64,7 +64,7 @@ func (s *Stopper) Wait(n *Node) (reason string, err error) {
 			return "standard input", nil
 		case <-s.stopRequests:
 			return "console script", nil
-		case err := <-n.Served():
+		case err := <-n.ServeErrors():
 			return "", fmt.Errorf("serve %s: %w", n.URL, err)
 		case err := <-n.Failed():
 			return "", err

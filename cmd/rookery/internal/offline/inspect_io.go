@@ -41,7 +41,7 @@ URL is the URL of a database on a running server.`,
 }
 
 func inspectIO(cmd *cobra.Command, source string, timeline iometrics.Timeline) error {
-	r, err := openExport(cmd.Context(), source, cmd.InOrStdin())
+	r, err := openIORecording(cmd.Context(), source, cmd.InOrStdin())
 	if err != nil {
 		return err
 	}
@@ -55,7 +55,7 @@ func inspectIO(cmd *cobra.Command, source string, timeline iometrics.Timeline) e
 
 // openIORecording opens a recording of I/O events from a file, from standard input, or from a
 // server.
-func openExport(ctx context.Context, source string, stdin io.Reader) (io.ReadCloser, error) {
+func openIORecording(ctx context.Context, source string, stdin io.Reader) (io.ReadCloser, error) {
 	if source == "-" {
 		return io.NopCloser(stdin), nil
 	}

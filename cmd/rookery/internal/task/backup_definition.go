@@ -14,14 +14,14 @@ import (
 type backupFlags struct {
 	targetFlags
 	logical, noDrill bool
-	rate             float64
+	rateMBPerSec     float64
 }
 
 func (f *backupFlags) register(cmd *cobra.Command) {
 	f.targetFlags.register(cmd)
 	cmd.Flags().BoolVar(&f.logical, "logical", false, "write an export file, which any version reads, instead of a snapshot")
 	cmd.Flags().BoolVar(&f.noDrill, "no-drill", false, "skip the restore drill after a full backup")
-	cmd.Flags().Float64Var(&f.rate, "max-rate", 0, "upload at most so many `megabytes` per second")
+	cmd.Flags().Float64Var(&f.rateMBPerSec, "max-rate", 0, "upload at most so many `megabytes` per second")
 }
 
 func (f *backupFlags) definition(cmd *cobra.Command, db cli.Remote, locations []string) (map[string]any, error) {
@@ -29,7 +29,7 @@ func (f *backupFlags) definition(cmd *cobra.Command, db cli.Remote, locations []
 	if err != nil {
 		return nil, err
 	}
-	body["BackupType"], body["SkipDrill"], body["MaxBytesPerSec"] = "Snapshot", f.noDrill, int64(f.rate*1e6)
+	body["BackupType"], body["SkipDrill"], body["MaxBytesPerSec"] = "Snapshot", f.noDrill, int64(f.rateMBPerSec*1e6)
 	if f.logical {
 		body["BackupType"] = "Backup"
 	}

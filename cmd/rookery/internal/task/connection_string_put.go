@@ -25,11 +25,11 @@ const (
 
 // connectionFlags holds the flags of "connection-string put".
 type connectionFlags struct {
-	user, passwordFile, keyFile, certificate, authority string
-	options                                             []string
-	targets                                             targetFlags
+	user, passwordFile, apiKeyFile, certificate, authority string
+	options                                                []string
+	targets                                                targetFlags
 
-	password, key string // read from files or environment variables
+	password, apiKey string // read from files or environment variables
 }
 
 // connectionSystem describes a flag that selects the kind of system that a connection string points
@@ -97,7 +97,7 @@ func newConnectionStringPutCommand() *cobra.Command {
 	flags.StringVar(&f.user, "user", "", "the user `name` at the target")
 	flags.StringVar(&f.passwordFile, "password-file", "", "`file` with the password; - reads standard input")
 	flags.StringArrayVar(&f.options, "option", nil, "`KEY=VALUE` for a SQL database or Kafka; may be repeated")
-	flags.StringVar(&f.keyFile, "target-key-file", "", "`file` with an API key of the target; - reads standard input")
+	flags.StringVar(&f.apiKeyFile, "target-key-file", "", "`file` with an API key of the target; - reads standard input")
 	flags.StringVar(&f.certificate, "target-cert", "", "PEM `file` with a client certificate for the target, and its private key")
 	flags.StringVar(&f.authority, "target-ca", "", "PEM `file` with the certificate authority of the target")
 	flags.StringVar(&f.targets.sshKey, "ssh-key", "", "`file` with the private key for SFTP")
@@ -122,7 +122,7 @@ func (f *connectionFlags) connectionString(cmd *cobra.Command, db cli.Remote) (c
 	if f.password, err = readSecretOrEnv(cmd, f.passwordFile, connectionPasswordVariable); err != nil {
 		return c, err
 	}
-	if f.key, err = readSecretOrEnv(cmd, f.keyFile, connectionKeyVariable); err != nil {
+	if f.apiKey, err = readSecretOrEnv(cmd, f.apiKeyFile, connectionKeyVariable); err != nil {
 		return c, err
 	}
 	return system.build(f, cmd, db, cmd.Flag(system.flag).Value.String())
@@ -196,7 +196,7 @@ func (f *connectionFlags) pairsFromURL(text, factory string) ([][2]string, error
 }
 
 func (f *connectionFlags) buildRookery(_ *cobra.Command, _ cli.Remote, list string) (connection.String, error) {
-	c := connection.String{Type: connection.Raven, RavenSettings: connection.RavenSettings{APIKey: f.key}}
+	c := connection.String{Type: connection.Raven, RavenSettings: connection.RavenSettings{APIKey: f.apiKey}}
 	for address := range strings.SplitSeq(list, ",") {
 		remote, err := cli.ParseDatabaseURL(strings.TrimSpace(address))
 		if err != nil {
@@ -261,13 +261,13 @@ func (f *connectionFlags) buildElasticsearch(_ *cobra.Command, _ cli.Remote, nod
 		Type:            connection.ElasticSearch,
 		ElasticSettings: connection.ElasticSettings{Nodes: strings.Split(strings.ReplaceAll(nodes, " ", ""), ",")},
 	}
-	switch id, key, hasID := strings.Cut(f.key, ":"); {
+	switch id, key, hasID := strings.Cut(f.apiKey, ":"); {
 	case f.user != "":
 		c.Authentication = &connection.ElasticAuthentication{Basic: &connection.ElasticBasic{Username: f.user, Password: f.password}}
 	case hasID:
 		c.Authentication = &connection.ElasticAuthentication{APIKey: &connection.ElasticAPIKey{ID: id, Key: key}}
-	case f.key != "":
-		c.Authentication = &connection.ElasticAuthentication{APIKey: &connection.ElasticAPIKey{Encoded: f.key}}
+	case f.apiKey != "":
+		c.Authentication = &connection.ElasticAuthentication{APIKey: &connection.ElasticAPIKey{Encoded: f.apiKey}}
 	case f.password != "":
 		return c, cli.Usagef("a password needs --user")
 	}

@@ -23,7 +23,7 @@ import (
 
 const (
 	// deleteTimeout bounds the deletion of a temporary subscription.
-	removeTimeout = 10 * time.Second
+	deleteTimeout = 10 * time.Second
 	// outputCheckInterval is the interval at which an idle command checks whether the reader of its
 	// output has exited.
 	outputCheckInterval = 200 * time.Millisecond
@@ -169,7 +169,7 @@ func (s *subscriber) createOrResume(ctx context.Context, subscriptions client.Su
 }
 
 func (s *subscriber) deleteTemporary(ctx context.Context, store *client.Store) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removeTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deleteTimeout)
 	defer cancel()
 	if err := store.Subscriptions().Delete(ctx, s.definition.Name); err != nil {
 		fmt.Fprintf(s.stderr, "Subscription %s may be left: remove it with rookery subscription delete (%s)\n",

@@ -117,24 +117,24 @@ func (c crash) survivingEntries() map[*node]map[string]*node {
 		}
 	}
 	result := map[*node]map[string]*node{}
-	names := func(dir *node) map[string]*node {
+	entriesOf := func(dir *node) map[string]*node {
 		if result[dir] == nil {
 			result[dir] = maps.Clone(dir.durableEntries)
 		}
 		return result[dir]
 	}
-	stopped := map[*node]bool{}
+	lostChange := map[*node]bool{}
 	for i, change := range pending {
 		survives := true
 		for _, dir := range change.dirs() {
-			survives = survives && !stopped[dir] && c.survives(dir, i, len(pending))
+			survives = survives && !lostChange[dir] && c.survives(dir, i, len(pending))
 		}
 		if survives {
-			change.apply(names)
+			change.apply(entriesOf)
 			continue
 		}
 		for _, dir := range change.dirs() {
-			stopped[dir] = true
+			lostChange[dir] = true
 		}
 	}
 	return result

@@ -144,12 +144,12 @@ func (d *disk) applyDirChange(change dirChange) {
 
 // apply applies the change to the entry maps that entriesOf returns for the directories. This lets
 // the caller choose between the current and the durable entries.
-func (c dirChange) apply(names func(dir *node) map[string]*node) {
+func (c dirChange) apply(entriesOf func(dir *node) map[string]*node) {
 	if c.from != nil {
-		delete(names(c.from), c.oldName)
+		delete(entriesOf(c.from), c.oldName)
 	}
 	if c.to != nil {
-		names(c.to)[c.newName] = c.node
+		entriesOf(c.to)[c.newName] = c.node
 	}
 }
 

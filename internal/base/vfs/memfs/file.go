@@ -64,8 +64,8 @@ func (h *file) fittingPrefix(p []byte, off int64) ([]byte, error) {
 	if h.fs.freeBytes() >= end-h.node.size {
 		return p, nil
 	}
-	room := max(h.node.size+max(h.fs.freeBytes(), 0)-off, 0) / blockBytes * blockBytes
-	return p[:min(room, int64(len(p)))], pathError("write", h.node.path(), vfs.ErrNoSpace)
+	fittingBytes := max(h.node.size+max(h.fs.freeBytes(), 0)-off, 0) / blockBytes * blockBytes
+	return p[:min(fittingBytes, int64(len(p)))], pathError("write", h.node.path(), vfs.ErrNoSpace)
 }
 
 // retainsData reports whether the bytes of a write are needed after the write returns, in which

@@ -14,21 +14,21 @@ type crashPlan struct {
 	keepChance        uint64
 	keepAll, keepNone bool
 	seed              seededRand
-	node              int
+	nodeID            int
 }
 
 // plan draws the crashPlan for the file n with the given pending writes. The probability that a
 // unit survives varies from file to file, so that some images keep nearly all units and others
 // nearly none.
 func (c crash) plan(n *node, writes []pendingWrite) crashPlan {
-	p := crashPlan{seed: c.seed, node: n.id, keepAll: c.mode == AllWritten, keepNone: c.mode == SyncedOnly}
+	p := crashPlan{seed: c.seed, nodeID: n.id, keepAll: c.mode == AllWritten, keepNone: c.mode == SyncedOnly}
 	p.unitBytes = blockBytes
 	if c.mode == Torn {
 		p.unitBytes = sectorBytes
 	}
 	chances := [...]uint64{128, 16, 240, 64, 192, 250, 6, 128}
 	p.keepChance = chances[c.seed.draw(purposeChance, n.id, 0)%uint64(len(chances))]
-	upTo := p.drawLength(writes)
+	upTo := p.drawLengthPrefix(writes)
 	p.writesEnd = firstShrink(writes, upTo)
 	p.size = sizeAfter(int64(len(n.synced.bytes)), writes, upTo, p.writesEnd)
 	return p
@@ -37,7 +37,7 @@ func (c crash) plan(n *node, writes []pendingWrite) crashPlan {
 // drawLengthPrefix chooses the prefix of writes whose effect on the file's length survives, and
 // returns the number of writes in it. A write-through write makes all earlier shrinks durable,
 // because its own length is durable and changes of length are journaled in order.
-func (p *crashPlan) drawLength(writes []pendingWrite) int {
+func (p *crashPlan) drawLengthPrefix(writes []pendingWrite) int {
 	countMin, afterLastShrink := 0, 0
 	for i, w := range writes {
 		if w.shrinks {
@@ -53,7 +53,7 @@ func (p *crashPlan) drawLength(writes []pendingWrite) int {
 	case p.keepAll:
 		return len(writes)
 	}
-	random := p.seed.draw(purposeLength, p.node, 0)
+	random := p.seed.draw(purposeLength, p.nodeID, 0)
 	if random&1 == 0 { // favor the full length; otherwise most images of growing files would be short
 		return len(writes)
 	}
@@ -113,7 +113,7 @@ func (p *crashPlan) writeSurvivingUnits(dst *content, w pendingWrite, i int) {
 // unitSurvives reports whether the unit was written back at or after write i. Each unit was last
 // written back either after the final write or just before a randomly chosen one.
 func (p *crashPlan) unitSurvives(unit int64, i int) bool {
-	random := p.seed.draw(purposeUnit, p.node, unit)
+	random := p.seed.draw(purposeUnit, p.nodeID, unit)
 	if random&255 < p.keepChance {
 		return true
 	}

@@ -17,9 +17,9 @@ type Extensions struct {
 // extension describes one of the lists: its flag, and its metadata key in documents and in
 // revisions.
 type extension struct {
-	flag        Flags
-	key         string
-	revisionKey string
+	flag          Flags
+	key           string
+	keyInRevision string
 }
 
 // extensions describes the lists, in the order in which they are stored and rendered.
@@ -108,7 +108,7 @@ func (e *Extensions) append(dst []byte, f Flags) []byte {
 		if *list != nil {
 			key := extensions[i].key
 			if f&Revision != 0 {
-				key = extensions[i].revisionKey
+				key = extensions[i].keyInRevision
 			}
 			dst = append(dst, key...)
 			dst = append(append(dst, *list...), ',')

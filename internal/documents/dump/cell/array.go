@@ -11,10 +11,10 @@ const arrayDepthMax = 6
 
 // arrayParser parses an array in PostgreSQL's notation, such as {1,NULL,"a b",{2,3}}.
 type arrayParser struct {
-	rest     []byte
-	elements Kinds // the kind to convert the elements to; 0 only classifies them
-	out      []byte
-	found    Kinds
+	rest       []byte
+	elements   Kinds // the kind to convert the elements to; 0 only classifies them
+	out        []byte
+	foundKinds Kinds
 }
 
 // classifyArray returns the kinds of an array's elements, plus MultiElement if it has a comma. It
@@ -24,10 +24,10 @@ func classifyArray(cell []byte) Kinds {
 	if !a.parseList(1) || len(a.rest) > 0 {
 		return Word
 	}
-	if a.found&^MultiElement == 0 { // all elements are NULL
-		return a.found | NullArray
+	if a.foundKinds&^MultiElement == 0 { // all elements are NULL
+		return a.foundKinds | NullArray
 	}
-	return a.found
+	return a.foundKinds
 }
 
 // Elements returns the common element kind of arrays with the kinds k: NumberArray, BooleanArray or
@@ -51,12 +51,12 @@ func AppendArray(dst, cell []byte, elements Kinds) (_ []byte, ok bool) {
 
 // accept consumes the next byte if it is c, and reports whether it did. If the parser converts, and
 // does not only classify, accept appends replacement to the output in place of c.
-func (a *arrayParser) accept(c, written byte) bool {
+func (a *arrayParser) accept(c, replacement byte) bool {
 	if len(a.rest) == 0 || a.rest[0] != c {
 		return false
 	}
 	if a.rest = a.rest[1:]; a.elements != 0 {
-		a.out = append(a.out, written)
+		a.out = append(a.out, replacement)
 	}
 	return true
 }
@@ -81,7 +81,7 @@ func (a *arrayParser) parseList(depth int) bool {
 		if !ok || !a.accept(',', ',') {
 			return ok && a.accept('}', ']')
 		}
-		a.found |= MultiElement
+		a.foundKinds |= MultiElement
 	}
 	return false
 }
@@ -90,7 +90,7 @@ func (a *arrayParser) parseQuoted() bool {
 	var text []byte
 	for i := 1; i < len(a.rest); i++ {
 		if a.rest[i] == '"' {
-			a.rest, a.found = a.rest[i+1:], a.found|TextArray
+			a.rest, a.foundKinds = a.rest[i+1:], a.foundKinds|TextArray
 			if a.elements != 0 {
 				a.out = jsondoc.AppendString(a.out, string(text))
 			}
@@ -115,11 +115,11 @@ func (a *arrayParser) parseUnquoted() bool {
 	switch {
 	case null:
 	case string(text) == "t" || string(text) == "f":
-		a.found |= BooleanArray
+		a.foundKinds |= BooleanArray
 	case classifyJSONNumber(text).Has(Integer | Fraction | PointOrGroup):
-		a.found |= NumberArray
+		a.foundKinds |= NumberArray
 	default:
-		a.found |= TextArray
+		a.foundKinds |= TextArray
 	}
 	switch {
 	case a.elements == 0:

@@ -170,23 +170,23 @@ func (s *dateScanner) scanDateWithYearLast(d *date) {
 // not just hours. Otherwise the kind becomes PostgresTime or SQLTime.
 func (s *dateScanner) scanTime(d *date) {
 	s.accept(",")
-	iso := s.expect(" T") == 'T'
+	hasT := s.expect(" T") == 'T'
 	d.hasTime, d.hour = true, s.scanNumber(1, 2)
 	s.expect(":")
 	d.minute = s.scanNumber(2, 2)
-	seconds := s.accept(":") != 0
-	if seconds {
+	hasSeconds := s.accept(":") != 0
+	if hasSeconds {
 		d.second = s.scanNumber(2, 2)
 		if from := s.rest; s.accept(".") != 0 {
 			s.scanNumber(1, 9)
 			d.fraction = from[:len(from)-len(s.rest)]
 		}
 	}
-	spaced := s.accept(" ") != 0
+	spaceBeforeZone := s.accept(" ") != 0
 	hoursOnly := s.scanZone(d)
 	switch {
-	case d.kind != ISODate, iso && seconds && !spaced && !hoursOnly:
-	case hoursOnly && !iso:
+	case d.kind != ISODate, hasT && hasSeconds && !spaceBeforeZone && !hoursOnly:
+	case hoursOnly && !hasT:
 		d.kind = PostgresTime
 	default:
 		d.kind = SQLTime

@@ -135,21 +135,21 @@ func classifyDigits(cell []byte) Kinds {
 // classifyFormatted returns the kind of a formatted number, or 0.
 func classifyFormatted(cell []byte) Kinds {
 	var scratch [shortBytesMax + 2]byte
-	_, point := AppendNumber(scratch[:0], cell, '.')
-	_, comma := AppendNumber(scratch[:0], cell, ',')
+	_, validWithPoint := AppendNumber(scratch[:0], cell, '.')
+	_, validWithComma := AppendNumber(scratch[:0], cell, ',')
 	hasComma := bytes.IndexByte(cell, ',') >= 0
 	switch {
-	case point && comma && hasComma:
+	case validWithPoint && validWithComma && hasComma:
 		return CommaOrGroup
-	case point && comma && bytes.IndexByte(cell, '.') < 0:
+	case validWithPoint && validWithComma && bytes.IndexByte(cell, '.') < 0:
 		return SpaceGroups
-	case point && comma:
+	case validWithPoint && validWithComma:
 		return Amount // 1.234 after a typographic minus
-	case point:
+	case validWithPoint:
 		return CommaGroups
-	case comma && hasComma:
+	case validWithComma && hasComma:
 		return CommaFraction
-	case comma:
+	case validWithComma:
 		if _, err := netip.ParseAddr(string(cell)); err == nil {
 			return Word
 		}

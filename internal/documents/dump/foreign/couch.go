@@ -94,14 +94,14 @@ func (c *Converter) convertCouchDocument(v jsondoc.Value, d *Document) error {
 
 // extractCouchAttachments moves the attachments that have content into d. Stubs remain in the
 // document, to show what is missing.
-func (c *Converter) extractCouchAttachments(field, list jsondoc.Value, d *Document) error {
+func (c *Converter) extractCouchAttachments(fieldName, attachments jsondoc.Value, d *Document) error {
 	hasStubs := false
-	for i := range list.Len() {
-		name, a := list.Entry(i)
+	for i := range attachments.Len() {
+		name, a := attachments.Entry(i)
 		data, _ := a.Field("data")
 		if data.Kind() != jsondoc.String {
 			if !hasStubs {
-				c.appendName(field)
+				c.appendName(fieldName)
 				c.text, hasStubs = append(c.text, '{'), true
 			}
 			c.appendName(name)

@@ -87,14 +87,14 @@ func attributeType(v jsondoc.Value) string {
 // appendAttribute appends an attribute value as plain JSON. The type tags with two letters (SS, NS
 // and BS) are sets, which become arrays.
 func (c *Converter) appendAttribute(v jsondoc.Value) error {
-	kind := attributeType(v)
-	if kind == "" {
+	typeTag := attributeType(v)
+	if typeTag == "" {
 		return invalidf(`%s is not a DynamoDB value such as {"S":"text"}`, Quote(string(v.Raw())))
 	}
-	if len(kind) == 2 {
+	if len(typeTag) == 2 {
 		c.Log.Count(Finding{What: "sets converted to arrays"})
 	}
-	switch v = v.At(0); kind {
+	switch v = v.At(0); typeTag {
 	case "M", "L":
 		return c.appendEach(v, (*Converter).appendAttribute)
 	case "NS":

@@ -12,23 +12,23 @@ func Mongo(c *Converter, v jsondoc.Value, d *Document) error {
 	c.text = append(c.text, '{')
 	for i := range v.Len() {
 		name, value := v.Entry(i)
-		before := len(c.text)
+		fieldStart := len(c.text)
 		c.appendName(name)
-		start := len(c.text)
+		valueStart := len(c.text)
 		if err := c.appendExtended(value); err != nil {
 			return invalidf("field %s: %v", Quote(name.Str()), err)
 		}
 		if string(name.Raw()) != `"_id"` || !c.usesDialectKey() {
 			continue
 		}
-		if d.ID, d.Unique = c.mongoID(c.text[start:]); d.ID == "" {
+		if d.ID, d.Unique = c.mongoID(c.text[valueStart:]); d.ID == "" {
 			return invalidf("_id is %s, which gives no ID", value.Raw())
 		}
 		c.Log.Count(Finding{What: "IDs taken from _id"})
 		// An ObjectId or UUID is removed from the document. Other keys are kept, because the ID
 		// does not preserve their type or parts.
 		if _, hasMetadata := v.Field(metadataName); d.Unique && !hasMetadata {
-			c.text = c.text[:before]
+			c.text = c.text[:fieldStart]
 		}
 	}
 	c.text = append(c.text, '}')

@@ -116,7 +116,7 @@ func (c *Converter) appendTime(at time.Time) bool {
 // reports whether both are valid. Subtype 4 is a UUID, and becomes its usual text. All other values
 // remain Base64.
 func (c *Converter) appendBinary(data, subtype string) bool {
-	kind, err := strconv.ParseUint(subtype, 16, 8)
+	subtypeNumber, err := strconv.ParseUint(subtype, 16, 8)
 	if err != nil {
 		return false
 	}
@@ -124,12 +124,12 @@ func (c *Converter) appendBinary(data, subtype string) bool {
 		return false
 	}
 	switch b := c.scratch; {
-	case kind == 4 && len(b) == 16:
+	case subtypeNumber == 4 && len(b) == 16:
 		return c.appendString(fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:]), uuidsConverted)
-	case kind == 3:
+	case subtypeNumber == 3:
 		return c.appendString(data, "legacy UUIDs (subtype 3), whose byte order depends on the driver, converted to Base64 strings")
-	case kind != 0:
-		return c.appendString(data, fmt.Sprintf("binary values of subtype %d converted to Base64 strings", kind))
+	case subtypeNumber != 0:
+		return c.appendString(data, fmt.Sprintf("binary values of subtype %d converted to Base64 strings", subtypeNumber))
 	}
 	return c.appendString(data, "binary values converted to Base64 strings")
 }

@@ -40,15 +40,15 @@ func DetectShape(v jsondoc.Value) (Shape, bool) {
 	}
 	var descriptions []string
 	var paths []string
-	size := 0
+	listBytes := 0
 	findLists(v, "", 0, func(path string, list jsondoc.Value) {
-		if size += len(list.Raw()); len(paths) < examplesMax {
+		if listBytes += len(list.Raw()); len(paths) < examplesMax {
 			paths = append(paths, Quote(path))
 			descriptions = append(descriptions, fmt.Sprintf("%d in %s", list.Len(), Quote(path)))
 		}
 	})
 	certain := isEnvelope(v)
-	if len(paths) == 0 || !certain && 2*size < len(v.Raw()) {
+	if len(paths) == 0 || !certain && 2*listBytes < len(v.Raw()) {
 		return Shape{}, false
 	}
 	what := "a list of objects was imported as one document (" + strings.Join(descriptions, ", ") + ")"

@@ -54,16 +54,16 @@ func (c *Counters) Append(dst []byte) []byte {
 
 // Series builds an item with consecutive entries of a time series.
 type Series struct {
-	Owner Owner
-	Name  string
-	text  []byte
-	n     int
-	last  timeseries.Instant
+	Owner  Owner
+	Name   string
+	text   []byte
+	n      int
+	lastAt timeseries.Instant
 }
 
 // Full reports whether the item should end before an entry at the given time. Entries with the same
 // time stay in one item.
-func (s *Series) Full(at timeseries.Instant) bool { return s.n >= EntriesMax && at != s.last }
+func (s *Series) Full(at timeseries.Instant) bool { return s.n >= EntriesMax && at != s.lastAt }
 
 // Add adds an entry, encoded as its time in milliseconds since 1970, its tag and its values.
 func (s *Series) Add(entry *timeseries.Entry) {
@@ -79,7 +79,7 @@ func (s *Series) Add(entry *timeseries.Entry) {
 		s.text = appendFloat(append(s.text, ','), v)
 	}
 	s.text = append(s.text, ']')
-	s.last = entry.At
+	s.lastAt = entry.At
 	s.n++
 }
 

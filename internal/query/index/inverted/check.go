@@ -120,31 +120,31 @@ func (c *checker) checkRecord(row uint32, r *record) {
 }
 
 func (c *checker) checkFieldData(row uint32, f *Field, data *fieldData) {
-	seen, words := map[string]int{}, 0
-	for terms := data.terms; len(terms) > 0; words++ {
+	frequencies, termCount := map[string]int{}, 0
+	for terms := data.terms; len(terms) > 0; termCount++ {
 		term, after, err := cutTerm(terms)
 		if err != nil {
 			c.report(err)
 			return
 		}
-		if seen[string(term)]++; seen[string(term)] == 1 && term[0] != markShape {
+		if frequencies[string(term)]++; frequencies[string(term)] == 1 && term[0] != markShape {
 			c.expectPosting(row, data.field, term)
 		}
 		terms = after
 	}
-	if words > 0 {
+	if termCount > 0 {
 		c.expectPosting(row, metaField, metaTerm(markPresent, data.field))
 	}
-	if words > 1 {
+	if termCount > 1 {
 		c.expectPosting(row, metaField, metaTerm(markMultiValued, data.field))
 	}
-	if !f.isFullText() || words == 0 {
+	if !f.isFullText() || termCount == 0 {
 		return
 	}
 	total := c.lengths[f.number]
-	c.lengths[f.number] = lengthStats{total.rows + 1, total.words + int64(words)}
-	c.expectCount(row, metaField, metaTerm(markLength, f.number), words)
-	for term, n := range seen {
+	c.lengths[f.number] = lengthStats{total.rows + 1, total.words + int64(termCount)}
+	c.expectCount(row, metaField, metaTerm(markLength, f.number), termCount)
+	for term, n := range frequencies {
 		if n > 1 {
 			c.expectCount(row, f.number, []byte(term), n)
 		}
@@ -180,7 +180,7 @@ func (c *checker) expectPosting(row uint32, field uint16, term []byte) {
 // checkTerms counts the postings. checkRows has found every expected posting, so an extra posting
 // shows up as a wrong total.
 func (c *checker) checkTerms() {
-	found, counts := 0, 0
+	postings, counts := 0, 0
 	cursor := c.terms.Cursor()
 	for ok := cursor.First(); ok && !c.stopped; ok = cursor.Next() {
 		key, value := cursor.Key(), cursor.Value()
@@ -201,12 +201,12 @@ func (c *checker) checkTerms() {
 			if reason := checkBlock(value); reason != "" {
 				c.reportf("term", "%q: %s", key, reason)
 			}
-			found += countBlockRows(value)
+			postings += countBlockRows(value)
 		}
 	}
 	c.report(cursor.Err())
-	if !c.stopped && (found != c.postings || counts != c.counts || len(c.lengths) > 0) {
-		c.reportf("terms", "they lead to rows %d times, and rows have %d; %d rows are counted, and %d should be", found,
+	if !c.stopped && (postings != c.postings || counts != c.counts || len(c.lengths) > 0) {
+		c.reportf("terms", "they lead to rows %d times, and rows have %d; %d rows are counted, and %d should be", postings,
 			c.postings, counts, c.counts)
 	}
 }

@@ -32,11 +32,11 @@ func (s *searcher) newTermMatcher(q Query) (matcher termMatcher, f *Field, err e
 
 // evalAnd evaluates a conjunction. It starts with the cheapest operands, uses each later operand to
 // filter the rows found so far, and stops evaluating once no rows remain.
-func (s *searcher) evalAnd(terms []Query) (rowSet, error) {
+func (s *searcher) evalAnd(operands []Query) (rowSet, error) {
 	var rows rowSet
 	started := false
 	for _, cost := range []int{costLow, costHigh, costDeferred} {
-		for _, q := range terms {
+		for _, q := range operands {
 			if costClass(q) != cost {
 				continue
 			}

@@ -85,19 +85,19 @@ func BenchmarkDictionary(b *testing.B) {
 		}
 	})
 	b.Run("built-in", func(b *testing.B) {
-		numbers, events := map[string]uint32{}, []uint32{}
+		numbers, changeCounts := map[string]uint32{}, []uint32{}
 		b.ReportAllocs()
 		for b.Loop() {
 			clear(numbers)
-			events = events[:0]
+			changeCounts = changeCounts[:0]
 			for _, termSpan := range spans {
 				term := arena[termSpan.off : termSpan.off+termSpan.bytes]
 				n, known := numbers[string(term)]
 				if !known {
-					n, events = uint32(len(events)), append(events, 0)
+					n, changeCounts = uint32(len(changeCounts)), append(changeCounts, 0)
 					numbers[string(term)] = n
 				}
-				events[n]++
+				changeCounts[n]++
 			}
 		}
 	})

@@ -43,7 +43,7 @@ func (a *Aggregate) add(x float64) {
 // Buckets returns one bucket for each distinct value of field among the matching rows, sorted by
 // text. If any rows have no value, a bucket for them comes first. A row with several values is in
 // several buckets. Each bucket has one Aggregate for each name in aggregateFields.
-func (r *Result) Buckets(field string, sums ...string) ([]Bucket, error) {
+func (r *Result) Buckets(field string, aggregateFields ...string) ([]Bucket, error) {
 	f, err := r.search.field(field)
 	if err != nil {
 		return nil, err
@@ -52,10 +52,10 @@ func (r *Result) Buckets(field string, sums ...string) ([]Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f != nil && len(sums) == 0 && r.search.prefersTermScan(found.count) {
+	if f != nil && len(aggregateFields) == 0 && r.search.prefersTermScan(found.count) {
 		return r.search.countByTerms(f, found)
 	}
-	c, err := r.search.newFacetCollector(sums)
+	c, err := r.search.newFacetCollector(aggregateFields)
 	if err != nil {
 		return nil, err
 	}
@@ -66,8 +66,8 @@ func (r *Result) Buckets(field string, sums ...string) ([]Bucket, error) {
 }
 
 // Bucket returns one bucket, without a text, for the matching rows that also match q.
-func (r *Result) Bucket(q Query, sums ...string) (Bucket, error) {
-	c, err := r.search.newFacetCollector(sums)
+func (r *Result) Bucket(q Query, aggregateFields ...string) (Bucket, error) {
+	c, err := r.search.newFacetCollector(aggregateFields)
 	if err != nil {
 		return Bucket{}, err
 	}
@@ -76,11 +76,11 @@ func (r *Result) Bucket(q Query, sums ...string) (Bucket, error) {
 		return Bucket{}, err
 	}
 	rows, err := r.search.filterRows(found, q)
-	if err != nil || len(sums) == 0 {
+	if err != nil || len(aggregateFields) == 0 {
 		return Bucket{Rows: rows.count}, err
 	}
 	if err := c.addRows(rows, nil); err != nil || rows.count == 0 {
-		return Bucket{Aggregates: make([]Aggregate, len(sums))}, err
+		return Bucket{Aggregates: make([]Aggregate, len(aggregateFields))}, err
 	}
 	b := c.sortedBuckets()[0]
 	b.Null = false
@@ -132,9 +132,9 @@ type facetCollector struct {
 	rowBuckets []*Bucket // buffer for the buckets of the current row
 }
 
-func (s *searcher) newFacetCollector(sums []string) (*facetCollector, error) {
+func (s *searcher) newFacetCollector(aggregateFields []string) (*facetCollector, error) {
 	c := &facetCollector{searcher: s, buckets: map[string]*Bucket{}}
-	for _, name := range sums {
+	for _, name := range aggregateFields {
 		f, err := s.field(name)
 		if err != nil {
 			return nil, err

@@ -2,15 +2,15 @@ package inverted
 
 // intersect returns the rows of the documents that have a matching row for each of the operands.
 // Unlike in And, the operands may be matched by different rows of the document.
-func (s *searcher) intersect(terms []Query) (rows rowSet, err error) {
-	if len(terms) == 0 {
+func (s *searcher) intersect(operands []Query) (rows rowSet, err error) {
+	if len(operands) == 0 {
 		return s.evalQuery(All{})
 	}
 	multiRow, err := s.multiRowDocuments()
 	if err != nil {
 		return rowSet{}, err
 	}
-	for i, q := range terms {
+	for i, q := range operands {
 		matches, err := s.evalQuery(q)
 		if err == nil {
 			matches, err = s.addSiblingRows(matches, multiRow)

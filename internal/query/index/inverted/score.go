@@ -127,8 +127,8 @@ func (s *scorer) add(q Query, within rowSet, factor float64) error {
 	return s.addClause(clauseScorer{rows: windowedSet{rowSet: rows.and(within)}, weight: factor * s.idf(rows.count), field: f})
 }
 
-func (s *scorer) addConjunction(terms []Query, within rowSet, factor float64) error {
-	for _, q := range terms {
+func (s *scorer) addConjunction(operands []Query, within rowSet, factor float64) error {
+	for _, q := range operands {
 		if err := s.add(q, within, factor); err != nil {
 			return err
 		}
@@ -139,8 +139,8 @@ func (s *scorer) addConjunction(terms []Query, within rowSet, factor float64) er
 // addDisjunction adds the operands of a disjunction, each only for the rows that it matches. An
 // operand that is a conjunction must be restricted to its matches here; a single clause restricts
 // itself.
-func (s *scorer) addDisjunction(terms []Query, within rowSet, factor float64) error {
-	for _, q := range terms {
+func (s *scorer) addDisjunction(operands []Query, within rowSet, factor float64) error {
+	for _, q := range operands {
 		operandRows := within
 		if and, ok := q.(And); ok {
 			rows, err := s.evalQuery(and)

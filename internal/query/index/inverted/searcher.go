@@ -138,9 +138,9 @@ func (s *searcher) rowsWithTerm(field uint16, term []byte) (rowSet, error) {
 	return builder.build(), err
 }
 
-func (s *searcher) evalOr(terms []Query) (rowSet, error) {
+func (s *searcher) evalOr(operands []Query) (rowSet, error) {
 	builder := newRowSetBuilder(s.rowLimit)
-	for _, q := range terms {
+	for _, q := range operands {
 		if err := s.collectQuery(builder, q); err != nil {
 			return rowSet{}, err
 		}
@@ -229,11 +229,11 @@ func (s *searcher) collectEqual(builder *rowSetBuilder, f *Field, v jsondoc.Valu
 // text, if there is such a number. The text of a string term follows its marker byte and precedes
 // its two-byte terminator.
 func equivalentNumberTerm(term []byte) (number []byte, ok bool) {
-	const digitsMax = 32 // more than the term of any number's text needs
-	if len(term) > digitsMax || term[1] != '-' && term[1]-'0' > 9 {
+	const numberTermBytesMax = 32 // more than the term of any number's text needs
+	if len(term) > numberTermBytesMax || term[1] != '-' && term[1]-'0' > 9 {
 		return nil, false
 	}
-	var buf [digitsMax]byte
+	var buf [numberTermBytesMax]byte
 	text := term[1 : len(term)-2]
 	n, ok := parseNumber(text)
 	if !ok || !bytes.Equal(n.appendText(buf[:0]), text) {

@@ -65,12 +65,12 @@ func (o *orderedScan) run() error {
 	if o.multiValued.count > 0 { // such rows sort by their first value, which need not be the matching one
 		first.bounds = nil
 	}
-	steps, complete := o.steps()
+	steps, needsValuelessRows := o.steps()
 	if first.Descending {
 		slices.Reverse(steps)
 	}
 	switch {
-	case !complete:
+	case !needsValuelessRows:
 	case first.Nulls == NullsFirst || first.Nulls == NullsDefault && !first.Descending:
 		steps = slices.Insert(steps, 0, o.emitWithoutValue)
 	default:
@@ -87,7 +87,7 @@ func (o *orderedScan) run() error {
 // steps returns the phases of the scan over values, in ascending order. needsValuelessRows reports
 // whether the caller must also emit the matches without a value. It is false if the bounds restrict
 // the scan, because every match then has a value.
-func (o *orderedScan) steps() (steps []func() error, complete bool) {
+func (o *orderedScan) steps() (steps []func() error, needsValuelessRows bool) {
 	first := &o.order[0]
 	numbersOnly := first.bounds != nil && first.bounds.isNumeric()
 	switch {
@@ -140,7 +140,7 @@ func (o *orderedScan) emitGroup(key []byte, blocks []postingBlock) error {
 		return err
 	}
 	rows := o.matchingRows(blocks)
-	inOtherGroups, err := o.filterByKey(rows.and(o.multiValued), func(first []byte) bool { return !bytes.Equal(first, key) })
+	inOtherGroups, err := o.filterByKey(rows.and(o.multiValued), func(rowKey []byte) bool { return !bytes.Equal(rowKey, key) })
 	if err != nil || rows.count == 0 {
 		return err
 	}
@@ -256,25 +256,25 @@ func (o *orderedScan) scanNumbers() error {
 	first := &o.order[0]
 	from, to := o.keyRange(markNumber)
 	numbers := o.iterateTerms(from, to, first.Descending)
-	var key, last []byte
+	var key, groupKey []byte
 	var blocks []postingBlock // blocks of consecutive numbers with the same sort key
 	for !o.stopped && numbers.next() {
 		var err error
 		if key, _, err = first.appendTermKey(key[:0], numbers.term); err != nil {
 			return err
 		}
-		if len(blocks) > 0 && !bytes.Equal(key, last) {
-			if err := o.emitGroup(last, blocks); err != nil {
+		if len(blocks) > 0 && !bytes.Equal(key, groupKey) {
+			if err := o.emitGroup(groupKey, blocks); err != nil {
 				return err
 			}
 			blocks = blocks[:0]
 		}
-		last, blocks = append(last[:0], key...), append(blocks, numbers.blocks...)
+		groupKey, blocks = append(groupKey[:0], key...), append(blocks, numbers.blocks...)
 	}
 	if numbers.err != nil || len(blocks) == 0 || o.stopped {
 		return numbers.err
 	}
-	return o.emitGroup(last, blocks)
+	return o.emitGroup(groupKey, blocks)
 }
 
 func (o *orderedScan) scanIDs() error {

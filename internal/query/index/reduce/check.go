@@ -38,11 +38,11 @@ type checker struct {
 // contributions sums up what the documents have contributed to one group.
 type contributions struct {
 	// number of documents that contribute to the group
-	rows   int
-	digest uint64 // order-independent hash of the document numbers
-	totals []decimal
+	documents int
+	digest    uint64 // order-independent hash of the document numbers
+	totals    []decimal
 	// rows summed into totals; 0 if the group stores its rows (RowWriter)
-	count int64
+	totaledRows int64
 }
 
 func (c *checker) report(tree string, group GroupID, reason string) {
@@ -88,13 +88,13 @@ func (c *checker) checkDocuments() {
 }
 
 func (c *contributions) add(document uint64, data []byte) {
-	c.rows++
+	c.documents++
 	c.digest += hashDocumentNumber(document)
 	if len(data) == 0 {
 		return
 	}
 	d := decoder{src: data}
-	c.count += int64(d.uint())
+	c.totaledRows += int64(d.uint())
 	for i := 0; d.hasMore(); i++ {
 		if i == len(c.totals) {
 			c.totals = append(c.totals, decimal{})
@@ -122,7 +122,7 @@ func (c *checker) checkGroups() {
 			c.report(groupsTree, r.group, "no document has rows of it")
 			continue
 		}
-		if want.count > 0 {
+		if want.totaledRows > 0 {
 			c.checkTotals(r, want)
 		} else {
 			c.checkRows(r, want)
@@ -135,7 +135,7 @@ func (c *checker) checkGroups() {
 
 func (c *checker) checkTotals(r groupRecord, want *contributions) {
 	d := decoder{src: r.state}
-	equal := int64(d.uint()) == want.count
+	equal := int64(d.uint()) == want.totaledRows
 	for _, total := range want.totals {
 		equal = equal && bytes.Equal(d.decimal().appendText(nil), total.appendText(nil))
 	}
@@ -151,25 +151,25 @@ func (c *checker) checkRows(r groupRecord, want *contributions) {
 		return
 	}
 	c.checkNode(r.group, r.state[0], r.state[1:], &found, 0)
-	if found.rows != want.rows || found.digest != want.digest {
-		c.report(groupsTree, r.group, fmt.Sprintf("%d rows, of other documents than the %d that gave some", found.rows, want.rows))
+	if found.documents != want.documents || found.digest != want.digest {
+		c.report(groupsTree, r.group, fmt.Sprintf("%d rows, of other documents than the %d that gave some", found.documents, want.documents))
 	}
 }
 
 // checkNode adds the rows under a node to found, and returns the highest document number in the
 // node. previous is the highest document number before the node.
-func (c *checker) checkNode(group GroupID, level uint8, src []byte, found *contributions, last uint64) uint64 {
+func (c *checker) checkNode(group GroupID, level uint8, src []byte, found *contributions, previous uint64) uint64 {
 	items, err := decodeItems(level, src)
 	if c.yieldError(err); err != nil || c.stopped {
-		return last
+		return previous
 	}
 	for _, it := range items {
-		if it.number <= last {
+		if it.number <= previous {
 			c.report(groupsTree, group, fmt.Sprintf("item %d of level %d is out of order", it.number, level))
 		}
 		if level == 0 {
 			found.add(it.number, nil)
-			last = it.number
+			previous = it.number
 			continue
 		}
 		value, ok, err := c.view.groups.Get(appendNodeKey(nil, group, it.node))
@@ -178,7 +178,7 @@ func (c *checker) checkNode(group GroupID, level uint8, src []byte, found *contr
 			c.report(groupsTree, group, "a node that is not there")
 		}
 		c.reachedEntries++
-		last = max(c.checkNode(group, level-1, value, found, last), it.number)
+		previous = max(c.checkNode(group, level-1, value, found, previous), it.number)
 	}
-	return last
+	return previous
 }

@@ -73,8 +73,8 @@ func (w *Writer) finishGroup(ctx context.Context, i int) (change Change, changed
 
 // deleteGroup deletes a group that has no rows left. recordKey is its key in groupsTree, and key is
 // the value that its rows are grouped by.
-func (w *Writer) deleteGroup(groupKey, key []byte) error {
-	if _, err := w.store.groups.Delete(groupKey); err != nil {
+func (w *Writer) deleteGroup(recordKey, key []byte) error {
+	if _, err := w.store.groups.Delete(recordKey); err != nil {
 		return err
 	}
 	_, err := w.store.keys.Delete(lookupKey(nil, key))

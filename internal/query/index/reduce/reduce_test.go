@@ -74,14 +74,14 @@ func (testDoc testDocument) rows() (rows []entry.Entry) {
 	for _, it := range testDoc {
 		text := fmt.Sprintf(`{"K":%q,"Count":1,"Sum":%d,"Max":%d}`, it.key, it.n, it.n)
 		doc, _ := jsondoc.Parse([]byte(text))
-		var env entry.Entry
+		var e entry.Entry
 		for name, v := range doc.Root().Fields() {
-			env.Fields = append(env.Fields, entry.Field{Name: name, Value: v})
+			e.Fields = append(e.Fields, entry.Field{Name: name, Value: v})
 		}
 		if it.bad {
-			env.Fields = append(env.Fields, entry.Field{Name: "Bad"})
+			e.Fields = append(e.Fields, entry.Field{Name: "Bad"})
 		}
-		rows = append(rows, env)
+		rows = append(rows, e)
 	}
 	return rows
 }

@@ -12,7 +12,7 @@ import (
 type TotalsWriter struct {
 	Writer
 	totals      totalsAggregator
-	steps       []step          // the path segments of all keys, parents first
+	segments    []pathSegment   // the path segments of all keys, parents first
 	boundValues []jsondoc.Value // the document, followed by the current value of each segment
 	meta        jsondoc.Value
 	keys        []valueSource
@@ -21,7 +21,7 @@ type TotalsWriter struct {
 }
 
 // pathSegment is one segment of the path to a key. Several keys may share it.
-type step struct {
+type pathSegment struct {
 	parent int // index of the parent's value in boundValues
 	name   string
 }
@@ -45,24 +45,24 @@ func NewTotalsWriter(def Totals) *TotalsWriter {
 		source := w.pathRoot(k.Path)
 		for name := ""; source.path != "" && !k.Whole; {
 			name, source.path = jsondoc.CutPath(source.path)
-			source.valueIndex = w.addStep(source.valueIndex, name)
+			source.valueIndex = w.addSegment(source.valueIndex, name)
 		}
 		w.keys = append(w.keys, source)
 	}
 	for _, s := range def.Sums {
-		w.sums = append(w.sums, w.followKeySteps(w.pathRoot(s.Path)))
+		w.sums = append(w.sums, w.followKeySegments(w.pathRoot(s.Path)))
 	}
-	w.boundValues = make([]jsondoc.Value, len(w.steps)+1)
+	w.boundValues = make([]jsondoc.Value, len(w.segments)+1)
 	return w
 }
 
 // addSegment returns the index in boundValues of the named segment under parent, adding the segment
 // if necessary.
-func (w *TotalsWriter) addStep(parent int, name string) int {
-	i := slices.Index(w.steps, step{parent, name})
+func (w *TotalsWriter) addSegment(parent int, name string) int {
+	i := slices.Index(w.segments, pathSegment{parent, name})
 	if i < 0 {
-		i = len(w.steps)
-		w.steps = append(w.steps, step{parent, name})
+		i = len(w.segments)
+		w.segments = append(w.segments, pathSegment{parent, name})
 	}
 	return i + 1
 }
@@ -70,17 +70,17 @@ func (w *TotalsWriter) addStep(parent int, name string) int {
 // pathRoot returns the start of a path: the document or its metadata.
 func (w *TotalsWriter) pathRoot(path string) valueSource {
 	if name, rest := jsondoc.CutPath(path); name == metadataName {
-		return valueSource{valueIndex: w.addStep(0, name), path: rest}
+		return valueSource{valueIndex: w.addSegment(0, name), path: rest}
 	}
 	return valueSource{path: path}
 }
 
 // followKeySegments advances source along its path for as long as it shares segments with the keys.
 // A sum through an array that a key expands thus sees only the current item.
-func (w *TotalsWriter) followKeySteps(source valueSource) valueSource {
+func (w *TotalsWriter) followKeySegments(source valueSource) valueSource {
 	for source.path != "" {
 		name, rest := jsondoc.CutPath(source.path)
-		i := slices.Index(w.steps, step{source.valueIndex, name})
+		i := slices.Index(w.segments, pathSegment{source.valueIndex, name})
 		if i < 0 {
 			break
 		}
@@ -114,10 +114,10 @@ func (w *TotalsWriter) Put(id string, doc, meta jsondoc.Value) (rows int, err er
 // segments bound. A missing value or an empty array counts as one null. The rows of the document
 // start at index firstRow.
 func (w *TotalsWriter) expand(i, firstRow int) error {
-	if i == len(w.steps) {
+	if i == len(w.segments) {
 		return w.emitRow(firstRow)
 	}
-	s := &w.steps[i]
+	s := &w.segments[i]
 	field := w.meta
 	if s.parent != 0 || s.name != metadataName || field.IsNull() {
 		field, _ = w.boundValues[s.parent].Member(s.name)

@@ -290,7 +290,7 @@ func FindRoute(method, path string) string {
 }
 
 // SucceededCount returns the number of routes from which Check has seen a successful response.
-func (c *Contract) SeenCount() int {
+func (c *Contract) SucceededCount() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return len(c.succeeded)

@@ -110,8 +110,8 @@ func (h *handler) consoleBootstrap(_ *web.Request, args []string) error {
 }
 
 func (h *handler) consoleAddNode(r *web.Request, args []string) error {
-	url, tag, mustBeNew, watcher := args[0], args[1], args[2] == "true", args[3] == "true"
-	if mustBeNew {
+	url, tag, rejectExistingURL, watcher := args[0], args[1], args[2] == "true", args[3] == "true"
+	if rejectExistingURL {
 		for _, n := range h.server.Cluster().State().Nodes {
 			if n.URL == url {
 				return &state.NodeExistsError{Tag: n.Tag, Same: true}

@@ -30,7 +30,7 @@ func (h *handler) getDatabases(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	size, err := r.IntParam("pageSize", int(web.MaxInt))
+	pageSize, err := r.IntParam("pageSize", int(web.MaxInt))
 	if err != nil {
 		return err
 	}
@@ -39,16 +39,16 @@ func (h *handler) getDatabases(r *web.Request) error {
 		return err
 	}
 	r.Str(`{"Databases":[`)
-	i, written := 0, 0
+	readable, written := 0, 0
 	st := h.server.Cluster().State()
 	for db := range st.Databases() {
 		if !r.Caller.May(access.ReadDatabase, db.Name) {
 			continue
 		}
-		if i++; i <= start {
+		if readable++; readable <= start {
 			continue
 		}
-		if written == size {
+		if written == pageSize {
 			break
 		}
 		if written > 0 {
@@ -65,7 +65,7 @@ func (h *handler) getDatabases(r *web.Request) error {
 	return nil
 }
 
-func writeDatabaseEntry(r *web.Response, db *state.Database, backups []byte) {
+func writeDatabaseEntry(r *web.Response, db *state.Database, backupSummaryJSON []byte) {
 	r.Str(`{"Name":`)
 	r.Quote(db.Name)
 	r.Str(`,"Disabled":`)
@@ -77,7 +77,7 @@ func writeDatabaseEntry(r *web.Response, db *state.Database, backups []byte) {
 	r.Str(`,"SurvivesNodeLoss":`)
 	r.Bool(survivesNodeLoss(db))
 	r.Str(`,"Backup":`)
-	r.Raw(backups)
+	r.Raw(backupSummaryJSON)
 	r.Str(`,"NodesTopology":`)
 	r.Buf = db.AppendRestore(db.Topology.AppendJSON(r.Buf))
 	r.Str(`}`)
@@ -111,7 +111,7 @@ func writeDatabaseRecord(r *web.Response, db *state.Database) {
 }
 
 // getRecordOfRequestDatabase returns the record of the database named in the URL path.
-func (h *handler) getRecordByPath(r *web.Request) error {
+func (h *handler) getRecordOfRequestDatabase(r *web.Request) error {
 	db, ok := h.server.Cluster().State().Database(r.DBName)
 	if !ok {
 		return &state.DatabaseMissingError{Name: r.DBName}
@@ -158,9 +158,9 @@ func (h *handler) putDatabase(r *web.Request) error {
 
 // checkRecord validates a database record with dbrecord.Check. It first completes req with the
 // server's settings, the validation callbacks and, for an update, the stored record.
-func (h *handler) checkRecord(r *web.Request, check dbrecord.Request) (dbrecord.Result, error) {
+func (h *handler) checkRecord(r *web.Request, req dbrecord.Request) (dbrecord.Result, error) {
 	if etag, isUpdate := recordEtag(r.Header); isUpdate {
-		stored, ok := h.server.Cluster().State().Database(check.Name)
+		stored, ok := h.server.Cluster().State().Database(req.Name)
 		// The client may have read the record from a node that is ahead of this one.
 		if !ok || stored.Etag != etag {
 			ctx, cancel := context.WithTimeout(r.HTTP.Context(), h.server.Config().Cluster.OperationTimeout)
@@ -168,7 +168,7 @@ func (h *handler) checkRecord(r *web.Request, check dbrecord.Request) (dbrecord.
 			if err := h.server.Cluster().Barrier(ctx); err != nil {
 				return dbrecord.Result{}, err
 			}
-			stored, ok = h.server.Cluster().State().Database(check.Name)
+			stored, ok = h.server.Cluster().State().Database(req.Name)
 		}
 		if !ok || stored.Etag != etag {
 			// The etag is stale or the database is gone, so there is nothing to validate against.
@@ -176,11 +176,11 @@ func (h *handler) checkRecord(r *web.Request, check dbrecord.Request) (dbrecord.
 			// already applied.
 			return dbrecord.Result{}, nil
 		}
-		check.Stored, check.ClientView = stored, server.WithRedactedTasks(stored)
-		check.ClientIndexes = index.ClientDefinitionsJSON(stored.Field("Indexes"))
+		req.Stored, req.ClientView = stored, server.WithRedactedTasks(stored)
+		req.ClientIndexes = index.ClientDefinitionsJSON(stored.Field("Indexes"))
 	}
-	check.Config = h.server.Config()
-	check.CheckPolicy = func(property string, value []byte) error {
+	req.Config = h.server.Config()
+	req.CheckPolicy = func(property string, value []byte) error {
 		for file, field := range dbdef.PolicyFields {
 			if field == property {
 				_, err := dbdef.CheckPolicy(h.env, file, value)
@@ -189,8 +189,8 @@ func (h *handler) checkRecord(r *web.Request, check dbrecord.Request) (dbrecord.
 		}
 		return nil
 	}
-	check.CheckDefinition = h.definitionChecker(r.HTTP.Context(), check.Record)
-	return dbrecord.Check(check)
+	req.CheckDefinition = h.definitionChecker(r.HTTP.Context(), req.Record)
+	return dbrecord.Check(req)
 }
 
 // definitionChecker returns a function that validates the index, analyzer and sorter definitions in

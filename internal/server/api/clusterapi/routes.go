@@ -236,7 +236,7 @@ func (h *handler) databaseRoutes() []web.Route {
 		},
 		{
 			Method: "GET", Path: "/databases/{db}/admin/record", Permission: access.AdminDatabase,
-			Handler:   h.getRecordByPath,
+			Handler:   h.getRecordOfRequestDatabase,
 			Summary:   "The record of a database.",
 			Responses: []string{"200 DatabaseRecord"},
 		},

@@ -43,7 +43,7 @@ func (b *bulkRequest) decodePutAttachment(v jsondoc.Value) (bulkCommand, error) 
 		DocumentPut: b.generatedPuts[id],
 	}
 	b.contents = append(b.contents, &c.In.Content)
-	return bulkCommand{c, func(r *web.Response) { writeAttachedResult(r, "AttachmentPUT", &c.Out) }}, nil
+	return bulkCommand{c, func(r *web.Response) { writeAttachResult(r, "AttachmentPUT", &c.Out) }}, nil
 }
 
 // decodeDeleteAttachment decodes an AttachmentDELETE.
@@ -79,7 +79,7 @@ func copyMoveFields(v jsondoc.Value) (in bundle.AttachmentTransfer, err error) {
 func (*bulkRequest) decodeCopyAttachment(v jsondoc.Value) (bulkCommand, error) {
 	in, err := copyMoveFields(v)
 	c := &database.CopyAttachment{In: in}
-	return bulkCommand{c, func(r *web.Response) { writeAttachedResult(r, "AttachmentCOPY", &c.Out) }}, err
+	return bulkCommand{c, func(r *web.Response) { writeAttachResult(r, "AttachmentCOPY", &c.Out) }}, err
 }
 
 // decodeMoveAttachment decodes an AttachmentMOVE.
@@ -95,24 +95,24 @@ func (*bulkRequest) decodeMoveAttachment(v jsondoc.Value) (bulkCommand, error) {
 		r.Quote(c.Out.DocumentID)
 		r.Str(`,"DestinationName":`)
 		r.Quote(c.Out.Name)
-		writeAttachedFields(r, &c.Out)
+		writeAttachResultFields(r, &c.Out)
 	}}, err
 }
 
 // writeAttachResult writes the result of a put or a copy, which describes the new attachment.
-func writeAttachedResult(r *web.Response, typ string, a *bundle.AttachResult) {
+func writeAttachResult(r *web.Response, typ string, a *bundle.AttachResult) {
 	r.Str(`{"Type":`)
 	r.Quote(typ)
 	r.Str(`,"Id":`)
 	r.Quote(a.DocumentID)
 	r.Str(`,"Name":`)
 	r.Quote(a.Name)
-	writeAttachedFields(r, a)
+	writeAttachResultFields(r, a)
 }
 
 // writeAttachResultFields appends the properties that the results of put, copy and move share, and
 // closes the JSON object.
-func writeAttachedFields(r *web.Response, a *bundle.AttachResult) {
+func writeAttachResultFields(r *web.Response, a *bundle.AttachResult) {
 	r.Str(`,"ChangeVector":`)
 	r.Quote(a.ChangeVector)
 	r.Str(`,"Hash":`)

@@ -113,12 +113,12 @@ func TestBulkDocs_CommandsSeeEarlierWritesToSameID(t *testing.T) {
 		return fmt.Sprintf(`{"Type":"PUT","Id":"a","Document":{"v":%d}%s}`, v, more)
 	}
 	const remove = `{"Type":"DELETE","Id":"A"}`
-	first, _ := postBatch(201, put(1, `,"ChangeVector":""`)+","+put(2, "")).Get(t, "Results", 0, "@change-vector").(string)
+	staleVector, _ := postBatch(201, put(1, `,"ChangeVector":""`)+","+put(2, "")).Get(t, "Results", 0, "@change-vector").(string)
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 2.0, "Results", 0, "v")
-	postBatch(409, put(3, `,"ChangeVector":"`+first+`"`)).WantError(t, "ConcurrencyException", first)
-	second := strings.Trim(n.Want(http.StatusOK, "HEAD", apitest.DocsPath+"?id=a", "").Header.Get("ETag"), `"`)
+	postBatch(409, put(3, `,"ChangeVector":"`+staleVector+`"`)).WantError(t, "ConcurrencyException", staleVector)
+	currentVector := strings.Trim(n.Want(http.StatusOK, "HEAD", apitest.DocsPath+"?id=a", "").Header.Get("ETag"), `"`)
 	// The first put changes the change vector, so the second put conflicts.
-	postBatch(409, put(3, `,"ChangeVector":"`+second+`"`)+","+put(4, `,"ChangeVector":"`+second+`"`))
+	postBatch(409, put(3, `,"ChangeVector":"`+currentVector+`"`)+","+put(4, `,"ChangeVector":"`+currentVector+`"`))
 	postBatch(409, put(3, "")+","+put(4, `,"ChangeVector":""`))
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 2.0, "Results", 0, "v")
 

@@ -36,7 +36,7 @@ func (h *handler) postBulkInsert(r *web.Request) error {
 // must call cleanup after it has responded.
 func (h *handler) runBulkInsert(r *web.Request) (*bulkInsert, error) {
 	insert := &bulkInsert{
-		h: h, r: r, db: r.DB, full: make(chan *insertBatch), partial: make(chan *insertBatch, 1), free: make(chan *insertBatch, 2),
+		h: h, r: r, db: r.DB, fullBatches: make(chan *insertBatch), partialBatch: make(chan *insertBatch, 1), freeBatches: make(chan *insertBatch, 2),
 		stopped: make(chan struct{}), separator: h.executor.Separator(r.DB),
 	}
 	var err error
@@ -88,14 +88,14 @@ type bulkInsert struct {
 	skipUnchanged bool
 	separator     byte // separator for IDs that the server completes
 
-	full chan *insertBatch // batches that are ready to be stored; closed at the end of the stream
+	fullBatches chan *insertBatch // batches that are ready to be stored; closed at the end of the stream
 	// the current batch while the reader waits for the client; capacity 1, as there is one reader
-	partial chan *insertBatch
+	partialBatch chan *insertBatch
 	// freeBatches holds batches for reuse. Its capacity is 2, so that both the batch being applied
 	// and the batch being written can be returned before the reader takes either.
-	free    chan *insertBatch
-	stopped chan struct{}  // closed when no more batches will be stored
-	reader  sync.WaitGroup // waits for the reader goroutine
+	freeBatches chan *insertBatch
+	stopped     chan struct{}  // closed when no more batches will be stored
+	reader      sync.WaitGroup // waits for the reader goroutine
 
 	filling *insertBatch   // the batch being filled; owned by the reader, except while it is in partialBatch
 	batches []*insertBatch // all allocated batches, at most four
@@ -136,14 +136,14 @@ func (b *bulkInsert) storeAll(ctx context.Context, report func(any)) error {
 	for {
 		var batch *insertBatch
 		select {
-		case next, more := <-b.full:
+		case next, more := <-b.fullBatches:
 			if !more {
 				return cmp.Or(b.awaitBatch(ctx, prev, report), b.readErr)
 			}
 			batch = next
 		case <-ticker.C:
 			select {
-			case batch = <-b.partial:
+			case batch = <-b.partialBatch:
 			default:
 				continue
 			}
@@ -231,7 +231,7 @@ func (b *bulkInsert) awaitBatch(ctx context.Context, inflight *inflightBatch, re
 func (b *bulkInsert) recycle(batch *insertBatch) {
 	batch.reset()
 	select {
-	case b.free <- batch:
+	case b.freeBatches <- batch:
 	default:
 	}
 }
@@ -271,7 +271,7 @@ func (e *BulkInsertError) Unwrap() error { return e.err }
 // readBatches decodes the stream into batches and sends them on b.fullBatches. It returns at the
 // end of the stream, on an error, or soon after b.stopped is closed.
 func (b *bulkInsert) readBatches() {
-	defer close(b.full)
+	defer close(b.fullBatches)
 	b.filling = b.nextBatch()
 	stream := bulkinsert.NewReader(b)
 	stream.SetCommandBytesMax(b.r.BodyBytesMax())
@@ -284,7 +284,7 @@ func (b *bulkInsert) readBatches() {
 			continue
 		}
 		select {
-		case b.full <- b.filling:
+		case b.fullBatches <- b.filling:
 		case <-b.stopped:
 			return
 		}
@@ -301,10 +301,10 @@ func (b *bulkInsert) readBatches() {
 // Read reads from the request body. While it blocks, the current batch is offered on b.partialBatch
 // so that it can be stored. b.filling may therefore be a different batch when Read returns.
 func (b *bulkInsert) Read(p []byte) (int, error) {
-	b.partial <- b.filling
+	b.partialBatch <- b.filling
 	n, err := b.body.Read(p)
 	select {
-	case b.filling = <-b.partial:
+	case b.filling = <-b.partialBatch:
 	default:
 		b.filling = b.nextBatch()
 	}
@@ -323,7 +323,7 @@ var errStopped = errors.New("the bulk insert has ended")
 // nextBatch returns an empty batch, reusing a recycled batch if one is available.
 func (b *bulkInsert) nextBatch() *insertBatch {
 	select {
-	case batch := <-b.free:
+	case batch := <-b.freeBatches:
 		return batch
 	default:
 		batch := newInsertBatch()

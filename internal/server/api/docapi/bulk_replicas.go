@@ -31,8 +31,8 @@ func (h *handler) readReplicaWait(r *web.Request) (w replicaWait, err error) {
 	if err := cmp.Or(err1, err2); err != nil {
 		return w, err
 	}
-	wanted := r.Params.Get("numberOfReplicasToWaitFor")
-	if wanted == "" && timeout == 0 {
+	countParam := r.Params.Get("numberOfReplicasToWaitFor")
+	if countParam == "" && timeout == 0 {
 		return w, nil
 	}
 	w = replicaWait{
@@ -43,17 +43,17 @@ func (h *handler) readReplicaWait(r *web.Request) (w replicaWait, err error) {
 	if err != nil {
 		return w, err
 	}
-	if strings.EqualFold(wanted, "majority") {
+	if strings.EqualFold(countParam, "majority") {
 		w.nodes = (others + 1) / 2 // Together with this node, these are a majority.
 		return w, nil
 	}
-	if w.nodes, err = strconv.Atoi(cmp.Or(wanted, "1")); err != nil || w.nodes < 0 {
+	if w.nodes, err = strconv.Atoi(cmp.Or(countParam, "1")); err != nil || w.nodes < 0 {
 		return w, &web.InvalidError{
-			What: "parameter numberOfReplicasToWaitFor", Value: wanted, Want: `a non-negative integer, or "majority"`,
+			What: "parameter numberOfReplicasToWaitFor", Value: countParam, Want: `a non-negative integer, or "majority"`,
 		}
 	}
 	if w.nodes > others {
-		if w.failOnTimeout && wanted != "" {
+		if w.failOnTimeout && countParam != "" {
 			if others == 0 {
 				return w, fault.Errorf(fault.Timeout,
 					"the batch must be replicated to %s, but this database has no replicas: nothing was written",

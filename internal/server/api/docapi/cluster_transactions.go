@@ -29,7 +29,7 @@ type clusterBatch struct {
 // clusterOutcome holds what is needed to write the results of a committed cluster-wide batch.
 type clusterOutcome struct {
 	*web.Response
-	index        uint64
+	raftIndex    uint64
 	changeVector string // change vector of a document that only this transaction has written
 	now          time.Time
 	tx           *storage.ReadTx
@@ -65,7 +65,7 @@ func (h *handler) postClusterWide(r *web.Request, body jsondoc.Value) (err error
 	r.DB, r.Status = db, http.StatusCreated
 	return r.View(func(tx *storage.ReadTx) error {
 		outcome := clusterOutcome{
-			Response: r.Response, index: result.Index, changeVector: h.transactionChangeVector(r, result.Index),
+			Response: r.Response, raftIndex: result.Index, changeVector: h.transactionChangeVector(r, result.Index),
 			now: h.now(), tx: tx, store: r.DB.Store().Documents(),
 		}
 		outcome.Str(`{"Results":[`)
@@ -160,7 +160,7 @@ func (b *clusterBatch) decodePut(v jsondoc.Value) error {
 	if err != nil {
 		return err
 	}
-	original, err := b.readOriginalChangeVector(v)
+	originalVector, err := b.readOriginalChangeVector(v)
 	if err != nil {
 		return err
 	}
@@ -175,7 +175,7 @@ func (b *clusterBatch) decodePut(v jsondoc.Value) error {
 	if err := docstore.CheckPut(id, in.Data); err != nil {
 		return err
 	}
-	b.addDocument(values.DocumentWrite{ID: id, Document: in.Data.Text(), SaveBefore: in.SaveBefore}, original, func(o *clusterOutcome) error {
+	b.addDocument(values.DocumentWrite{ID: id, Document: in.Data.Text(), SaveBefore: in.SaveBefore}, originalVector, func(o *clusterOutcome) error {
 		result, err := o.putResult(id)
 		writePutResult(o.Response, &database.Put{Out: result})
 		return err
@@ -188,14 +188,14 @@ func (b *clusterBatch) decodeDelete(v jsondoc.Value) error {
 	if err != nil {
 		return err
 	}
-	original, err := b.readOriginalChangeVector(v)
+	originalVector, err := b.readOriginalChangeVector(v)
 	if err == nil {
 		err = docstore.CheckID(id)
 	}
 	if err != nil {
 		return err
 	}
-	b.addDocument(values.DocumentWrite{ID: id}, original, func(o *clusterOutcome) error {
+	b.addDocument(values.DocumentWrite{ID: id}, originalVector, func(o *clusterOutcome) error {
 		tombstone, deleted, err := o.store.Tombstone(o.tx, id)
 		deleted = deleted && o.includesTransaction(tombstone.ChangeVector)
 		if !deleted {
@@ -207,9 +207,9 @@ func (b *clusterBatch) decodeDelete(v jsondoc.Value) error {
 	return nil
 }
 
-func (b *clusterBatch) addDocument(d values.DocumentWrite, original string, writeResult func(*clusterOutcome) error) {
+func (b *clusterBatch) addDocument(d values.DocumentWrite, originalVector string, writeResult func(*clusterOutcome) error) {
 	b.cmd.Documents = append(b.cmd.Documents, d)
-	b.originalVectors = append(b.originalVectors, original)
+	b.originalVectors = append(b.originalVectors, originalVector)
 	b.resultWriters = append(b.resultWriters, writeResult)
 }
 
@@ -250,7 +250,7 @@ func (b *clusterBatch) addExchange(typ string, write values.ExchangeWrite) {
 	b.resultWriters = append(b.resultWriters, func(o *clusterOutcome) error {
 		o.Str(`{"Type":"` + typ + `","Key":`)
 		o.Quote(write.Key)
-		o.IntField(`,"Index":`, int64(o.index))
+		o.IntField(`,"Index":`, int64(o.raftIndex))
 		o.Str(`}`)
 		return nil
 	})

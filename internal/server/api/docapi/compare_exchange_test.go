@@ -160,7 +160,7 @@ func TestIdentities_NextSeedList(t *testing.T) {
 	n.Want(http.StatusBadRequest, "POST", identityPath+"seed?name=u&value=-1", "").WantError(t, "BadRequestException", "below 0")
 }
 
-func TestIdentities_CompleteIDs(t *testing.T) {
+func TestIdentities_CompleteDocumentIDs(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	putAndJoinIDs := func(body string) string {

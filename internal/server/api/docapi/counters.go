@@ -178,11 +178,11 @@ func (l *counterList) beginElement() {
 // is empty, it appends all counters of the document. If there turns out to be nothing to append, it
 // removes the comma that it has already written.
 func (l *counterList) appendStored(tx storage.Tx, store *bundle.Store, id string, names []string) (err error) {
-	before, wasNonEmpty := len(l.Buf), l.nonEmpty
+	lenBeforeComma, wasNonEmpty := len(l.Buf), l.nonEmpty
 	l.beginElement()
-	start := len(l.Buf)
-	if l.Buf, err = store.AppendCounters(l.Buf, tx, id, names, l.perReplica); len(l.Buf) == start {
-		l.Buf, l.nonEmpty = l.Buf[:before], wasNonEmpty
+	lenAfterComma := len(l.Buf)
+	if l.Buf, err = store.AppendCounters(l.Buf, tx, id, names, l.perReplica); len(l.Buf) == lenAfterComma {
+		l.Buf, l.nonEmpty = l.Buf[:lenBeforeComma], wasNonEmpty
 	}
 	return err
 }
@@ -231,13 +231,13 @@ func writeCountersResult(r *web.Response, c *database.ChangeCounters) {
 	r.Str(`{"Type":"Counters","Id":`)
 	r.Quote(c.Out.ID)
 	r.Str(`,"CountersDetail":{"Counters":[`)
-	last := make(map[string]int, len(c.Ops))
+	lastOpIndex := make(map[string]int, len(c.Ops))
 	for i := range c.Ops {
-		last[strings.ToLower(c.Ops[i].Name)] = i
+		lastOpIndex[strings.ToLower(c.Ops[i].Name)] = i
 	}
 	list := counterList{Response: r}
 	for i := range c.Ops {
-		if c.Out.Outcomes[i].Exists && last[strings.ToLower(c.Ops[i].Name)] == i {
+		if c.Out.Outcomes[i].Exists && lastOpIndex[strings.ToLower(c.Ops[i].Name)] == i {
 			list.appendOutcome(c, i)
 		}
 	}

@@ -21,12 +21,12 @@ func TestCounters_ResultsFollowRequestOrder(t *testing.T) {
 	resp.WantField(t, nil, "Counters", 2)
 	resp.WantField(t, -7.0, "Counters", 3, "TotalValue")
 
-	named := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=USERS/1&counter=likes&counter=&counter=x&counter=LIKES&full=true", "")
-	named.WantField(t, 4.0, "Counters", 0, "TotalValue")
-	named.WantField(t, "likes", "Counters", 0, "CounterName")
+	byName := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=USERS/1&counter=likes&counter=&counter=x&counter=LIKES&full=true", "")
+	byName.WantField(t, 4.0, "Counters", 0, "TotalValue")
+	byName.WantField(t, "likes", "Counters", 0, "CounterName")
 	n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=users/1", "").WantField(t, "Likes", "Counters", 1, "CounterName")
-	if !strings.Contains(named.Body, `"CounterValues":{"A-`) || !strings.HasSuffix(named.Body, `},null,null]}`) {
-		t.Errorf("unexpected counters in the response: %s", named.Body)
+	if !strings.Contains(byName.Body, `"CounterValues":{"A-`) || !strings.HasSuffix(byName.Body, `},null,null]}`) {
+		t.Errorf("unexpected counters in the response: %s", byName.Body)
 	}
 	if missing := n.Want(http.StatusOK, "GET", apitest.CountersPath+"?docId=users/9", ""); missing.Body != `{"Counters":[]}` {
 		t.Errorf("unexpected counters in the response: %s", missing.Body)

@@ -74,21 +74,21 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 	if err != nil {
 		return err
 	}
-	includes := r.Params.All("include")
+	includePaths := r.Params.All("include")
 	if r.SnapshotToken != "" && (r.Params.Has("cmpxchg") || IsClusterWide(r)) {
 		return &web.UnsupportedError{
 			What: "reading compare-exchange values and atomic guards on a snapshot", Hint: "they are the cluster's, and not part of it",
 		}
 	}
-	series, err := parseSeriesIncludes(r.Params)
+	seriesIncludes, err := parseSeriesIncludes(r.Params)
 	if err != nil {
 		return err
 	}
 	return ViewWithGuards(h.env, r, ids, IsClusterWide(r), func(tx *storage.ReadTx, guards *LoadGuards) error {
 		store := r.DB.Store().Documents()
-		exchanges := r.Params.All("cmpxchg")
-		counters := r.Params.All("counter")
-		if len(ids) == 1 && len(includes)+len(exchanges)+len(series)+len(counters) == 0 && guards == nil && !wantsRevisions(r.Params) {
+		exchangePaths := r.Params.All("cmpxchg")
+		counterNames := r.Params.All("counter")
+		if len(ids) == 1 && len(includePaths)+len(exchangePaths)+len(seriesIncludes)+len(counterNames) == 0 && guards == nil && !wantsRevisions(r.Params) {
 			return loadOne(r, tx, store, ids[0], metadataOnly)
 		}
 		found := make([]render.LoadedDocument, len(ids))
@@ -100,7 +100,7 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 				found[i].Doc.ChangeVector = guards.Vector(id, found[i].Doc.ChangeVector)
 			}
 		}
-		related, err := resolveIncludes(tx, store, found, includes)
+		related, err := resolveIncludes(tx, store, found, includePaths)
 		if err != nil {
 			return err
 		}
@@ -108,11 +108,11 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 		if err != nil {
 			return err
 		}
-		counterIncludes, err := includeCounters(tx, r.DB.Store(), found, counters)
+		counterIncludes, err := includeCounters(tx, r.DB.Store(), found, counterNames)
 		if err != nil {
 			return err
 		}
-		if len(exchanges)+len(series) == 0 && guards == nil &&
+		if len(exchangePaths)+len(seriesIncludes) == 0 && guards == nil &&
 			r.NotModified(combinedEtag(found, related, revisionDocuments(revisions))+etagSuffix(counterIncludes)) {
 			return nil
 		}
@@ -138,19 +138,19 @@ func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 				return err
 			}
 		}
-		if len(series) > 0 {
-			if err := writeSeriesIncludes(r, tx, found, series); err != nil {
+		if len(seriesIncludes) > 0 {
+			if err := writeSeriesIncludes(r, tx, found, seriesIncludes); err != nil {
 				return err
 			}
 		}
-		if len(counters) > 0 {
+		if len(counterNames) > 0 {
 			r.Str(`,"CounterIncludes":`)
 			r.Raw(counterIncludes)
 		}
-		if len(exchanges)+len(orphanedGuards) > 0 {
+		if len(exchangePaths)+len(orphanedGuards) > 0 {
 			r.Str(`,"CompareExchangeValueIncludes":{`)
 			writeGuardIncludes(r.Response, orphanedGuards)
-			if err := h.writeExchangeIncludes(r, found, exchanges, len(orphanedGuards) == 0); err != nil {
+			if err := h.writeExchangeIncludes(r, found, exchangePaths, len(orphanedGuards) == 0); err != nil {
 				return err
 			}
 			r.Str(`}`)

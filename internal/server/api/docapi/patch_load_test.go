@@ -39,8 +39,8 @@ func TestPatch_HostileScriptsDoNotBlockOtherClients(t *testing.T) {
 			}
 		})
 	}
-	var longest [8]time.Duration
-	for i := range longest {
+	var longestWait [8]time.Duration
+	for i := range longestWait {
 		clients.Go(func() {
 			for round := 0; ; round++ {
 				select {
@@ -55,19 +55,19 @@ func TestPatch_HostileScriptsDoNotBlockOtherClients(t *testing.T) {
 				id := fmt.Sprintf("%s?id=client/%d", apitest.DocsPath, i)
 				n.Want(http.StatusCreated, "PUT", id, `{"v":1}`)
 				n.Want(http.StatusOK, "GET", id, "")
-				longest[i] = max(longest[i], time.Since(started))
+				longestWait[i] = max(longestWait[i], time.Since(started))
 			}
 		})
 	}
 	attackers.Wait()
 	close(done)
 	clients.Wait()
-	for i, d := range longest {
+	for i, d := range longestWait {
 		if d > latencyMax {
 			t.Errorf("client %d waited %s for a write and a read, want at most latencyMax", i, d)
 		}
 	}
-	t.Logf("longest waits: %v", longest)
+	t.Logf("longest waits: %v", longestWait)
 	if resp := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=victim", ""); !strings.Contains(resp.Body, `{"v":0,`) {
 		t.Errorf("document after the failed patches = %s, want it unchanged", resp.Body)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-const studioPath = "/databases/db1/studio/collections/"
+const studioCollectionsPath = "/databases/db1/studio/collections/"
 
 func TestSchema_ReportsTypesAndSamples(t *testing.T) {
 	t.Parallel()
@@ -46,7 +46,7 @@ func TestPreview_ReturnsPagedRowsWithTruncatedValues(t *testing.T) {
 	long := strings.Repeat("é", 200)
 	put("users/long", `{"Text":"`+long+`","List":["`+long+`"],"a.b":1,"@metadata":{"@collection":"Users"}}`)
 
-	resp := n.Want(http.StatusOK, "GET", studioPath+"preview", "")
+	resp := n.Want(http.StatusOK, "GET", studioCollectionsPath+"preview", "")
 	resp.WantField(t, 61.0, "TotalResults")
 	resp.WantField(t, "users/long", "Results", 0, "Id")
 	resp.WantField(t, strings.Repeat("é", 128), "Results", 0, "Values", "Text")
@@ -54,11 +54,11 @@ func TestPreview_ReturnsPagedRowsWithTruncatedValues(t *testing.T) {
 	resp.WantField(t, "List", "Results", 0, "Cut", 1)
 	resp.WantField(t, "'a.b'", "AvailableColumns", 2)
 	resp.WantField(t, "orders/29", "Results", 1, "Id")
-	if cached := n.Want(http.StatusNotModified, "GET", studioPath+"preview", "", "If-None-Match", resp.Header.Get("ETag")); cached.Body != "" {
+	if cached := n.Want(http.StatusNotModified, "GET", studioCollectionsPath+"preview", "", "If-None-Match", resp.Header.Get("ETag")); cached.Body != "" {
 		t.Errorf("304 with a body: %s", cached.Body)
 	}
 
-	resp = n.Want(http.StatusOK, "GET", studioPath+"preview?collection=uSERS&start=11&pageSize=2&column=Address.City&column=None&column='a.b'", "")
+	resp = n.Want(http.StatusOK, "GET", studioCollectionsPath+"preview?collection=uSERS&start=11&pageSize=2&column=Address.City&column=None&column='a.b'", "")
 	resp.WantField(t, 31.0, "TotalResults")
 	resp.WantField(t, "users/19", "Results", 0, "Id")
 	resp.WantField(t, "Users", "Results", 0, "Collection")
@@ -67,17 +67,17 @@ func TestPreview_ReturnsPagedRowsWithTruncatedValues(t *testing.T) {
 		t.Errorf("want two rows with one value each: %s", resp.Body)
 	}
 	for _, emptyPageQuery := range []string{"collection=Users&start=31", "collection=None", "start=9223372036854775807", "pageSize=0"} {
-		if resp := n.Want(http.StatusOK, "GET", studioPath+"preview?"+emptyPageQuery, ""); len(resp.Get(t, "Results").([]any)) != 0 {
+		if resp := n.Want(http.StatusOK, "GET", studioCollectionsPath+"preview?"+emptyPageQuery, ""); len(resp.Get(t, "Results").([]any)) != 0 {
 			t.Errorf("%s: got %s, want no results", emptyPageQuery, resp.Body)
 		}
 	}
-	n.Want(http.StatusBadRequest, "GET", studioPath+"preview?"+strings.Repeat("column=a&", 129), "").WantError(t, "BadRequestException", "at most 128")
+	n.Want(http.StatusBadRequest, "GET", studioCollectionsPath+"preview?"+strings.Repeat("column=a&", 129), "").WantError(t, "BadRequestException", "at most 128")
 }
 
 func TestFields_ListsSampledFields(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	if got := n.Want(http.StatusOK, "GET", studioPath+"fields", "").Body; got != `{"DocumentsSampled":0,"Fields":[],"IsCut":false}` {
+	if got := n.Want(http.StatusOK, "GET", studioCollectionsPath+"fields", "").Body; got != `{"DocumentsSampled":0,"Fields":[],"IsCut":false}` {
 		t.Errorf("fields of an empty database = %s, want none", got)
 	}
 	for i := range 200 { // The oldest and the newest document each have fields that no other document has.
@@ -92,7 +92,7 @@ func TestFields_ListsSampledFields(t *testing.T) {
 	}
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=orders/1", `{"Total":1,"@metadata":{"@collection":"Orders"}}`)
 	got := map[string]string{}
-	resp := n.Want(http.StatusOK, "GET", studioPath+"fields?collection=users", "")
+	resp := n.Want(http.StatusOK, "GET", studioCollectionsPath+"fields?collection=users", "")
 	resp.WantField(t, 64.0, "DocumentsSampled")
 	for _, f := range resp.Get(t, "Fields").([]any) {
 		f := f.(map[string]any)
@@ -105,7 +105,7 @@ func TestFields_ListsSampledFields(t *testing.T) {
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("got  %v\nwant %v", got, want)
 	}
-	n.Want(http.StatusOK, "GET", studioPath+"fields?collection=orders", "").WantField(t, 1.0, "DocumentsSampled")
+	n.Want(http.StatusOK, "GET", studioCollectionsPath+"fields?collection=orders", "").WantField(t, 1.0, "DocumentsSampled")
 }
 
 // An object whose property names are data, such as IDs, must not make the response grow without
@@ -120,7 +120,7 @@ func TestFields_TruncatesLongList(t *testing.T) {
 	deep := strings.Repeat(`{"a":`, 100) + "1" + strings.Repeat("}", 100)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=1", `{`+text.String()+`"last":1}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=2", deep)
-	resp := n.Want(http.StatusOK, "GET", studioPath+"fields", "")
+	resp := n.Want(http.StatusOK, "GET", studioCollectionsPath+"fields", "")
 	resp.WantField(t, true, "IsCut")
 	if fields := len(resp.Get(t, "Fields").([]any)); fields < 128 || fields > 2048 {
 		t.Errorf("got %d fields, want 128 to 2048", fields)

@@ -88,19 +88,19 @@ func decodeReadSetDocuments(v jsondoc.Value) ([]database.ReadDocument, error) {
 // "<etag>-<database ID>" (see formatState). Etags are local to a replica, so a state from another
 // replica is reported as an expired snapshot.
 func decodeStateEtag(r *web.Request, v jsondoc.Value) (etag int64, err error) {
-	name, err := web.StringField(v, "State")
+	stateText, err := web.StringField(v, "State")
 	if err != nil {
 		return 0, err
 	}
-	number, id, _ := strings.Cut(name, "-")
-	etag, err = strconv.ParseInt(number, 10, 64)
-	if err != nil || etag < 0 || id == "" {
+	etagText, databaseID, _ := strings.Cut(stateText, "-")
+	etag, err = strconv.ParseInt(etagText, 10, 64)
+	if err != nil || etag < 0 || databaseID == "" {
 		return 0, &web.InvalidError{
-			What: "property State of ReadSet", Value: name, Want: "the State of a snapshot, as there are Prefixes or Collections",
+			What: "property State of ReadSet", Value: stateText, Want: "the State of a snapshot, as there are Prefixes or Collections",
 		}
 	}
-	if id != r.DB.ID() {
-		return 0, fmt.Errorf("state %q: %w", name, &database.LeaseEndedError{})
+	if databaseID != r.DB.ID() {
+		return 0, fmt.Errorf("state %q: %w", stateText, &database.LeaseEndedError{})
 	}
 	return etag, nil
 }

@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	writeIDHeader  = "Rookery-Write-Id"
-	incrementBatch = `{"Commands":[{"Type":"PATCH","Id":"a","Patch":{"Script":"this.N++"},"ReturnDocument":true}]}`
-	counterDocPath = apitest.DocsPath + "?id=a"
+	writeIDHeader      = "Rookery-Write-Id"
+	incrementBatch     = `{"Commands":[{"Type":"PATCH","Id":"a","Patch":{"Script":"this.N++"},"ReturnDocument":true}]}`
+	incrementedDocPath = apitest.DocsPath + "?id=a"
 )
 
 // A retry with the same write ID gets the stored response and changes nothing. The writer's one
@@ -26,24 +26,24 @@ const (
 func TestWriteID_AppliesAWriteOnce(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
-	n.Want(http.StatusCreated, "PUT", counterDocPath, `{"N":0}`)
+	n.Want(http.StatusCreated, "PUT", incrementedDocPath, `{"N":0}`)
 	first := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/1")
 	if retried := n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/1"); retried.Body != first.Body {
 		t.Errorf("the retry got %s, want %s", retried.Body, first.Body)
 	}
 	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/2")
 	n.Want(http.StatusBadRequest, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/1").WantError(t, "BadRequestException", "older than write 2")
-	n.Want(http.StatusOK, "GET", counterDocPath, "", "Rookery-After", first.Header.Get("Rookery-Position")).WantField(t, 2.0, "Results", 0, "N")
+	n.Want(http.StatusOK, "GET", incrementedDocPath, "", "Rookery-After", first.Header.Get("Rookery-Position")).WantField(t, 2.0, "Results", 0, "N")
 	n.CheckStorage()
 
 	db, err := n.Server.Database(t.Context(), "db1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for want, clockOffset := range []time.Duration{receipt.Retention / 2, 2 * receipt.Retention} {
+	for wantRemoved, clockOffset := range []time.Duration{receipt.Retention / 2, 2 * receipt.Retention} {
 		n.ClockOffset.Store(int64(clockOffset))
-		if removed, err := db.CleanReceipts(t.Context()); removed != want || err != nil {
-			t.Errorf("after %v, %d receipts were removed, want %d; %v", clockOffset, removed, want, err)
+		if removed, err := db.CleanReceipts(t.Context()); removed != wantRemoved || err != nil {
+			t.Errorf("after %v, %d receipts were removed, want %d; %v", clockOffset, removed, wantRemoved, err)
 		}
 	}
 	n.CheckStorage()
@@ -55,8 +55,8 @@ func TestWriteID_RejectsInvalidAndUnsupportedUses(t *testing.T) {
 	for _, id := range []string{"", "w", "w/x", "/1", strings.Repeat("w", receipt.WriterBytesMax+1) + "/1"} {
 		n.Want(http.StatusBadRequest, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, id).WantError(t, "BadRequestException", "a slash and a number")
 	}
-	n.Want(http.StatusBadRequest, "GET", counterDocPath, "", "Rookery-After", "soon").WantError(t, "BadRequestException", "Rookery-Position")
-	n.Want(http.StatusNotImplemented, "PUT", counterDocPath, `{}`, writeIDHeader, "w/1").WantError(t, "NotSupportedException", "bulk_docs")
+	n.Want(http.StatusBadRequest, "GET", incrementedDocPath, "", "Rookery-After", "soon").WantError(t, "BadRequestException", "Rookery-Position")
+	n.Want(http.StatusNotImplemented, "PUT", incrementedDocPath, `{}`, writeIDHeader, "w/1").WantError(t, "NotSupportedException", "bulk_docs")
 	n.Want(http.StatusNotImplemented, "POST", apitest.BulkDocsPath, `{"Commands":[],"TransactionMode":"ClusterWide"}`,
 		writeIDHeader, "w/1").WantError(t, "NotSupportedException", "raft-request-id")
 	for _, id := range []string{"", "users/", "users|"} {
@@ -66,7 +66,7 @@ func TestWriteID_RejectsInvalidAndUnsupportedUses(t *testing.T) {
 	}
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "").WantField(t, 0.0, "CountOfDocuments")
 
-	n.Want(http.StatusCreated, "PUT", counterDocPath, `{"N":0,"Text":"`+strings.Repeat("x", receipt.ResponseBytesMax)+`"}`)
+	n.Want(http.StatusCreated, "PUT", incrementedDocPath, `{"N":0,"Text":"`+strings.Repeat("x", receipt.ResponseBytesMax)+`"}`)
 	n.Want(http.StatusCreated, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/1").WantField(t, 1.0, "Results", 0, "ModifiedDocument", "N")
 	n.Want(http.StatusRequestEntityTooLarge, "POST", apitest.BulkDocsPath, incrementBatch, writeIDHeader, "w/1").WantError(t, "BadRequestException", "was applied earlier")
 }
@@ -79,14 +79,14 @@ func TestWriteID_AnAbandonedWriteIsRolledBack(t *testing.T) {
 		t.Skip("closed connections are detected only on Linux")
 	}
 	n := apitest.Start(t)
-	n.Want(http.StatusCreated, "PUT", counterDocPath, `{"N":0}`)
+	n.Want(http.StatusCreated, "PUT", incrementedDocPath, `{"N":0}`)
 	req := httptest.NewRequestWithContext(withClosedConn(t), "POST", n.URL+apitest.BulkDocsPath, strings.NewReader(incrementBatch))
 	req.Header.Set(writeIDHeader, "w/1")
 	w := httptest.NewRecorder()
 	if n.Handler.ServeHTTP(w, req); w.Code != http.StatusServiceUnavailable {
 		t.Errorf("got %d %s, want 503", w.Code, w.Body)
 	}
-	n.Want(http.StatusOK, "GET", counterDocPath, "").WantField(t, 0.0, "Results", 0, "N")
+	n.Want(http.StatusOK, "GET", incrementedDocPath, "").WantField(t, 0.0, "Results", 0, "N")
 }
 
 // withClosedConn returns a request context whose connection the peer has closed.

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestHistory_RevertsDocumentsAndDeletesRevisions(t *testing.T) {
+func TestRevisions_RevertDocumentsAndDeleteRevisions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	const db = "/databases/db1"
@@ -26,13 +26,13 @@ func TestHistory_RevertsDocumentsAndDeletesRevisions(t *testing.T) {
 	}
 	byVector := fmt.Sprintf(`{"DocumentIds":["b","a"],"RevisionsChangeVectors":["A:99-x",%q]}`, first)
 	n.Want(http.StatusOK, "DELETE", db+"/admin/revisions", byVector).WantField(t, 1.0, "TotalDeletes")
-	n.Want(http.StatusNotFound, "GET", db+"/revisions?changeVector="+escapeAll(first), "")
+	n.Want(http.StatusNotFound, "GET", db+"/revisions?changeVector="+percentEncodeAll(first), "")
 	n.Want(http.StatusOK, "DELETE", db+"/admin/revisions", `{"DocumentIds":["a"]}`).WantField(t, 2.0, "TotalDeletes")
 	n.Want(http.StatusOK, "GET", db+"/revisions/count?id=a", "").WantField(t, 0.0, "RevisionsCount")
 }
 
 // percentEncodeAll percent-encodes every byte of s.
-func escapeAll(s string) (escaped string) {
+func percentEncodeAll(s string) (escaped string) {
 	for i := range len(s) {
 		escaped += fmt.Sprintf("%%%02X", s[i])
 	}

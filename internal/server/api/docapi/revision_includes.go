@@ -51,20 +51,20 @@ func includeRevisions(
 
 // loadRevisionsAtDate returns the revision of each found document that was current at date. It
 // returns nil if date is empty.
-func loadRevisionsAtDate(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, before string) ([]render.IncludedRevision, error) {
-	if before == "" {
+func loadRevisionsAtDate(tx storage.Tx, store *docstore.Store, found []render.LoadedDocument, date string) ([]render.IncludedRevision, error) {
+	if date == "" {
 		return nil, nil
 	}
-	at, err := timestamp.ParseDate(before)
+	at, err := timestamp.ParseDate(date)
 	if err != nil {
-		return nil, &web.InvalidError{What: "parameter revisionsBefore", Value: before, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
+		return nil, &web.InvalidError{What: "parameter revisionsBefore", Value: date, Want: "a date such as 2024-01-02T03:04:05.0000000Z"}
 	}
 	var list []render.IncludedRevision
 	for i := range found {
 		if !found[i].Found {
 			continue
 		}
-		revision := render.IncludedRevision{Before: before}
+		revision := render.IncludedRevision{Before: date}
 		if revision.Revision.Doc, revision.Revision.Found, err = store.RevisionBefore(tx, found[i].Doc.ID, at); err != nil {
 			return nil, err
 		}

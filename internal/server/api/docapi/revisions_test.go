@@ -47,12 +47,12 @@ func TestRevisions_ConfigurationAppliesToSubsequentWrites(t *testing.T) {
 	n.Want(http.StatusOK, "GET", revisionsPath+"/count?id=users/1", "").WantField(t, 3.0, "RevisionsCount")
 	n.Want(http.StatusOK, "GET", revisionsPath+"/count?id=other/1", "").WantField(t, 0.0, "RevisionsCount")
 
-	byVector := n.Want(http.StatusOK, "GET", revisionsPath+"?changeVector="+escapeAll(vectors[3])+"&changeVector=A:99&changeVector="+escapeAll(vectors[1]), "")
+	byVector := n.Want(http.StatusOK, "GET", revisionsPath+"?changeVector="+percentEncodeAll(vectors[3])+"&changeVector=A:99&changeVector="+percentEncodeAll(vectors[1]), "")
 	byVector.WantField(t, 4.0, "Results", 0, "v")
 	byVector.WantField(t, nil, "Results", 1)
 	byVector.WantField(t, 2.0, "Results", 2, "v")
 	n.Want(http.StatusNotFound, "GET", revisionsPath+"?changeVector=invalid", "")
-	for _, byVector := range []string{"?id=users/1", "?changeVector=" + escapeAll(vectors[3])} {
+	for _, byVector := range []string{"?id=users/1", "?changeVector=" + percentEncodeAll(vectors[3])} {
 		if resp := n.Want(http.StatusNotImplemented, "GET", revisionsPath+byVector+"&include=Company", ""); !strings.Contains(resp.Body, "include with revisions") {
 			t.Errorf("response = %s, want an error about include with revisions", resp.Body)
 		}
@@ -67,9 +67,9 @@ func TestRevisions_LoadByDateAndListBin(t *testing.T) {
 	n := apitest.Start(t)
 	n.Want(http.StatusOK, "POST", revisionsConfigPath, `{"Default":{}}`)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":1}`)
-	first := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").Get(t, "Results", 0, "@metadata", "@last-modified").(string)
+	firstModified := n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").Get(t, "Results", 0, "@metadata", "@last-modified").(string)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=a", `{"v":2}`)
-	atDate := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a&before="+first, "")
+	atDate := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a&before="+firstModified, "")
 	atDate.WantField(t, 1.0, "Results", 0, "v")
 	empty := n.Want(http.StatusOK, "GET", revisionsPath+"?id=a&before=2001-01-01T00:00:00", "")
 	if empty.Body != `{"Results":[]}` {

@@ -81,24 +81,24 @@ func TestSnapshot_ExpiredTokenIsAnError(t *testing.T) {
 	wantSnapshotEnded([]string{"Rookery-Snapshot", "guessed"})
 	n.Want(http.StatusBadRequest, "PUT", apitest.SnapshotsPath, "").WantError(t, "BadRequestException", "header Rookery-Snapshot is missing")
 	n.Want(http.StatusBadRequest, "DELETE", apitest.SnapshotsPath, "").WantError(t, "BadRequestException", "header Rookery-Snapshot is missing")
-	ended, _ := n.LeaseSnapshot()
-	n.Want(http.StatusNoContent, "DELETE", apitest.SnapshotsPath, "", ended...)
-	wantSnapshotEnded(ended)
+	closedSnapshot, _ := n.LeaseSnapshot()
+	n.Want(http.StatusNoContent, "DELETE", apitest.SnapshotsPath, "", closedSnapshot...)
+	wantSnapshotEnded(closedSnapshot)
 
-	expired, _ := n.LeaseSnapshot()
+	expiringSnapshot, _ := n.LeaseSnapshot()
 	n.ClockOffset.Add(int64(9 * time.Second))
-	n.Want(http.StatusOK, "PUT", apitest.SnapshotsPath+"?seconds=30", "", expired...)
+	n.Want(http.StatusOK, "PUT", apitest.SnapshotsPath+"?seconds=30", "", expiringSnapshot...)
 	n.ClockOffset.Add(int64(20 * time.Second))
-	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "", expired...)
+	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "", expiringSnapshot...)
 	// The extension is capped at 30 s after the snapshot was opened.
-	n.Want(http.StatusOK, "PUT", apitest.SnapshotsPath+"?seconds=30", "", expired...)
+	n.Want(http.StatusOK, "PUT", apitest.SnapshotsPath+"?seconds=30", "", expiringSnapshot...)
 	n.ClockOffset.Add(int64(time.Second))
-	wantSnapshotEnded(expired)
+	wantSnapshotEnded(expiringSnapshot)
 
-	closed, _ := n.LeaseSnapshot()
+	snapshotBeforeReload, _ := n.LeaseSnapshot()
 	n.Want(http.StatusOK, "POST", "/admin/databases/disable", `{"DatabaseNames":["db1"]}`)
 	n.Want(http.StatusOK, "POST", "/admin/databases/enable", `{"DatabaseNames":["db1"]}`)
-	wantSnapshotEnded(closed)
+	wantSnapshotEnded(snapshotBeforeReload)
 }
 
 // Routes that cannot read from a snapshot reject the header.

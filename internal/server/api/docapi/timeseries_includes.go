@@ -52,7 +52,7 @@ func decodeRangeInclude(name string, rest web.Params) (seriesInclude, error) {
 }
 
 func decodeTimeInclude(name string, rest web.Params) (seriesInclude, error) {
-	n, err := parseLastCount(rest, "timeType", "timeValue")
+	n, err := parseLastValue(rest, "timeType", "timeValue")
 	include := seriesInclude{requestedRange: requestedRange{name: name}, lastPeriod: timeseries.TimeValue{Value: int32(n)}}
 	if err == nil {
 		err = include.lastPeriod.Unit.UnmarshalText([]byte(rest.Get("timeUnit")))
@@ -64,13 +64,13 @@ func decodeTimeInclude(name string, rest web.Params) (seriesInclude, error) {
 }
 
 func decodeCountInclude(name string, rest web.Params) (seriesInclude, error) {
-	n, err := parseLastCount(rest, "countType", "countValue")
+	n, err := parseLastValue(rest, "countType", "countValue")
 	return seriesInclude{requestedRange: requestedRange{name: name}, lastCount: n}, err
 }
 
 // parseLastValue checks that the parameter typeParam is "Last", and returns the positive integer in
 // the parameter valueParam.
-func parseLastCount(rest web.Params, typeParam, valueParam string) (int, error) {
+func parseLastValue(rest web.Params, typeParam, valueParam string) (int, error) {
 	if t := rest.Get(typeParam); !strings.EqualFold(t, "Last") {
 		return 0, &web.InvalidError{What: "parameter " + typeParam, Value: t, Want: "Last"}
 	}

@@ -89,13 +89,13 @@ func (w *seriesWriter) coveredRange(view timeseries.View, rng requestedRange, sk
 	covered := rng
 	var err error
 	if skipped > 0 {
-		if covered.from = w.first; w.count == 0 {
+		if covered.from = w.firstWritten; w.count == 0 {
 			covered.from, err = timeOfEntry(view, rng, skipped-1)
 			covered.from++
 		}
 	}
 	if skipped+w.count < total && err == nil {
-		if covered.to = w.last; w.count == 0 {
+		if covered.to = w.lastWritten; w.count == 0 {
 			covered.to, err = timeOfEntry(view, rng, skipped)
 			covered.to--
 		}
@@ -117,8 +117,8 @@ type seriesWriter struct {
 	query    *seriesQuery
 	isRollup bool
 	// number of entries written
-	count       int
-	first, last timeseries.Instant
+	count                     int
+	firstWritten, lastWritten timeseries.Instant
 	// tags of the written entries, if the query includes tagged documents
 	tags map[string]bool
 }
@@ -164,10 +164,10 @@ func (w *seriesWriter) writeEntry(e timeseries.Entry, nodes map[string][]float64
 	if w.count > 0 {
 		w.Str(`,`)
 	} else {
-		w.first = e.At
+		w.firstWritten = e.At
 	}
 	w.count++
-	w.last = e.At
+	w.lastWritten = e.At
 	if e.Tag != "" && w.query.withTags {
 		w.tags[e.Tag] = true
 	}

@@ -43,7 +43,7 @@ func (f *ioFeed) buildMessage(includeIdle bool) (hasEvents bool) {
 	lastSent := make(map[*iometrics.Recorder]uint64, len(f.lastSent))
 	f.message.Reset()
 	f.message.Str(`{"Environments":[`)
-	count, remaining := 0, feedEventsMax
+	count, remaining := 0, ioFeedEventsMax
 	for _, env := range f.db.Environments() {
 		after := f.lastSent[env.IO]
 		lastSent[env.IO] = after

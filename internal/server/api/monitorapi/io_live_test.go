@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-const livePath = "/databases/db1/debug/io-metrics/live"
+const liveIOPath = "/databases/db1/debug/io-metrics/live"
 
 // liveMessage is one message of the live I/O feed.
 type liveMessage struct {
@@ -48,7 +48,7 @@ type liveClient struct {
 
 func dialLive(n *apitest.Node) *liveClient {
 	n.T.Helper()
-	conn, resp, err := websocket.Dial(n.T.Context(), n.URL+livePath, &websocket.DialOptions{HTTPClient: n.Client})
+	conn, resp, err := websocket.Dial(n.T.Context(), n.URL+liveIOPath, &websocket.DialOptions{HTTPClient: n.Client})
 	if err != nil {
 		n.T.Fatal(err)
 	}
@@ -94,11 +94,11 @@ func (c *liveClient) readMessage(ctx context.Context) error {
 // readInBackground reads in a goroutine until it has seen the event whose sequence number is in
 // finalSequence. The test may set finalSequence later; 0 means not set yet. Keep-alive messages
 // make the goroutine check it again when no more events arrive.
-func (c *liveClient) readInBackground(ctx context.Context, last *atomic.Uint64) <-chan error {
+func (c *liveClient) readInBackground(ctx context.Context, finalSequence *atomic.Uint64) <-chan error {
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		for err == nil && (last.Load() == 0 || c.lastSequence < last.Load()) {
+		for err == nil && (finalSequence.Load() == 0 || c.lastSequence < finalSequence.Load()) {
 			err = c.readMessage(ctx)
 		}
 		done <- err
@@ -112,16 +112,16 @@ func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	var last atomic.Uint64
+	var finalSequence atomic.Uint64
 	var clients []*liveClient
 	var results []<-chan error
 	addClient := func() {
 		client := dialLive(n)
-		clients, results = append(clients, client), append(results, client.readInBackground(t.Context(), &last))
+		clients, results = append(clients, client), append(results, client.readInBackground(t.Context(), &finalSequence))
 	}
 	addClient()
 	addClient()
-	stalled := n.OpenStalledSocket(livePath)
+	stalled := n.OpenStalledSocket(liveIOPath)
 	var writers sync.WaitGroup
 	for w := range 4 {
 		writers.Go(func() {
@@ -132,7 +132,7 @@ func TestLive_EveryClientSeesEveryEvent(t *testing.T) {
 	}
 	addClient()
 	writers.Wait()
-	last.Store(ioRecorder(n).Last())
+	finalSequence.Store(ioRecorder(n).Last())
 	addClient()
 	db, err := n.Server.Database(t.Context(), "db1")
 	if err != nil {
@@ -215,15 +215,15 @@ func TestLive_RejectsClientMessages(t *testing.T) {
 func TestLive_RejectsInvalidHandshakes(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	n.Want(http.StatusBadRequest, "GET", livePath, "").WantError(t, "BadRequestException", "websocket")
-	n.Want(http.StatusForbidden, "GET", livePath, "", append(apitest.WebSocketHeaders, "Origin", "http://evil.example")...).
+	n.Want(http.StatusBadRequest, "GET", liveIOPath, "").WantError(t, "BadRequestException", "websocket")
+	n.Want(http.StatusForbidden, "GET", liveIOPath, "", append(apitest.WebSocketHeaders, "Origin", "http://evil.example")...).
 		WantError(t, "AuthorizationException", "evil.example")
-	n.Want(http.StatusForbidden, "GET", livePath, "", append(apitest.WebSocketHeaders, "Origin", "null")...)
+	n.Want(http.StatusForbidden, "GET", liveIOPath, "", append(apitest.WebSocketHeaders, "Origin", "null")...)
 	n.Want(http.StatusServiceUnavailable, "GET", "/databases/none/debug/io-metrics/live", "", apitest.WebSocketHeaders...)
-	n.Want(http.StatusBadRequest, "GET", livePath, "", append(apitest.WebSocketHeaders, "Sec-WebSocket-Version", "12")...)
-	a := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"`+livePath+`"}]}`)
-	a.WantField(t, 501.0, "Results", 0, "StatusCode")
-	sameOrigin, resp, err := websocket.Dial(t.Context(), n.URL+livePath, &websocket.DialOptions{HTTPClient: n.Client, HTTPHeader: http.Header{"Origin": {n.URL}}})
+	n.Want(http.StatusBadRequest, "GET", liveIOPath, "", append(apitest.WebSocketHeaders, "Sec-WebSocket-Version", "12")...)
+	multiGet := n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"`+liveIOPath+`"}]}`)
+	multiGet.WantField(t, 501.0, "Results", 0, "StatusCode")
+	sameOrigin, resp, err := websocket.Dial(t.Context(), n.URL+liveIOPath, &websocket.DialOptions{HTTPClient: n.Client, HTTPHeader: http.Header{"Origin": {n.URL}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -246,7 +246,7 @@ func TestLive_LimitsOpenSockets(t *testing.T) {
 	for i := range clients {
 		clients[i] = dialLive(n)
 	}
-	n.Want(http.StatusServiceUnavailable, "GET", livePath, "", "Connection", "Upgrade", "Upgrade", "websocket",
+	n.Want(http.StatusServiceUnavailable, "GET", liveIOPath, "", "Connection", "Upgrade", "Upgrade", "websocket",
 		"Sec-WebSocket-Version", "13", "Sec-WebSocket-Key", "dGhlIHNhbXBsZSBub25jZQ==").WantError(t, "DatabaseLoadFailureException", "WebSockets are open")
 	for _, client := range clients {
 		_ = client.conn.CloseNow()

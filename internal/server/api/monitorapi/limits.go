@@ -4,7 +4,7 @@ package monitorapi
 const (
 	// ioFeedEventsMax is the maximum number of events in one message of the live I/O feed. A full
 	// message has about 350 KB.
-	feedEventsMax = 2048
+	ioFeedEventsMax = 2048
 
 	// watchedRequestsMax is the number of requests buffered for traffic watchers.
 	// watchedTextBytesMax is the length at which their URLs and queries are truncated.

@@ -122,7 +122,7 @@ func TestLiveStats_FollowIndexes(t *testing.T) {
 func TestSettings_ReportSource(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Cluster.OperationTimeoutInSec=7")
-	describeSetting := func(path, key string) string {
+	valueDefaultSource := func(path, key string) string {
 		t.Helper()
 		var decoded struct {
 			Settings []struct{ Key, Value, Default, Source string }
@@ -139,7 +139,7 @@ func TestSettings_ReportSource(t *testing.T) {
 	}
 	wantSetting := func(path, key, want string) {
 		t.Helper()
-		if got := describeSetting(path, key); got != want {
+		if got := valueDefaultSource(path, key); got != want {
 			t.Errorf("%s of %s: got %q, want %q", key, path, got, want)
 		}
 	}
@@ -149,7 +149,7 @@ func TestSettings_ReportSource(t *testing.T) {
 	n.Want(http.StatusNoContent, "PUT", databasePath, `{"Indexing.MapTimeoutInSec":"9","Etl.Sql.Password":"hidden"}`)
 	wantSetting(databasePath, "Cluster.OperationTimeoutInSec", "7 15 CommandLine")
 	wantSetting(databasePath, "Etl.Sql.Password", "***  DatabaseRecord")
-	if got := describeSetting(databasePath, "Indexing.MapTimeoutInSec"); !strings.HasPrefix(got, "9 ") || !strings.HasSuffix(got, "DatabaseRecord") {
+	if got := valueDefaultSource(databasePath, "Indexing.MapTimeoutInSec"); !strings.HasPrefix(got, "9 ") || !strings.HasSuffix(got, "DatabaseRecord") {
 		t.Errorf("overridden setting = %q, want the value 9 from DatabaseRecord", got)
 	}
 }

@@ -46,7 +46,7 @@ func TestStorageReport_AccountsForDataFile(t *testing.T) {
 func TestEnvironments_IncludeIndexes(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
-	nextMessage := n.OpenSocket(livePath)
+	nextMessage := n.OpenSocket(liveIOPath)
 	apitest.PutUsers(n, "Ada", "Bob")
 	n.Want(http.StatusCreated, "PUT", "/databases/db1/admin/indexes", `{"Indexes":[`+apitest.UsersByName+`]}`)
 	apitest.WaitForIndex(n, "Users/ByName")

@@ -22,7 +22,7 @@ func TestQueries_HostileQueriesTerminateWithoutBlockingOthers(t *testing.T) {
 	storeWordDocuments(t, n)
 	n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Words where N = 7"}`)
 	var hostileDone atomic.Bool
-	otherCount := make(chan int)
+	othersSucceeded := make(chan int)
 	go func() {
 		succeeded := 0
 		for ; !hostileDone.Load(); succeeded++ {
@@ -32,7 +32,7 @@ func TestQueries_HostileQueriesTerminateWithoutBlockingOthers(t *testing.T) {
 				break
 			}
 		}
-		otherCount <- succeeded
+		othersSucceeded <- succeeded
 	}()
 	for _, q := range hostileQueries() {
 		body, err := json.Marshal(map[string]any{"Query": q.text, "QueryParameters": q.params, "Start": q.start, "PageSize": 10})
@@ -47,7 +47,7 @@ func TestQueries_HostileQueriesTerminateWithoutBlockingOthers(t *testing.T) {
 		}
 	}
 	hostileDone.Store(true)
-	if succeeded := <-otherCount; succeeded < 10 {
+	if succeeded := <-othersSucceeded; succeeded < 10 {
 		t.Errorf("%d other queries succeeded during the hostile queries, want at least 10", succeeded)
 	}
 }

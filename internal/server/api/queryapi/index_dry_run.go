@@ -19,7 +19,7 @@ type dryRunRequest struct {
 
 // postIndexDryRun tests an index definition: it builds a temporary index from a sample of documents
 // and returns its contents. Nothing is stored.
-func (h *handler) postIndexTest(r *web.Request) error {
+func (h *handler) postIndexDryRun(r *web.Request) error {
 	request, err := h.readDryRunRequest(r)
 	if err != nil {
 		return err
@@ -60,16 +60,16 @@ func (h *handler) readDryRunRequest(r *web.Request) (request dryRunRequest, err 
 	if request.sample.IDs, err = web.StringsField(body, "Ids"); err != nil {
 		return request, err
 	}
-	if req, err := web.StringField(body, "Query"); req == "" || err != nil {
+	if rawQuery, err := web.StringField(body, "Query"); rawQuery == "" || err != nil {
 		return request, err
 	}
-	req, err := readQuery(body)
+	rawQuery, err := readQuery(body)
 	if err != nil {
 		return request, err
 	}
-	if request.query, err = PlanQuery(h.env, r, req); err == nil && !strings.EqualFold(request.query.Plan.Index(), request.definition.Name) {
+	if request.query, err = PlanQuery(h.env, r, rawQuery); err == nil && !strings.EqualFold(request.query.Plan.Index(), request.definition.Name) {
 		err = &web.InvalidError{
-			What: "property Query", Value: req.Text, Want: "a query of the index that is tested: from index '" + request.definition.Name + "'",
+			What: "property Query", Value: rawQuery.Text, Want: "a query of the index that is tested: from index '" + request.definition.Name + "'",
 		}
 	}
 	return request, err

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-func TestIndexTest_ReturnsMapAndReduceResults(t *testing.T) {
+func TestIndexDryRun_ReturnsMapAndReduceResults(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	apitest.PutUsers(n, "Ada", "Bob", "Ada", "Eve")

@@ -57,14 +57,14 @@ func (h *handler) indexRoutes() []web.Route {
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/indexes/has-changed", Permission: access.ReadDatabase,
-			Handler:   h.postIndexChanged,
+			Handler:   h.postIndexHasChanged,
 			Summary:   "Checks whether an index definition differs from the existing one.",
 			Bodies:    []string{"IndexDefinition"},
 			Responses: []string{"200 {Changed: bool}"},
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/indexes/test", Permission: access.ReadDatabase,
-			Handler: h.postIndexTest,
+			Handler: h.postIndexDryRun,
 			Summary: "Tests an index definition on some documents, without saving anything.",
 			Bodies: []string{
 				"{Definition: IndexDefinition, Documents?: int | null, Ids?: string[] | null, Query?: string | " +

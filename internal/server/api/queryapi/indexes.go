@@ -131,7 +131,7 @@ func (h *handler) resetIndex(r *web.Request) error {
 
 // postIndexHasChanged reports whether a definition differs in meaning from the existing definition
 // with that name. It also reports a change if there is no static index with that name.
-func (h *handler) postIndexChanged(r *web.Request) error {
+func (h *handler) postIndexHasChanged(r *web.Request) error {
 	text, err := r.ReadBody()
 	if err != nil {
 		return err

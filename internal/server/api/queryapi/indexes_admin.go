@@ -66,7 +66,7 @@ func (h *handler) setIndexState(r *web.Request, state index.State) error {
 // changeStatic for static indexes and changeAuto for auto-indexes. The configuration lock
 // serializes such requests on this node.
 func (h *handler) changeDefinitions(
-	r *web.Request, names []string, change func(*index.Definition), changeAutomatic func(*index.AutoDefinition) error,
+	r *web.Request, names []string, changeStatic func(*index.Definition), changeAuto func(*index.AutoDefinition) error,
 ) error {
 	if len(names) == 0 {
 		return &web.InvalidError{What: "property IndexNames", Want: "at least one name"}
@@ -84,14 +84,14 @@ func (h *handler) changeDefinitions(
 		}
 		if auto != nil {
 			changed := *auto
-			if err := changeAutomatic(&changed); err != nil {
+			if err := changeAuto(&changed); err != nil {
 				return err
 			}
 			automatic[auto.Name] = changed.JSON()
 			continue
 		}
 		changed := *definition
-		change(&changed)
+		changeStatic(&changed)
 		validated, err := index.ParseDefinition(changed.JSON()) // rejects an unknown lock mode or priority
 		if err != nil {
 			return err

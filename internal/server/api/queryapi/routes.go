@@ -87,14 +87,14 @@ func (h *handler) diagnosticRoutes() []web.Route {
 }
 
 func (h *handler) queryRoutes() []web.Route {
-	text := openapi.Param{"query!", "string", "the query"}
-	values := openapi.Param{"parameters", "string", "query parameters as a JSON object"}
+	queryParam := openapi.Param{"query!", "string", "the query"}
+	parametersParam := openapi.Param{"parameters", "string", "query parameters as a JSON object"}
 	format := openapi.Param{
 		"format", "'json' | 'jsonl' | 'csv' | 'array' | 'lines'",
 		"jsonl: a line for each row, as its member Item; csv: a table; array and lines: the rows alone, as an array or one a line",
 	}
 	field := openapi.Param{"field", "string", "a column of the table, given once for each; all that the rows have unless given"}
-	stream := []string{
+	streamResponses := []string{
 		"200 {Results: Document[], ResultEtag: int, IsStale: bool, IndexName: string, TotalResults: int, " +
 			"IndexTimestamp: string, Includes?: {[id]: Document}, ...} | Document[]",
 		"200 application/x-ndjson", "200 text/csv",
@@ -103,7 +103,7 @@ func (h *handler) queryRoutes() []web.Route {
 		"debug", "'explain' | 'entries'",
 		"explain: show which index would be used, and why; entries: return index entries instead of documents",
 	}
-	byQuery := []openapi.Param{
+	byQueryParams := []openapi.Param{
 		{"allowStale", "bool", "accept stale results"},
 		{"staleTimeout", "string", "how long to wait for the index: milliseconds or a time span such as 00:00:15"},
 		{"maxOpsPerSec", "int", "maximum number of documents per second"},
@@ -115,7 +115,7 @@ func (h *handler) queryRoutes() []web.Route {
 			Method: "GET", Path: "/databases/{db}/queries", Permission: access.ReadDatabase,
 			Handler:   h.getQuery,
 			Summary:   "Runs a query from the URL.",
-			Query:     []openapi.Param{text, values, web.StartParam, web.PageSizeAllParam, web.MetadataOnlyParam, debug},
+			Query:     []openapi.Param{queryParam, parametersParam, web.StartParam, web.PageSizeAllParam, web.MetadataOnlyParam, debug},
 			Headers:   []string{"If-None-Match", "Rookery-Snapshot"},
 			Responses: []string{"200 Rows | Explained", "304"},
 		},
@@ -134,7 +134,7 @@ func (h *handler) queryRoutes() []web.Route {
 			Method: "PATCH", Path: "/databases/{db}/queries", Permission: access.WriteDatabase,
 			Handler:   h.patchByQuery,
 			Summary:   "Starts an operation that patches all documents matching a query.",
-			Query:     append(byQuery[:4:4], ignoreMaxSteps),
+			Query:     append(byQueryParams[:4:4], ignoreMaxSteps),
 			Bodies:    []string{"{Query: Query}"},
 			Responses: []string{"202 Begun"},
 		},
@@ -152,7 +152,7 @@ func (h *handler) queryRoutes() []web.Route {
 			Method: "DELETE", Path: "/databases/{db}/queries", Permission: access.WriteDatabase,
 			Handler:   h.deleteByQuery,
 			Summary:   "Starts an operation that deletes all documents matching a query.",
-			Query:     byQuery,
+			Query:     byQueryParams,
 			Bodies:    []string{"Query"},
 			Responses: []string{"202 Begun"},
 		},
@@ -161,10 +161,10 @@ func (h *handler) queryRoutes() []web.Route {
 			Handler: h.getQueryStream,
 			Summary: "The same with the query in the URL.",
 			Query: []openapi.Param{
-				text, values, web.StartParam, web.PageSizeAllParam, format, field, render.SpreadsheetParam, render.DecimalParam,
+				queryParam, parametersParam, web.StartParam, web.PageSizeAllParam, format, field, render.SpreadsheetParam, render.DecimalParam,
 			},
 			Headers:   []string{"Rookery-Snapshot"},
-			Responses: stream,
+			Responses: streamResponses,
 		},
 		{
 			Method: "POST", Path: "/databases/{db}/streams/queries", Permission: access.ReadDatabase,
@@ -173,7 +173,7 @@ func (h *handler) queryRoutes() []web.Route {
 			Query:     []openapi.Param{format, field, render.SpreadsheetParam, render.DecimalParam},
 			Headers:   []string{"Rookery-Snapshot"},
 			Bodies:    []string{"Query"},
-			Responses: stream,
+			Responses: streamResponses,
 		},
 	})
 }

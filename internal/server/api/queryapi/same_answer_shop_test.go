@@ -69,7 +69,7 @@ func TestSameAnswer_Shops(t *testing.T) {
 }
 
 // openShopNode opens a node without a listener.
-func openShopNode(t rapid.TB, disk vfs.FS) (n *apitest.Node, stop func()) {
+func openShopNode(t rapid.TB, disk vfs.FS) (n *apitest.Node, closeNode func()) {
 	t.Helper()
 	cfg, _, err := config.Parse([]string{"--DataDir=data"}, nil, nil)
 	if err != nil {

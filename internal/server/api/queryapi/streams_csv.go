@@ -20,7 +20,7 @@ func writeCSV(r *web.Request, forEach func(emit func(row []byte) error) error) e
 	if err != nil {
 		return err
 	}
-	spreadsheet, err := render.ReadCSVOptions(r, true)
+	spreadsheet, err := render.ReadSpreadsheetOptions(r, true)
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ var (
 // ReadSpreadsheetOptions reads the options for writing CSV for a spreadsheet. It returns nil if the
 // request does not ask for the spreadsheet form. isCSV is true if the requested format is CSV;
 // asking for the spreadsheet form of any other format is an error.
-func ReadCSVOptions(r *web.Request, isCSV bool) (*dump.SpreadsheetOptions, error) {
+func ReadSpreadsheetOptions(r *web.Request, isCSV bool) (*dump.SpreadsheetOptions, error) {
 	forSpreadsheet, err := r.BoolParam("spreadsheet")
 	separator := r.Params.Get("decimal")
 	switch {

@@ -13,7 +13,7 @@ import (
 
 // requireServerCertificate returns the node's security service, or an error if the server is
 // unsecured and so has no server certificate.
-func (h *handler) requireTLS() (*security.Service, error) {
+func (h *handler) requireServerCertificate() (*security.Service, error) {
 	if sec := h.server.Security(); sec != nil {
 		return sec, nil
 	}
@@ -23,7 +23,7 @@ func (h *handler) requireTLS() (*security.Service, error) {
 }
 
 func (h *handler) replaceServerCertificate(r *web.Request) error {
-	sec, err1 := h.requireTLS()
+	sec, err1 := h.requireServerCertificate()
 	request, err2 := readCertificateRequest(r)
 	if err := cmp.Or(err1, err2); err != nil {
 		return err
@@ -33,7 +33,7 @@ func (h *handler) replaceServerCertificate(r *web.Request) error {
 }
 
 func (h *handler) refreshServerCertificate(r *web.Request) error {
-	sec, err := h.requireTLS()
+	sec, err := h.requireServerCertificate()
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (h *handler) refreshServerCertificate(r *web.Request) error {
 }
 
 func (h *handler) getServerCertificates(r *web.Request) error {
-	sec, err := h.requireTLS()
+	sec, err := h.requireServerCertificate()
 	if err != nil {
 		return err
 	}
@@ -73,9 +73,9 @@ func (h *handler) getServerCertificates(r *web.Request) error {
 			"NotBefore": timeOrNull(c.Leaf.NotBefore), "NotAfter": timeOrNull(c.Leaf.NotAfter), "RenewAt": timeOrNull(c.RenewAt),
 		})
 	}
-	var failure any
+	var acmeError any
 	if text := sec.OrderFailure(); text != "" {
-		failure = text
+		acmeError = text
 	}
-	return r.JSON(map[string]any{"Results": results, "AcmeError": failure})
+	return r.JSON(map[string]any{"Results": results, "AcmeError": acmeError})
 }

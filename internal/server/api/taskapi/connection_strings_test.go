@@ -18,7 +18,7 @@ import (
 
 const (
 	connectionStringsPath = "/databases/db1/admin/connection-strings"
-	warehouse             = `{"Name":"dw","Type":"Sql","FactoryName":"Npgsql","ConnectionString":"Host=db;Database=dw;Password=hunter2"}`
+	warehouseConnection   = `{"Name":"dw","Type":"Sql","FactoryName":"Npgsql","ConnectionString":"Host=db;Database=dw;Password=hunter2"}`
 	warehouseTask         = `{"Name":"orders","EtlType":"Sql","ConnectionStringName":"dw","Novel":{"a":1},"SqlTables":[{"TableName":"Orders","DocumentIdColumn":"Id"}],
 		"Transforms":[{"Name":"t","Collections":["Orders"],"Script":"loadToOrders({})"}]}`
 )
@@ -76,17 +76,17 @@ func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
 	n, _ := startWithLeakyDestination(t)
 	n.Want(http.StatusBadRequest, "DELETE", connectionStringsPath+"?connectionString=dw&type=Sql", "")
 	wantNoSecret(
-		t, n.Want(http.StatusBadRequest, "PUT", connectionStringsPath, strings.Replace(warehouse, "=hunter2", "=a;hunter2", 1))).
+		t, n.Want(http.StatusBadRequest, "PUT", connectionStringsPath, strings.Replace(warehouseConnection, "=hunter2", "=a;hunter2", 1))).
 		WantError(t, "BadRequestException", "at byte 32")
 	if v := n.Server.Cluster().State().ClusterVersion(); v != state.FirstVersion {
 		t.Errorf("rejected requests raised the cluster version to %d", v)
 	}
-	n.Want(http.StatusOK, "PUT", connectionStringsPath, warehouse)
+	n.Want(http.StatusOK, "PUT", connectionStringsPath, warehouseConnection)
 	n.Want(http.StatusOK, "GET", connectionStringsPath+"?connectionStringName=dw&type=Sql", "").WantField(t,
 		"Host=db;Database=dw;Password=***", "SqlConnectionStrings", "dw", "ConnectionString")
 	n.Want(http.StatusOK, "GET", connectionStringsPath+"?connectionStringName=dw&type=Raven", "").WantField(t, nil, "SqlConnectionStrings", "dw")
 
-	masked := strings.Replace(warehouse, "hunter2", "***", 1)
+	masked := strings.Replace(warehouseConnection, "hunter2", "***", 1)
 	n.Want(http.StatusOK, "PUT", connectionStringsPath, strings.Replace(masked, "=dw", "=other", 1))
 	wantNoSecret(t, n.Want(http.StatusOK, "POST", connectionStringsPath+"/test?name=dw", "")).WantField(t, true, "Reachable")
 	wantNoSecret(t, n.Want(http.StatusOK, "POST", connectionStringsPath+"/test", masked)).WantField(t, true, "Reachable")
@@ -94,7 +94,7 @@ func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
 	n.Want(http.StatusBadRequest, "PUT", connectionStringsPath, otherHost).WantError(t, "BadRequestException", "send the secret itself")
 	n.Want(http.StatusBadRequest, "POST", connectionStringsPath+"/test", otherHost)
 	n.Want(http.StatusBadRequest, "POST", connectionStringsPath+"/test",
-		strings.Replace(warehouse, "Npgsql", "System.Data.SqlClient", 1)).WantError(t, "BadRequestException", "does not include")
+		strings.Replace(warehouseConnection, "Npgsql", "System.Data.SqlClient", 1)).WantError(t, "BadRequestException", "does not include")
 	n.Want(http.StatusBadRequest, "POST", connectionStringsPath+"/test?name=d&type=Sql", "").WantError(t,
 		"BadRequestException", `no connection string "d" of type Sql; there is "dw"`)
 	n.Want(http.StatusOK, "DELETE", connectionStringsPath+"?connectionString=dw", "")
@@ -105,11 +105,11 @@ func TestOngoingTasks_AreCreatedChangedAndDeleted(t *testing.T) {
 	const db = "/databases/db1"
 	n, attempts := startWithLeakyDestination(t)
 	n.Want(http.StatusBadRequest, "PUT", db+"/admin/etl", warehouseTask).WantError(t, "BadRequestException", `no connection string "dw"`)
-	n.Want(http.StatusOK, "PUT", connectionStringsPath, warehouse)
+	n.Want(http.StatusOK, "PUT", connectionStringsPath, warehouseConnection)
 	n.Want(http.StatusCreated, "PUT", apitest.DocsPath+"?id=o", `{"@metadata":{"@collection":"Orders"}}`)
 	first := n.Do("PUT", db+"/admin/etl", warehouseTask).Get(t, "TaskId")
 	<-attempts
-	n.Want(http.StatusOK, "PUT", connectionStringsPath, strings.Replace(warehouse, "hunter2", "hunter3", 1))
+	n.Want(http.StatusOK, "PUT", connectionStringsPath, strings.Replace(warehouseConnection, "hunter2", "hunter3", 1))
 	for text := range attempts { // the task restarts with the new password
 		if strings.HasSuffix(text, "hunter3") {
 			break
@@ -163,7 +163,7 @@ func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 		stored, _ = n.Server.Cluster().State().Database("db1")
 		return stored
 	}
-	d := replaceInRecord(http.StatusCreated, `"SqlConnectionStrings":{`, `"SqlConnectionStrings":{"dw":`+warehouse+`,`)
+	d := replaceInRecord(http.StatusCreated, `"SqlConnectionStrings":{`, `"SqlConnectionStrings":{"dw":`+warehouseConnection+`,`)
 	if len(d.ConnectionStrings) != 1 || strings.Contains(string(d.AppendRecord(nil, nil)), "hunter") {
 		t.Fatalf("record = %s, want one connection string, with its password moved out of the record", d.AppendRecord(nil, nil))
 	}
@@ -183,14 +183,14 @@ func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 		t.Errorf("tasks = %v, SqlEtls of the record = %v; want 1 task and 2 entries", tasks, read.Get(t, "SqlEtls"))
 	}
 
-	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{"SqlConnectionStrings":{"dw":`+warehouse+`}}`)
+	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{"SqlConnectionStrings":{"dw":`+warehouseConnection+`}}`)
 	n.Want(http.StatusOK, "POST", "/databases/db2/admin/connection-strings/test?name=dw", "").WantField(t, true, "Reachable")
 }
 
 func TestTransfer_ImportsOngoingTasksDisabled(t *testing.T) {
 	t.Parallel()
 	n, _ := startWithLeakyDestination(t)
-	n.Want(http.StatusOK, "PUT", connectionStringsPath, warehouse)
+	n.Want(http.StatusOK, "PUT", connectionStringsPath, warehouseConnection)
 	n.Do("PUT", "/databases/db1/admin/etl", warehouseTask)
 	file := wantNoSecret(t, n.Want(http.StatusOK, "POST", "/databases/db1/smuggler/export?compression=none", "")).Body
 	n.Want(http.StatusCreated, "PUT", "/admin/databases?name=db2", `{}`)
@@ -242,8 +242,8 @@ func TestConnectionStrings_UsingNodeResourcesRequiresOperator(t *testing.T) {
 
 	requestAs("admin", 403, "PUT", connectionStringsPath, lake)
 	requestAs("admin", 403, "POST", connectionStringsPath+"/test", lake)
-	requestAs("admin", 403, "PUT", connectionStringsPath, strings.Replace(warehouse, "Host=db", "Host=/run/postgresql", 1))
-	requestAs("admin", 200, "PUT", connectionStringsPath, warehouse)
+	requestAs("admin", 403, "PUT", connectionStringsPath, strings.Replace(warehouseConnection, "Host=db", "Host=/run/postgresql", 1))
+	requestAs("admin", 200, "PUT", connectionStringsPath, warehouseConnection)
 	if d, _ := n.Server.Cluster().State().Database("db1"); strings.Contains(string(d.ConnectionStrings[1].Secrets), "hunter") {
 		t.Error("the cluster state contains the password in plaintext")
 	}

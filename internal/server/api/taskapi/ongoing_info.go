@@ -19,7 +19,7 @@ import (
 
 // ongoingStatusResponse holds the properties that an ongoing task has in addition to
 // taskStatusResponse.
-type ongoingMetrics struct {
+type ongoingStatusResponse struct {
 	TaskID           uint64 `json:"TaskId"`
 	ConnectionString *string
 	Target           *taskTarget
@@ -39,9 +39,9 @@ type taskDetails struct {
 	DeadLetters, HeldTombstones *int64
 }
 
-func newOngoingMetrics(t ongoing.Status) *ongoingMetrics {
+func newOngoingStatusResponse(t ongoing.Status) *ongoingStatusResponse {
 	d := t.Details
-	m := &ongoingMetrics{TaskID: t.ID, ConnectionString: web.NilIfEmpty(t.ConnectionString.Name), Details: taskDetails{
+	m := &ongoingStatusResponse{TaskID: t.ID, ConnectionString: web.NilIfEmpty(t.ConnectionString.Name), Details: taskDetails{
 		Status: d.Status, Reason: web.NilIfEmpty(d.Reason), NextTry: web.NilIfZero(d.NextTry),
 		Guarantee: web.NilIfEmpty(string(d.Guarantee)), Note: web.NilIfEmpty(d.Note),
 		DeadLetters: d.DeadLetters, HeldTombstones: d.HeldTombstones,

@@ -117,7 +117,7 @@ func (h *handler) getOngoingTasks(r *web.Request) error {
 	if err != nil {
 		return err
 	}
-	backups, err := h.backups.Status(r.HTTP.Context(), r.DBName)
+	backupStatus, err := h.backups.Status(r.HTTP.Context(), r.DBName)
 	if err != nil {
 		return err
 	}
@@ -125,13 +125,13 @@ func (h *handler) getOngoingTasks(r *web.Request) error {
 	for _, t := range subscriptions {
 		tasks = append(tasks, t)
 	}
-	for _, t := range backups.Tasks {
-		tasks = append(tasks, h.backupAsOngoingTask(backups.Record, t))
+	for _, t := range backupStatus.Tasks {
+		tasks = append(tasks, h.backupAsOngoingTask(backupStatus.Record, t))
 	}
 	hubs := []json.RawMessage{}
-	for _, def := range backups.Record.Ongoing {
-		if tasks = append(tasks, h.ongoingInfo(r, backups.Record, def)); def.Kind == state.HubKind {
-			hubs = append(hubs, ongoing.TaskJSON(backups.Record, def))
+	for _, def := range backupStatus.Record.Ongoing {
+		if tasks = append(tasks, h.ongoingInfo(r, backupStatus.Record, def)); def.Kind == state.HubKind {
+			hubs = append(hubs, ongoing.TaskJSON(backupStatus.Record, def))
 		}
 	}
 	return r.JSON(struct {

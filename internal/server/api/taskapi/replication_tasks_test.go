@@ -57,7 +57,7 @@ func TestReplicationTasks_RejectInvalidDefinitions(t *testing.T) {
 	wantRejected("GET", hubAccessPath+"?name=h", "", "has no hub")
 }
 
-func TestSink_KeepsItsKeyAndNeverShowsIt(t *testing.T) {
+func TestSink_KeepsPrivateKeyAndNeverReturnsIt(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	putRavenConnectionString(n, "db1", "other", n.URL, "db2")
@@ -87,7 +87,7 @@ func TestSink_KeepsItsKeyAndNeverShowsIt(t *testing.T) {
 	putAndWantPublicKey(`,"CertificateWithPrivateKey":null`, nil)
 }
 
-func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
+func TestHubAccess_AdmitsCertificateOnlyToItsHub(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartSecured(t)
 	for _, hub := range []string{`"Name":"stores","Mode":"HubToSink, SinkToHub","WithFiltering":true`, `"Name":"open","Mode":"HubToSink,SinkToHub"`} {
@@ -113,12 +113,12 @@ func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
 			t.Errorf("%s: admitted = %v, want the error %q (empty means admitted): %s", query, admitted, wantError, resp.Body)
 		}
 	}
-	const stores, open = "database=db1&hub=stores&mode=", "database=db1&hub=open&mode="
-	checkConnect(sink, stores+"HubToSink", "refuses these credentials")
+	const storesHubQuery, openHubQuery = "database=db1&hub=stores&mode=", "database=db1&hub=open&mode="
+	checkConnect(sink, storesHubQuery+"HubToSink", "refuses these credentials")
 	grant(sink)
-	checkConnect(sink, stores+"HubToSink", "")
-	checkConnect(sink, stores+"SinkToHub", "its access allows HubToSink")
-	checkConnect(sink, open+"HubToSink", "refuses these credentials")
+	checkConnect(sink, storesHubQuery+"HubToSink", "")
+	checkConnect(sink, storesHubQuery+"SinkToHub", "its access allows HubToSink")
+	checkConnect(sink, openHubQuery+"HubToSink", "refuses these credentials")
 	checkConnect(sink, "database=missing&hub=open&mode=HubToSink", "refuses these credentials")
 	checkConnect(sink, "database=db1", "unregistered-certificate")
 	for _, path := range []string{"/databases", "/databases/db1/docs?id=a/1", "/topology?name=db1"} {
@@ -131,10 +131,10 @@ func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
 	checkConnect(reader, "database=db1", "not-permitted")
 	checkConnect(writer, "database=db1", "")
 	checkConnect(writer, "database=db1&databaseId=another", "does not exist")
-	checkConnect(reader, open+"HubToSink", "")
-	checkConnect(reader, open+"SinkToHub", "its access allows HubToSink")
-	checkConnect(writer, open+"SinkToHub", "")
-	checkConnect(admin, stores+"HubToSink", "it filters")
+	checkConnect(reader, openHubQuery+"HubToSink", "")
+	checkConnect(reader, openHubQuery+"SinkToHub", "its access allows HubToSink")
+	checkConnect(writer, openHubQuery+"SinkToHub", "")
+	checkConnect(admin, storesHubQuery+"HubToSink", "it filters")
 
 	// Registering a user's certificate at a hub, or revoking it there, does not affect the user's
 	// other permissions.
@@ -146,16 +146,16 @@ func TestHubAccess_OpensOneHubAndNothingElse(t *testing.T) {
 	if status := n.StatusWithCertificate(n.Handler, admin, "GET", "/admin/certificates", ""); status != http.StatusOK {
 		t.Errorf("the administrator gets status %d, want 200", status)
 	}
-	checkConnect(sink, stores+"HubToSink", "refuses these credentials")
+	checkConnect(sink, storesHubQuery+"HubToSink", "refuses these credentials")
 
 	expired := nodetest.ForeignCertificate(t, time.Now().Add(-2*time.Hour)).Leaf
 	grant(expired)
-	checkConnect(expired, stores+"HubToSink", "certificate-expired")
+	checkConnect(expired, storesHubQuery+"HubToSink", "certificate-expired")
 
 	grant(sink) // a new hub with the same name does not inherit the access
 	n.Want(http.StatusOK, "DELETE", "/databases/db1/admin/tasks?type=PullReplicationAsHub&taskName=stores", "")
 	n.Want(http.StatusOK, "PUT", hubTaskPath, `{"Name":"stores"}`)
-	checkConnect(sink, stores+"HubToSink", "refuses these credentials")
+	checkConnect(sink, storesHubQuery+"HubToSink", "refuses these credentials")
 }
 
 func TestServerWideReplication_ReachesEachDatabase(t *testing.T) {

@@ -103,7 +103,7 @@ func (props *propertyReader) lookup(name string) (jsondoc.Value, bool) {
 
 // expect records an error for the property unless ok is true, and returns ok. want describes the
 // expected value.
-func (props *propertyReader) check(ok bool, name string, v jsondoc.Value, want string) bool {
+func (props *propertyReader) expect(ok bool, name string, v jsondoc.Value, want string) bool {
 	if !ok {
 		props.err = web.FieldError(props.prefix+name, v, want)
 	}
@@ -112,7 +112,7 @@ func (props *propertyReader) check(ok bool, name string, v jsondoc.Value, want s
 
 func (props *propertyReader) readString(name string, dst *string) (present bool) {
 	v, present := props.lookup(name)
-	if present && props.check(v.Kind() == jsondoc.String, name, v, "a string or null") {
+	if present && props.expect(v.Kind() == jsondoc.String, name, v, "a string or null") {
 		*dst = v.Str()
 	}
 	return present
@@ -120,7 +120,7 @@ func (props *propertyReader) readString(name string, dst *string) (present bool)
 
 func (props *propertyReader) readBool(name string, dst *bool) (present bool) {
 	v, present := props.lookup(name)
-	if value, ok := v.Bool(); present && props.check(ok, name, v, "true or false") {
+	if value, ok := v.Bool(); present && props.expect(ok, name, v, "true or false") {
 		*dst = value
 	}
 	return present
@@ -128,7 +128,7 @@ func (props *propertyReader) readBool(name string, dst *bool) (present bool) {
 
 func (props *propertyReader) readInt(name string, dst *int) {
 	v, present := props.lookup(name)
-	if n, ok := v.Int64(); present && props.check(ok && n >= 0, name, v, "a non-negative integer") {
+	if n, ok := v.Int64(); present && props.expect(ok && n >= 0, name, v, "a non-negative integer") {
 		*dst = int(min(n, web.MaxInt))
 	}
 }
@@ -139,7 +139,7 @@ func (props *propertyReader) readDuration(name string, dst *time.Duration) {
 		return
 	}
 	span, ok := web.ParseOptionalSpan(v.Str())
-	if props.check(v.Kind() == jsondoc.String && ok, name, v, "a time span such as 00:00:30") {
+	if props.expect(v.Kind() == jsondoc.String && ok, name, v, "a time span such as 00:00:30") {
 		*dst = span.Round(time.Microsecond)
 	}
 }
@@ -215,7 +215,7 @@ func parseSubscriptionChange(r *web.Request, body jsondoc.Value) (subscriptions.
 	}
 	if v, present := props.lookup("Id"); present {
 		id, ok := v.Int64()
-		props.check(ok && id >= 0, "Id", v, "the SubscriptionId of a subscription")
+		props.expect(ok && id >= 0, "Id", v, "the SubscriptionId of a subscription")
 		change.ID = uint64(max(0, id))
 	}
 	return change, props.err

@@ -15,7 +15,7 @@ import (
 // taskStatusResponse is the JSON form of a task's status. Owner is the node that should run the
 // task, and Holder is the node that claimed it in Term and has not released it yet. Seekable is
 // true if the task can restart from a position, not only from the beginning.
-type taskMetrics struct {
+type taskStatusResponse struct {
 	Database, Name, Kind string
 	Key                  uint64
 	State                job.TaskState
@@ -32,7 +32,7 @@ type taskMetrics struct {
 	LastProgress   *time.Time
 	Lag            *taskLag
 	LastError      *job.Failure
-	*ongoingMetrics
+	*ongoingStatusResponse
 }
 
 type taskLag struct {
@@ -41,9 +41,9 @@ type taskLag struct {
 	Since *time.Time
 }
 
-func (h *handler) taskMetrics(d *state.Database, s job.TaskStatus) taskMetrics {
+func (h *handler) describeTask(d *state.Database, s job.TaskStatus) taskStatusResponse {
 	task, progress := s.Task, s.Progress
-	m := taskMetrics{
+	m := taskStatusResponse{
 		Database: d.Name, Name: task.Name, Kind: task.Kind, Key: task.Key(), State: s.State, Owner: web.NilIfEmpty(s.Owner.Tag),
 		Why: s.Owner.Why, Holder: web.NilIfEmpty(task.Holder), Term: task.Term,
 		PreferredNode: web.NilIfEmpty(task.Mentor), Pinned: task.Pinned, Paused: task.Paused,
@@ -61,7 +61,7 @@ func (h *handler) taskMetrics(d *state.Database, s job.TaskStatus) taskMetrics {
 	}
 	if def, _ := d.OngoingByName(task.Name); def.Task() == task.TaskName {
 		ongoing := h.ongoing.Describe(d, def, s)
-		m.ongoingMetrics, m.Position, m.Seekable = newOngoingMetrics(ongoing), web.NilIfEmpty(ongoing.Position), ongoing.Status.Seekable
+		m.ongoingStatusResponse, m.Position, m.Seekable = newOngoingStatusResponse(ongoing), web.NilIfEmpty(ongoing.Position), ongoing.Status.Seekable
 	}
 	return m
 }
@@ -83,17 +83,17 @@ func (h *handler) getTasks(r *web.Request) error {
 }
 
 func (h *handler) listTasks(r *web.Request, clusterState *state.State, databases ...*state.Database) error {
-	tasks := []taskMetrics{}
+	tasks := []taskStatusResponse{}
 	for _, d := range databases {
 		for _, s := range h.server.Tasks(clusterState, d) {
-			tasks = append(tasks, h.taskMetrics(d, s))
+			tasks = append(tasks, h.describeTask(d, s))
 		}
 	}
 	hasLeader, _ := h.server.Cluster().HasLeader()
 	return r.JSON(struct {
 		NodeTag   string
 		HasLeader bool
-		Tasks     []taskMetrics
+		Tasks     []taskStatusResponse
 	}{h.server.NodeTag(), hasLeader, tasks})
 }
 
@@ -142,6 +142,6 @@ func (h *handler) changeTask(r *web.Request, change server.TaskChange) error {
 	}
 	return r.JSON(struct {
 		RaftCommandIndex uint64
-		Task             taskMetrics
-	}{result.Index, h.taskMetrics(d, task)})
+		Task             taskStatusResponse
+	}{result.Index, h.describeTask(d, task)})
 }

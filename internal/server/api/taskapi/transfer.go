@@ -63,7 +63,7 @@ func (h *handler) export(r *web.Request, options []byte) (err error) {
 	if opts.Form == dump.AnyFormat {
 		opts.Form = dump.Dump
 	}
-	if opts.Spreadsheet, err = render.ReadCSVOptions(r, opts.Form == dump.CSV); err != nil {
+	if opts.Spreadsheet, err = render.ReadSpreadsheetOptions(r, opts.Form == dump.CSV); err != nil {
 		return err
 	}
 	if names := r.Params.Get("columns"); names != "" {

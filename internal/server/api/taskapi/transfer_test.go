@@ -101,8 +101,8 @@ func describeDatabase(n *apitest.Node, name string) []string {
 		n.T.Fatal(err)
 	}
 	record, _ := n.Server.Cluster().State().Database(name)
-	for _, substring := range []string{"Revisions", "Expiration", "TimeSeries", "DocumentsCompression", "Refresh", "Indexes", "Analyzers", "Sorters"} {
-		add("record %s %s", substring, record.Field(substring))
+	for _, property := range []string{"Revisions", "Expiration", "TimeSeries", "DocumentsCompression", "Refresh", "Indexes", "Analyzers", "Sorters"} {
+		add("record %s %s", property, record.Field(property))
 	}
 	if record.Client != nil {
 		add("client separator %c", record.Client.Separator())
@@ -275,7 +275,7 @@ func TestTransfer_ResumesWhereItStopped(t *testing.T) {
 	n.Want(http.StatusBadRequest, "POST", "/databases/db2/smuggler/import?resume=3:77", file).WantError(t, "BadRequestException", "does not match this file")
 }
 
-func TestTransfer_RejectsInvalidInput(t *testing.T) {
+func TestTransfer_ValidatesParametersAndInput(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
 	wantResponse := func(status int, substring, path, body string, headers ...string) {

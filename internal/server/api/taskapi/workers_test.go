@@ -55,7 +55,7 @@ func TestWorkers_FailRetryAndDiscard(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", workersPath+"dead-letters?name=none", "").WantError(t, "SubscriptionDoesNotExistException", "none")
 }
 
-func TestWebhook_IsDisabledByItsReceiver(t *testing.T) {
+func TestWebhook_IsDisabledByGoneResponse(t *testing.T) {
 	t.Parallel()
 	var requests atomic.Int64
 	secondRequest := make(chan struct{})

@@ -53,7 +53,7 @@ func (env *Env) Identify(r *http.Request, permission access.Permission) (access.
 	case errcode.Of(err) == errcode.Unregistered && r.Context().Value(http.LocalAddrContextKey) != nil:
 		// Throttle callers with an unregistered certificate. A request without a local address has
 		// no socket: it comes from this process, and is not delayed.
-		sec.DelayUnknown(r.Context(), r.RemoteAddr, r.TLS.PeerCertificates[0])
+		sec.DelayUnregistered(r.Context(), r.RemoteAddr, r.TLS.PeerCertificates[0])
 	}
 	return caller, err
 }

@@ -9,8 +9,8 @@ const databasePrefix = "/databases/"
 
 // Router finds the route for a method and a path.
 type Router struct {
-	exact    map[string]*Route // routes without a database, by method + lower-case path
-	database map[string]*Route // by method + lower-case path after /databases/{db}
+	serverRoutes   map[string]*Route // routes without a database, by method + lower-case path
+	databaseRoutes map[string]*Route // by method + lower-case path after /databases/{db}
 	// methods maps each lower-case path that has a route to its comma-separated methods. The keys
 	// of database routes start with "{db}".
 	methods map[string]string
@@ -18,17 +18,17 @@ type Router struct {
 
 // NewRouter returns a router for list. It panics if a route declares no permission.
 func NewRouter(list []Route) *Router {
-	r := &Router{exact: map[string]*Route{}, database: map[string]*Route{}, methods: map[string]string{}}
+	r := &Router{serverRoutes: map[string]*Route{}, databaseRoutes: map[string]*Route{}, methods: map[string]string{}}
 	for i := range list {
 		route := &list[i]
 		if route.Permission == 0 {
 			panic("BUG: " + route.Method + " " + route.Path + " declares no permission")
 		}
 		if rest, ok := strings.CutPrefix(route.Path, databasePrefix+"{db}"); ok {
-			r.database[route.Method+rest] = route
+			r.databaseRoutes[route.Method+rest] = route
 			r.addMethod("{db}"+rest, route.Method)
 		} else {
-			r.exact[route.Method+route.Path] = route
+			r.serverRoutes[route.Method+route.Path] = route
 			r.addMethod(route.Path, route.Method)
 		}
 	}
@@ -49,13 +49,13 @@ func (r *Router) Find(method, path string) (route *Route, database, allowed stri
 		path = strings.TrimRight(path, "/")
 	}
 	if name, rest, ok := SplitDatabase(path); ok {
-		route, allowed = r.lookup(r.database, "{db}", method, rest)
+		route, allowed = r.lookup(r.databaseRoutes, "{db}", method, rest)
 		return route, name, allowed
 	}
 	if path == "" {
 		path = "/"
 	}
-	route, allowed = r.lookup(r.exact, "", method, path)
+	route, allowed = r.lookup(r.serverRoutes, "", method, path)
 	return route, "", allowed
 }
 

@@ -17,7 +17,7 @@ import (
 
 // Request returns a login request for the API key, encrypted to the server's public key, and a
 // function that extracts the token from the response.
-func Request(tb testing.TB, key string, serverKey []byte, origin string) (message []byte, token func(response []byte) string) {
+func Request(tb testing.TB, key string, serverKey []byte, origin string) (message []byte, extractToken func(response []byte) string) {
 	tb.Helper()
 	const label = "rookery login 1 request"
 	parts := strings.Split(key, "-")

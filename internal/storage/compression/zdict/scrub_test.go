@@ -39,7 +39,7 @@ func TestScrub_ErasesValuesFromMemory(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		plain, err := NewDecoder(d, DecoderOptions{})
+		nonWiping, err := NewDecoder(d, DecoderOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -47,22 +47,22 @@ func TestScrub_ErasesValuesFromMemory(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		seenDirty := 0
+		foundBeforeScrub := 0
 		for i, value := range markedValues() {
 			stored := enc.Append(nil, value)
 			if found := findInMemory(enc, marker); found != "" {
-				seenDirty++
+				foundBeforeScrub++
 			}
 			for range 2 {
-				if _, err := plain.Append(nil, stored); err != nil {
+				if _, err := nonWiping.Append(nil, stored); err != nil {
 					t.Fatal(err)
 				}
 				if _, err := wiping.Append(nil, stored); err != nil {
 					t.Fatal(err)
 				}
 			}
-			if findInMemory(plain, marker) != "" {
-				seenDirty++
+			if findInMemory(nonWiping, marker) != "" {
+				foundBeforeScrub++
 			}
 			if found := findInMemory(wiping, marker); found != "" {
 				t.Errorf("value %d, dictionary %v: the decoder still has the marker in %s", i, d != nil, found)
@@ -72,7 +72,7 @@ func TestScrub_ErasesValuesFromMemory(t *testing.T) {
 				t.Errorf("value %d, dictionary %v: the encoder still has the marker in %s", i, d != nil, found)
 			}
 		}
-		if seenDirty == 0 {
+		if foundBeforeScrub == 0 {
 			t.Error("the marker was never found before scrubbing, so the search proves nothing")
 		}
 	}

@@ -53,10 +53,10 @@ func TestTrain_HandlesDegenerateSamples(t *testing.T) {
 		}
 		return all
 	}
-	check := func(name string, samples [][]byte, wantError bool) {
+	check := func(name string, samples [][]byte, mustFail bool) {
 		t.Helper()
 		got, err := zdict.Train(3, samples, nil)
-		if wantError || err != nil {
+		if mustFail || err != nil {
 			if _, ok := errors.AsType[*zdict.UntrainableError](err); !ok {
 				t.Errorf("%s: got %v, want *UntrainableError", name, err)
 			}

@@ -357,7 +357,7 @@ func TestPutVerified_DetectsLostAndChangedFiles(t *testing.T) {
 	}
 }
 
-func TestKey_ReportsWrongOrMissingKey(t *testing.T) {
+func TestKey_EncryptsAllFilesAndRejectsWrongKey(t *testing.T) {
 	s := newSampleTarget(t, Packing{NoCompression, goodKey})
 	for _, name := range s.Names() {
 		if b := s.File(name); bytes.Contains(b, []byte(secretText)) || bytes.Contains(b, []byte(shopOwner.DatabaseID)) {

@@ -84,14 +84,14 @@ func ListOwn(ctx context.Context, t objstore.Target, key *Key, o Owner) (*Catalo
 // lister classifies the names of a listing to build a Catalog.
 type lister struct {
 	Catalog
-	logs      map[string]*LogFolder
-	unclaimed map[string]*UnclaimedFiles // by folder and ID
-	documents []listedDocument
+	logs          map[string]*LogFolder
+	unclaimed     map[string]*UnclaimedFiles // by folder and ID
+	metadataFiles []metadataFile
 }
 
 // metadataFile is a manifest or a timeline file in a listing. log is set for a timeline file, and
 // backup for a manifest once it has been read.
-type listedDocument struct {
+type metadataFile struct {
 	id     ID
 	name   string
 	log    *LogFolder
@@ -114,7 +114,7 @@ func list(ctx context.Context, t objstore.Target, key *Key, include func(name st
 		}
 		l.add(o)
 	}
-	if err := l.readDocuments(ctx, t, key); err != nil {
+	if err := l.readMetadataFiles(ctx, t, key); err != nil {
 		return nil, err
 	}
 	for _, b := range l.Backups {
@@ -133,13 +133,13 @@ func (l *lister) add(o objstore.Object) {
 		if !isManifestSuffix(ending) {
 			l.addUnclaimed(id, folder, o)
 		} else {
-			l.documents = append(l.documents, listedDocument{id: id, name: o.Name})
+			l.metadataFiles = append(l.metadataFiles, metadataFile{id: id, name: o.Name})
 		}
 		return
 	}
 	if base == timelineFile {
 		if log := l.logFolder(folder); log != nil {
-			l.documents = append(l.documents, listedDocument{id: log.ID, name: o.Name, log: log})
+			l.metadataFiles = append(l.metadataFiles, metadataFile{id: log.ID, name: o.Name, log: log})
 			return
 		}
 	}
@@ -192,18 +192,18 @@ func (f *LogFolder) add(o objstore.Object, base string) bool {
 	return true
 }
 
-func (l *lister) readDocuments(ctx context.Context, t objstore.Target, key *Key) error {
+func (l *lister) readMetadataFiles(ctx context.Context, t objstore.Target, key *Key) error {
 	var wg sync.WaitGroup
-	failures := make([]error, min(listFetchers, len(l.documents)))
+	failures := make([]error, min(listFetchers, len(l.metadataFiles)))
 	for worker := range failures {
 		wg.Go(func() {
-			for i := worker; i < len(l.documents) && failures[worker] == nil; i += len(failures) {
-				failures[worker] = l.documents[i].read(ctx, t, key)
+			for i := worker; i < len(l.metadataFiles) && failures[worker] == nil; i += len(failures) {
+				failures[worker] = l.metadataFiles[i].read(ctx, t, key)
 			}
 		})
 	}
 	wg.Wait()
-	for _, d := range l.documents {
+	for _, d := range l.metadataFiles {
 		if d.err != nil {
 			l.Unreadable = append(l.Unreadable, Unreadable{ID: d.id, Name: d.name, Timeline: d.log != nil, Err: d.err})
 		} else if d.backup != nil {
@@ -215,7 +215,7 @@ func (l *lister) readDocuments(ctx context.Context, t objstore.Target, key *Key)
 
 // read fetches and decodes the file. It returns errors of the target, and stores errors in the
 // file's content in d.err.
-func (d *listedDocument) read(ctx context.Context, t objstore.Target, key *Key) error {
+func (d *metadataFile) read(ctx context.Context, t objstore.Target, key *Key) error {
 	b, err := fetchDocument(ctx, t, d.name)
 	if isMissing(err) { // retention has deleted it since the listing
 		return nil

@@ -111,12 +111,12 @@ func FuzzNames(f *testing.F) {
 	f.Fuzz(func(t *testing.T, name string) {
 		l := lister{logs: map[string]*LogFolder{}, unclaimed: map[string]*UnclaimedFiles{}}
 		l.add(objstore.Object{Name: name})
-		places := len(l.Other) + len(l.unclaimed) + len(l.documents)
+		classifications := len(l.Other) + len(l.unclaimed) + len(l.metadataFiles)
 		for _, log := range l.Logs {
-			places += len(log.Files) + len(log.Cluster)
+			classifications += len(log.Files) + len(log.Cluster)
 		}
-		if places != 1 {
-			t.Fatalf("%q was classified %d times, want once", name, places)
+		if classifications != 1 {
+			t.Fatalf("%q was classified %d times, want once", name, classifications)
 		}
 	})
 }

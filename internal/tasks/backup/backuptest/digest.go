@@ -144,16 +144,16 @@ func (di *digester) addRevisions() {
 func (di *digester) addConflicts() {
 	for versions, err := range di.store.InConflict(di.tx, "") {
 		must(di.t, err)
-		id, isAlive := strings.ToLower(versions[0].ID), false
+		id, hasLiveVersion := strings.ToLower(versions[0].ID), false
 		var attachments []byte
 		for i := range versions {
 			v := &versions[i]
 			di.result["version "+v.ChangeVector+" of "+id] = di.describe(&v.Document)
-			if isAlive = isAlive || !v.Deleted; v.Extensions.Attachments != nil {
+			if hasLiveVersion = hasLiveVersion || !v.Deleted; v.Extensions.Attachments != nil {
 				attachments = v.Extensions.Attachments
 			}
 		}
-		if isAlive || di.exact {
+		if hasLiveVersion || di.exact {
 			di.addExtensions(id, attachments)
 		}
 	}

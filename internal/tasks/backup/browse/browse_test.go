@@ -196,7 +196,7 @@ func TestRecover_RecoversEverythingAndIsIdempotent(t *testing.T) {
 		want := recoverableContents(t, b.DB, anyID)
 		inBackup := func(id string) bool { return want[id] != "" }
 		backuptest.Change(t, db, rng, 60)
-		later := recoverableContents(t, db, func(id string) bool { return !inBackup(id) })
+		notInBackup := recoverableContents(t, db, func(id string) bool { return !inBackup(id) })
 		if r := recoverAll(t, b, db, false); r.Restored == 0 {
 			t.Error("the first recovery restored no documents, want some")
 		}
@@ -204,7 +204,7 @@ func TestRecover_RecoversEverythingAndIsIdempotent(t *testing.T) {
 		// Recover keeps time series entries that were added after the backup.
 		maps.DeleteFunc(got, func(key, _ string) bool { return strings.HasPrefix(key, "entry ") && want[key] == "" })
 		backuptest.Equal(t, got, want)
-		backuptest.Equal(t, recoverableContents(t, db, func(id string) bool { return !inBackup(id) }), later)
+		backuptest.Equal(t, recoverableContents(t, db, func(id string) bool { return !inBackup(id) }), notInBackup)
 
 		before := backuptest.ExactDigest(t, db)
 		if r := recoverAll(t, b, db, false); r.Restored > 0 {

@@ -19,7 +19,7 @@ import (
 type Options struct {
 	Target objstore.Target
 	Key    *archive.Key // nil unless the backup is encrypted
-	Path   plan.Path
+	Path   plan.RestorePath
 	// Database describes the scratch database, whose directory Close removes. For a snapshot, its
 	// Encryption must be the same as that of the original database. For a logical backup,
 	// Encryption may have any key; it only keeps the documents from reaching the disk in clear

@@ -45,7 +45,7 @@ func (r *documentReader) nextBatch() (list []*backupDocument, err error) {
 		visit := func(d docstore.Document) (more bool, err error) {
 			loaded, err := r.load(tx, d)
 			list, size = append(list, loaded), size+len(d.Data)
-			return err == nil && len(list) < batchDocumentsMax && max(int64(size), tx.HeldBytes()) < batchBytesMax, err
+			return err == nil && len(list) < batchDocumentsMax && max(int64(size), tx.PinnedBytes()) < batchBytesMax, err
 		}
 		if r.remaining.Collection != "" {
 			return r.visitCollection(tx, visit)
@@ -98,14 +98,14 @@ func isConflict(err error) bool {
 
 // load copies d out of the transaction, together with its attachment list, counters and time series
 // names.
-func (r *documentReader) load(tx *storage.ReadTx, d docstore.Document) (loaded *backupDocument, err error) {
-	loaded = &backupDocument{
+func (r *documentReader) load(tx *storage.ReadTx, d docstore.Document) (doc *backupDocument, err error) {
+	doc = &backupDocument{
 		Document: docstore.Document{
 			ID: strings.Clone(d.ID), Collection: strings.Clone(d.Collection), Flags: d.Flags, Data: bytes.Clone(d.Data),
 		},
 	}
-	loaded.clusterWide = strings.Contains(d.ChangeVector, docstore.ClusterTxTag+":")
-	if loaded.attachments, err = attachment.ParseList(bytes.Clone(d.Extensions.Attachments)); err != nil {
+	doc.clusterWide = strings.Contains(d.ChangeVector, docstore.ClusterTxTag+":")
+	if doc.attachments, err = attachment.ParseList(bytes.Clone(d.Extensions.Attachments)); err != nil {
 		return nil, err
 	}
 	if d.Extensions.Counters != nil {
@@ -113,7 +113,7 @@ func (r *documentReader) load(tx *storage.ReadTx, d docstore.Document) (loaded *
 			if err != nil {
 				return nil, err
 			}
-			loaded.counters = append(loaded.counters, counter.Op{Kind: counter.Put, Name: c.Name, Value: c.Total})
+			doc.counters = append(doc.counters, counter.Op{Kind: counter.Put, Name: c.Name, Value: c.Total})
 		}
 	}
 	if d.Extensions.TimeSeries != nil {
@@ -121,10 +121,10 @@ func (r *documentReader) load(tx *storage.ReadTx, d docstore.Document) (loaded *
 			if err != nil {
 				return nil, err
 			}
-			loaded.series = append(loaded.series, record.Name)
+			doc.series = append(doc.series, record.Name)
 		}
 	}
-	return loaded, nil
+	return doc, nil
 }
 
 // distinctIDs returns ids without duplicates, ignoring case.

@@ -17,7 +17,7 @@ const scanRowsMax = 65_536
 
 // scanClusterTxDocuments calls visit for each document and tombstone of db that a cluster-wide
 // transaction has written. The ID of a tombstone is empty.
-func scanDocuments(ctx context.Context, db *database.DB, visit func(id string, v changevector.Vector)) error {
+func scanClusterTxDocuments(ctx context.Context, db *database.DB, visit func(id string, v changevector.Vector)) error {
 	var after int64
 	scan := func(tx *storage.ReadTx) (more bool, err error) {
 		rows := 0
@@ -64,7 +64,7 @@ func GuardDocuments(ctx context.Context, c Cluster, db *database.DB) error {
 		return err
 	}
 	var guards []values.MissingGuard
-	err = scanDocuments(ctx, db, func(id string, _ changevector.Vector) {
+	err = scanClusterTxDocuments(ctx, db, func(id string, _ changevector.Vector) {
 		if id != "" {
 			guards = append(guards, values.MissingGuard{ID: id})
 		}
@@ -91,7 +91,7 @@ type writtenDocument struct {
 }
 
 func (a *applier) takeInventory(ctx context.Context) error {
-	return scanDocuments(ctx, a.DB, func(id string, v changevector.Vector) {
+	return scanClusterTxDocuments(ctx, a.DB, func(id string, v changevector.Vector) {
 		for _, e := range v {
 			if e.Tag != docstore.ClusterTxTag {
 				continue

@@ -83,7 +83,7 @@ func (a *applier) rollForward(context.Context) error {
 		}
 		reached = max(reached, next.head.Index)
 	}
-	a.reportUnlisted(slices.DeleteFunc(a.inventory.newerDocuments, func(d writtenDocument) bool { return replayed[d.index] }))
+	a.guardAndReportUnlisted(slices.DeleteFunc(a.inventory.newerDocuments, func(d writtenDocument) bool { return replayed[d.index] }))
 	return nil
 }
 
@@ -145,7 +145,7 @@ func (d *Data) bridgeGap(next *Data, end uint64) {
 
 // guardAndReportUnlisted adds atomic guards for the documents of transactions that no capture
 // lists, and warns the user.
-func (a *applier) reportUnlisted(documents []writtenDocument) {
+func (a *applier) guardAndReportUnlisted(documents []writtenDocument) {
 	if len(documents) == 0 {
 		return
 	}

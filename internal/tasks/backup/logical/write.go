@@ -88,7 +88,7 @@ func Write(ctx context.Context, src Source, after Point, begin BeginFunc) (Resul
 		return begin(lastClusterTx)
 	}
 	result, err := src.write(ctx, src.DB, after, beginAndRelease)
-	if _, moved := errors.AsType[*transfer.SnapshotLostError](err); moved {
+	if _, snapshotLost := errors.AsType[*transfer.SnapshotLostError](err); snapshotLost {
 		release()
 		release = src.Cluster.HoldTransactions(record.ID)
 		return src.writeFromScratchCopy(ctx, record.Topology.ClusterTransactionID, after, beginAndRelease)

@@ -28,7 +28,7 @@ type Request struct {
 }
 
 // RestorePath lists the files that a restore reads to reach a point.
-type Path struct {
+type RestorePath struct {
 	Backups []*archive.Backup // the full backup and the incremental backups that follow it
 	// Point is the restore point. If Log.NotAfter is set, Point.Tx is only an upper bound, and the
 	// last record read has the actual value.
@@ -53,10 +53,10 @@ type Path struct {
 }
 
 // Last returns the last of Backups.
-func (p Path) Last() *archive.Backup { return p.Backups[len(p.Backups)-1] }
+func (p RestorePath) Last() *archive.Backup { return p.Backups[len(p.Backups)-1] }
 
 // Objects returns the files that the restore reads, other than manifests.
-func (p Path) Objects() []archive.Object {
+func (p RestorePath) Objects() []archive.Object {
 	var all []archive.Object
 	for _, b := range p.Backups {
 		if b.Export != nil {
@@ -85,14 +85,14 @@ func (p Path) Objects() []archive.Object {
 // Find returns the files for a restore. It fails with an *UnrestorableError, an error of kind
 // fault.Invalid, or the error of a manifest that cannot be read. It relies on the catalog alone: a
 // file of the right size can still turn out to be damaged.
-func Find(c *archive.Catalog, request Request) (Path, error) {
+func Find(c *archive.Catalog, request Request) (RestorePath, error) {
 	if request.Tx != 0 && !request.Time.IsZero() || request.LastFileName != "" && (request.Tx != 0 || !request.Time.IsZero()) {
-		return Path{}, fault.Errorf(fault.Invalid,
+		return RestorePath{}, fault.Errorf(fault.Invalid,
 			"a restore point is a time, a transaction or a file name: give only one of them")
 	}
 	c, err := filterCatalog(c, request)
 	if err != nil {
-		return Path{}, err
+		return RestorePath{}, err
 	}
 	f := finder{view: newView(c), catalog: c, request: request}
 	var r route
@@ -109,7 +109,7 @@ func Find(c *archive.Catalog, request Request) (Path, error) {
 	}
 	if unrestorable != nil {
 		if !request.OrEarlier || unrestorable.Before == nil {
-			return Path{}, unrestorable
+			return RestorePath{}, unrestorable
 		}
 		r, f.notes = f.routeToPoint(*unrestorable.Before), append(f.notes, unrestorable.Error()+". That earlier point was taken.")
 	}
@@ -202,18 +202,18 @@ func (f *finder) routeToPoint(p Point) route {
 // blockingDamage returns the error of a damaged file that keeps a restore from getting from
 // lastGood to tx, or nil if none is known. lastGood is the nearest earlier point that can be
 // restored, or nil.
-func (f *finder) blockingDamage(t *timeline, before *Point, tx storage.TxID) error {
-	var after storage.TxID
-	if before != nil {
-		after = before.Tx
+func (f *finder) blockingDamage(t *timeline, lastGood *Point, tx storage.TxID) error {
+	var lastGoodTx storage.TxID
+	if lastGood != nil {
+		lastGoodTx = lastGood.Tx
 	}
 	for _, l := range slices.Backward(t.links) {
-		if l.restoreErr != nil && l.lastTx() <= tx && (before == nil || l.lastTx() > after) {
+		if l.restoreErr != nil && l.lastTx() <= tx && (lastGood == nil || l.lastTx() > lastGoodTx) {
 			return l.restoreErr
 		}
 	}
 	for _, file := range t.log.Files {
-		if err := f.fileDamage(file.Name); err != nil && file.Last > after && file.First <= tx {
+		if err := f.fileDamage(file.Name); err != nil && file.Last > lastGoodTx && file.First <= tx {
 			return err
 		}
 	}
@@ -282,18 +282,18 @@ func (t *timeline) lastPossibleTx(when time.Time) storage.TxID {
 // backup, and committed later.
 func (t *timeline) routeToTime(when time.Time) (route, bool) {
 	tx, file := t.lastPossibleTx(when), t.findLogFile(when)
-	exact := slices.ContainsFunc(t.links, func(l *chainLink) bool { return l.lastTx() == tx && !l.stateTime().After(when) })
-	if !exact && file.Last == 0 {
+	backupEndsAtTx := slices.ContainsFunc(t.links, func(l *chainLink) bool { return l.lastTx() == tx && !l.stateTime().After(when) })
+	if !backupEndsAtTx && file.Last == 0 {
 		return route{}, false
 	}
-	if !exact && file.Time.After(when) {
+	if !backupEndsAtTx && file.Time.After(when) {
 		return t.routeIntoFile(file, when)
 	}
 	r, ok := t.routeToTx(tx)
-	proven := !t.idleUntil[tx].Before(when) || file.Last == tx && file.Time.Equal(when) ||
+	noCommitUntilWhen := !t.idleUntil[tx].Before(when) || file.Last == tx && file.Time.Equal(when) ||
 		slices.ContainsFunc(t.log.Files, func(f archive.LogFile) bool { return f.First <= tx+1 && tx < f.Last }) ||
 		slices.ContainsFunc(t.links, func(l *chainLink) bool { return l.lastTx() == tx+1 && l.Documents.End.Time.After(when) })
-	return r, ok && proven
+	return r, ok && noCommitUntilWhen
 }
 
 // routeIntoFile returns the route to the state at the given time, which falls inside a log file.

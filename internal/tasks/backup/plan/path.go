@@ -9,8 +9,8 @@ import (
 )
 
 // buildPath returns the RestorePath with all files that a route needs.
-func (f *finder) buildPath(r route) (Path, error) {
-	p := Path{Backups: r.link.chain(), Point: r.point, Request: f.request, Notes: f.notes}
+func (f *finder) buildPath(r route) (RestorePath, error) {
+	p := RestorePath{Backups: r.link.chain(), Point: r.point, Request: f.request, Notes: f.notes}
 	for _, u := range f.catalog.Unreadable {
 		p.Notes = append(p.Notes, fmt.Sprintf("Not used: %v.", u.Err))
 	}
@@ -19,7 +19,7 @@ func (f *finder) buildPath(r route) (Path, error) {
 	}
 	documents, indexes, err := archive.Merge(p.Backups)
 	if err != nil {
-		return Path{}, err
+		return RestorePath{}, err
 	}
 	p.Documents = documents
 	for _, e := range indexes {
@@ -40,7 +40,7 @@ func (f *finder) buildPath(r route) (Path, error) {
 	if p.Cluster, err = f.clusterFiles(r); err != nil {
 		if !f.request.OrEarlier {
 			backupPoint := r.link.point()
-			return Path{}, &UnrestorableError{
+			return RestorePath{}, &UnrestorableError{
 				Reason: "the cluster data of this point cannot be restored (backup " + backupPoint.FileName + " has its own)",
 				Cause:  err, Before: &backupPoint,
 			}
@@ -55,7 +55,7 @@ func (f *finder) buildPath(r route) (Path, error) {
 // captured after the point, so it normally lists every change up to the point. But replication can
 // deliver the document of a cluster-wide transaction just after that capture has waited for the
 // Raft log, and such a transaction is listed only in the second file.
-func (f *finder) laterClusterFiles(r route, p *Path) (files []archive.ClusterFile) {
+func (f *finder) laterClusterFiles(r route, p *RestorePath) (files []archive.ClusterFile) {
 	const filesMax = 2
 	after := r.link.ClusterIndex
 	if n := len(p.Cluster); n > 0 {

@@ -43,7 +43,7 @@ func TestFind_ReportsGapAndNearestPoints(t *testing.T) {
 	}
 }
 
-func TestFind_NeverSkipsADamagedBackup(t *testing.T) {
+func TestFind_NeverSilentlySkipsADamagedBackup(t *testing.T) {
 	for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {
 		for _, full := range []bool{true, false} {
 			h := newHistory(1)

@@ -14,7 +14,7 @@ import (
 )
 
 // replay follows a path as a restore would, and returns the transaction at which it ends.
-func (h *history) replay(t *testing.T, names []string, p plan.Path) storage.TxID {
+func (h *history) replay(t *testing.T, names []string, p plan.RestorePath) storage.TxID {
 	t.Helper()
 	for _, o := range p.Objects() {
 		if !slices.Contains(names, o.Name) {

@@ -85,10 +85,10 @@ func (b *Backup) Close() error {
 
 // Find returns the path to the point that the Source specifies. It returns the same errors as
 // plan.Find.
-func (b *Backup) Find() (plan.Path, error) {
+func (b *Backup) Find() (plan.RestorePath, error) {
 	pointInTime, err := b.source.parsePointInTime()
 	if err != nil {
-		return plan.Path{}, err
+		return plan.RestorePath{}, err
 	}
 	p, err := plan.Find(b.Catalog, plan.Request{
 		Database: b.source.SourceDatabase, Timeline: b.source.Timeline, Time: pointInTime, Tx: storage.TxID(b.source.Transaction),
@@ -115,7 +115,7 @@ func (b *Backup) selectedFileName() string {
 //
 // A backup that is not itself encrypted cannot contain that key. In that case the key given for the
 // backup is used, and only reading the pages shows whether it is right.
-func (b *Backup) DatabaseKey(p plan.Path, key *[archive.KeyBytes]byte) error {
+func (b *Backup) DatabaseKey(p plan.RestorePath, key *[archive.KeyBytes]byte) error {
 	if wrapped := p.Last().DatabaseKey; len(wrapped) > 0 {
 		return b.Key.Unwrap(key, wrapped)
 	}
@@ -140,7 +140,7 @@ func ParseKey(key *[archive.KeyBytes]byte, text, property string) error {
 
 // ClusterData passes each file of p's cluster data to add: a full file, then deltas. There are no
 // files if the backup was taken without a cluster.
-func (b *Backup) ClusterData(ctx context.Context, p plan.Path, add func(io.Reader) error) error {
+func (b *Backup) ClusterData(ctx context.Context, p plan.RestorePath, add func(io.Reader) error) error {
 	key := b.decryptionKey(p.Last())
 	for _, f := range p.Cluster {
 		data, err := archive.ReadClusterFile(ctx, b.Target, key, f)
@@ -163,7 +163,7 @@ func (b *Backup) ClusterData(ctx context.Context, p plan.Path, add func(io.Reade
 
 // LaterClusterData passes each file of p.LaterCluster to add. It skips damaged files, because the
 // restore can proceed without them and reports any data that is then missing.
-func (b *Backup) LaterClusterData(ctx context.Context, p plan.Path, add func(io.Reader) error) error {
+func (b *Backup) LaterClusterData(ctx context.Context, p plan.RestorePath, add func(io.Reader) error) error {
 	for _, f := range p.LaterCluster {
 		data, err := archive.ReadClusterFile(ctx, b.Target, b.decryptionKey(p.Last()), f)
 		if err == nil {

@@ -35,7 +35,7 @@ type Result struct {
 // names a file that is damaged or missing. After an error or a crash, dir has no data file. The
 // caller removes any other leftovers.
 func Files(
-	ctx context.Context, t objstore.Target, p plan.Path, key *archive.Key, fsys vfs.FS, dir string, progress func(Progress),
+	ctx context.Context, t objstore.Target, p plan.RestorePath, key *archive.Key, fsys vfs.FS, dir string, progress func(Progress),
 ) (Result, error) {
 	return Copy{Target: t, Key: key, FS: fsys, Dir: dir, Progress: progress}.Run(ctx, p)
 }
@@ -53,7 +53,7 @@ type Copy struct {
 }
 
 // Run restores p as Files does.
-func (c Copy) Run(ctx context.Context, p plan.Path) (Result, error) {
+func (c Copy) Run(ctx context.Context, p plan.RestorePath) (Result, error) {
 	if len(p.Backups) == 0 || p.Last().Kind != archive.Snapshot {
 		return Result{}, Invalidf("only a snapshot has the files of a database")
 	}
@@ -90,7 +90,7 @@ func (c Copy) Run(ctx context.Context, p plan.Path) (Result, error) {
 
 // CheckFormat returns a *storage.NewerFormatError for a snapshot that was written by a later
 // version.
-func CheckFormat(p plan.Path) error {
+func CheckFormat(p plan.RestorePath) error {
 	err := p.Documents.Identity.Check()
 	for i := 0; err == nil && i < len(p.Indexes); i++ {
 		err = p.Indexes[i].Identity.Check()
@@ -100,7 +100,7 @@ func CheckFormat(p plan.Path) error {
 
 // RequiredBytes returns the minimum disk space that a restore of p needs. For a logical backup,
 // only the compressed size is known.
-func RequiredBytes(p plan.Path) (bytes int64) {
+func RequiredBytes(p plan.RestorePath) (bytes int64) {
 	for _, b := range p.Backups {
 		if b.Export != nil && b.Full() {
 			bytes += b.Export.Size

@@ -74,7 +74,7 @@ func takeSnapshot(t testing.TB, env *storage.Env, target objstore.Target, parent
 	return manifest
 }
 
-func findNewest(t testing.TB, target objstore.Target) plan.Path {
+func findNewest(t testing.TB, target objstore.Target) plan.RestorePath {
 	t.Helper()
 	c, err := archive.List(t.Context(), target, nil)
 	must(t, err)
@@ -85,7 +85,7 @@ func findNewest(t testing.TB, target objstore.Target) plan.Path {
 
 // newChain returns a database, a target with a full and an incremental snapshot of it, and the path
 // to its current state.
-func newChain(t *testing.T) (*database.DB, *targettest.Memory, plan.Path) {
+func newChain(t *testing.T) (*database.DB, *targettest.Memory, plan.RestorePath) {
 	t.Helper()
 	db, rng, target := backuptest.Open(t, memfs.New(), "Shop"), rand.New(rand.NewPCG(1, 2)), targettest.New()
 	change := func() { backuptest.Change(t, db, rng, 10) }

@@ -25,7 +25,7 @@ type fixture struct {
 
 	mu                      sync.Mutex
 	position                string
-	advances                int
+	saveCount               int
 	runs                    []string // the backups that have started
 	failures                int      // number of upcoming backups that fail
 	partialFailure, closing bool
@@ -103,8 +103,10 @@ func (f *fixture) sweep(_ context.Context, keep func(uint64) bool) error {
 	return nil
 }
 
-func (f *fixture) Position() (p string)     { f.withLock(func() { p = f.position }); return p }
-func (f *fixture) Advance(p string)         { f.withLock(func() { f.position, f.advances = p, f.advances+1 }) }
+func (f *fixture) Position() (p string) { f.withLock(func() { p = f.position }); return p }
+func (f *fixture) Advance(p string) {
+	f.withLock(func() { f.position, f.saveCount = p, f.saveCount+1 })
+}
 func (*fixture) Count(int64)                {}
 func (*fixture) Report(error)               {}
 func (*fixture) Save(context.Context) error { return nil }
@@ -299,8 +301,8 @@ func TestTask_SavesOnlySignificantChanges(t *testing.T) {
 			}
 			<-time.After(time.Second)
 		}
-		if f.advances != 3 {
-			t.Errorf("the status was saved %d times, want 3: at the start, with its target, and with the warning", f.advances)
+		if f.saveCount != 3 {
+			t.Errorf("the status was saved %d times, want 3: at the start, with its target, and with the warning", f.saveCount)
 		}
 	})
 }

@@ -298,13 +298,13 @@ func (t *task) updateStatus(update func(*Status)) Status {
 	s := &t.status
 	var runnerProgress *backup.Progress // set during a backup that the Runner started by itself
 	if t.runner != nil {
-		now := t.runner.Status()
-		s.mergeRunnerStatus(now, t.now())
-		runnerProgress = now.Running
+		current := t.runner.Status()
+		s.mergeRunnerStatus(current, t.now())
+		runnerProgress = current.Running
 	}
 	update(s)
-	if fingerprint, now := s.fingerprint(), t.now(); fingerprint != t.savedFingerprint || now.Sub(t.savedAt).Abs() >= saveInterval {
-		t.savedFingerprint, t.savedAt = fingerprint, now
+	if fingerprint, current := s.fingerprint(), t.now(); fingerprint != t.savedFingerprint || current.Sub(t.savedAt).Abs() >= saveInterval {
+		t.savedFingerprint, t.savedAt = fingerprint, current
 		t.ownership.Advance(s.encode())
 	}
 	var failure error

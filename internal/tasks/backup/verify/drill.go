@@ -80,7 +80,7 @@ type DrillResult struct {
 type drill struct {
 	DrillOptions
 	DrillResult
-	path           plan.Path
+	path           plan.RestorePath
 	scratch        database.Options
 	limiter        *objstore.Limiter
 	restored       *database.DB
@@ -125,7 +125,7 @@ func (d *drill) run(ctx context.Context) (err error) {
 	}()
 	d.scratch = d.DB.CopyOptions(throttledFS{d.FS, func(n int) error { return d.limiter.Wait(ctx, n) }}, scratchDir.copyDir())
 	d.scratch.Storage.NoMapping, d.scratch.Storage.IgnoreInvalidJournal, d.scratch.Storage.SlowIOAfter = true, false, time.Hour
-	if err := d.chooseSample(scratchDir.dir); err != nil {
+	if err := d.decideSampling(scratchDir.dir); err != nil {
 		return err
 	}
 	d.reportStage("Restoring")
@@ -171,7 +171,7 @@ func (d *drill) findPath(ctx context.Context) error {
 // decideSampling decides between a full copy and a sample, and returns a *NoSpaceError if the disk
 // cannot hold the choice. Only a snapshot can be sampled. A sample needs disk space only for the
 // log.
-func (d *drill) chooseSample(dir string) error {
+func (d *drill) decideSampling(dir string) error {
 	free, known := vfs.FreeBytes(d.FS, dir)
 	withReserve := func(n int64) int64 { return n + n/10 + reserveBytes }
 	needed := restore.RequiredBytes(d.path)

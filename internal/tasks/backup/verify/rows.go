@@ -32,7 +32,7 @@ func visitChanges(
 			if err != nil || c.Etag > upTo {
 				return err
 			}
-			if rows > 0 && c.Etag > last && (rows >= visitRowsMax || size >= visitBytesMax || tx.HeldBytes() >= visitBytesMax) {
+			if rows > 0 && c.Etag > last && (rows >= visitRowsMax || size >= visitBytesMax || tx.PinnedBytes() >= visitBytesMax) {
 				reached = last
 				return nil
 			}

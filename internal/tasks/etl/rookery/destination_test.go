@@ -44,10 +44,10 @@ func testRepeatIsIdempotent(db *testDatabase) {
 	must(t, o.send("2", orderChange("o/1", `{"n":2}`, "Lines")))
 	db.wantContents(`o/1/eu/lines/1 Lines{"n":2}`, `o/10/eu/lines/1 Lines{}`)
 
-	kept := orderChange("o/10", `{"n":3}`, "Lines")
-	kept.Replaces = false
+	nonReplacing := orderChange("o/10", `{"n":3}`, "Lines")
+	nonReplacing.Replaces = false
 	for range 2 {
-		must(t, o.send("3", kept, load.Change{ID: "o/1", Collection: "Orders", Deleted: true, Replaces: true}))
+		must(t, o.send("3", nonReplacing, load.Change{ID: "o/1", Collection: "Orders", Deleted: true, Replaces: true}))
 	}
 	if got := db.contents(); !strings.HasPrefix(got, "o/10/eu/lines/1 Lines{}\no/10/eu/lines/1-") || strings.Count(got, "\n") != 1 {
 		t.Errorf("contents after a change that replaces nothing:\n%s", got)
@@ -174,9 +174,9 @@ func testCheckReportsProblems(s *testDatabase) {
 	key, _, _ := strings.Cut(created[strings.Index(created, "rk1-"):], `"`)
 	wantReport(func(o *load.Options) { o.Connection.Certificate, o.Connection.APIKey = "", key }, "Missing:[The key or certificate may not write")
 
-	db, err := s.node.Server.Database(t.Context(), s.name)
+	sourceDB, err := s.node.Server.Database(t.Context(), s.name)
 	must(t, err)
-	useSourceAsDestination := func(o *load.Options) { o.Source, o.SourceID = "/databases/"+s.name+"/etl/copy", db.ID() }
+	useSourceAsDestination := func(o *load.Options) { o.Source, o.SourceID = "/databases/"+s.name+"/etl/copy", sourceDB.ID() }
 	wantReport(useSourceAsDestination, "would read what it writes")
 	wantReport(func(o *load.Options) {
 		useSourceAsDestination(o)

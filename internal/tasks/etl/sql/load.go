@@ -24,25 +24,25 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load
 	if err != nil {
 		return err
 	}
-	var failed *Statement
+	var current *Statement
 	err = d.transact(ctx, func() error {
 		err := d.savePosition(ctx, checkpoint)
 		for i := 0; err == nil && i < len(statements); i++ {
-			if failed = statements[i]; failed.Rows == nil {
-				_, err = d.session.Exec(ctx, failed.Text, failed.args...)
+			if current = statements[i]; current.Rows == nil {
+				_, err = d.session.Exec(ctx, current.Text, current.args...)
 			} else {
-				err = d.session.Insert(ctx, failed, columns[i])
+				err = d.session.Insert(ctx, current, columns[i])
 			}
 		}
 		if err == nil {
-			failed = nil
+			current = nil
 		}
 		return err
 	})
 	if err == nil {
 		d.position = checkpoint.Position
 	}
-	return d.convertError(err, failed)
+	return d.convertError(err, current)
 }
 
 // reconnectIfDropped replaces a connection that a server or a firewall dropped while it was idle.

@@ -154,9 +154,9 @@ func (t *Transformer) declaredTargets() (names []string, property string) {
 
 // checkTarget returns an *Error if name is not a valid target for the destination.
 func (t *Transformer) checkTarget(name string) error {
-	isDefaultExchange := t.def.EtlType == connection.Queue && t.def.BrokerType == connection.RabbitMQ
+	hasDefaultExchange := t.def.EtlType == connection.Queue && t.def.BrokerType == connection.RabbitMQ
 	switch {
-	case name == "" && !isDefaultExchange:
+	case name == "" && !hasDefaultExchange:
 		return errorf("the name of the target is empty")
 	case len(name) > targetBytesMax || strings.ContainsFunc(name, unicode.IsControl):
 		return errorf("the name of a target has at most %d bytes, and no control characters", targetBytesMax)
