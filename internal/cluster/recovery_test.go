@@ -124,13 +124,13 @@ func TestRecover_IsAtomic(t *testing.T) {
 			disk := survivor.disk.AfterCrash(memfs.SyncedOnly, 1, memfs.DieAtOp(op))
 			_, recoverErr := cluster.Recover(testOptions(disk), true)
 			planAfterCrash, err := cluster.Recover(testOptions(disk.AfterCrash(memfs.SyncedOnly, 1)), false)
-			_, IsAlone := errors.AsType[*cluster.RecoveryError](err)
+			_, recovered := errors.AsType[*cluster.RecoveryError](err)
 			switch {
-			case recoverErr == nil && !IsAlone:
+			case recoverErr == nil && !recovered:
 				t.Fatalf("power cut at operation %d: Recover succeeded, but the node is not recovered: %v", op, err)
-			case !IsAlone && (err != nil || cmp.Diff(planAfterCrash, plan) != ""):
+			case !recovered && (err != nil || cmp.Diff(planAfterCrash, plan) != ""):
 				t.Fatalf("power cut at operation %d: the node is neither unchanged nor recovered: %+v, %v", op, planAfterCrash, err)
-			case !IsAlone:
+			case !recovered:
 				crashesBeforeCommit++
 			}
 			if recoverErr == nil {

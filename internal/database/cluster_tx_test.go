@@ -62,10 +62,10 @@ func TestApplyClusterTx_IsIdempotentAndDeterministic(t *testing.T) {
 		t.Helper()
 		must(t, db.Do(context.Background(), cmd))
 	}
-	wantDocuments := func(wantDocuments string) {
+	wantDocuments := func(want string) {
 		t.Helper()
-		if got := describeDocuments(t, db); got != wantDocuments {
-			t.Errorf("got\n%swant\n%s", got, wantDocuments)
+		if got := describeDocuments(t, db); got != want {
+			t.Errorf("got\n%swant\n%s", got, want)
 		}
 	}
 	// An ordinary put would append a generated number to the ID "b/". A cluster-wide transaction

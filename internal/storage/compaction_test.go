@@ -298,7 +298,7 @@ func TestCompaction_DamageIsNotCopied(t *testing.T) {
 	disk.Corrupt("env/data", func(b []byte) []byte { b[rootPage*8192+4000] ^= 8; return b })
 	_, err = compact(smallBatchOptions(disk), treeParts())
 	if _, ok := errors.AsType[*storage.CorruptError](err); !ok {
-		t.Errorf("got %v, want the error that stopped the compaction", err)
+		t.Errorf("got %v, want *CorruptError", err)
 	}
 	if names, _ := disk.List("env"); slices.Contains(names, "compact") {
 		t.Errorf("directory has %q, want no compact directory", names)

@@ -13,7 +13,7 @@
 //   - leadership transfers;
 //   - a node that joins, becomes a watcher, and is removed.
 //
-// Clients (documents_test.go, decisions_test.go) record which writes were acknowledged
+// Clients (documents_test.go, cluster_actions_test.go) record which writes were acknowledged
 // (model_test.go). Once all faults have ended, the cluster has 10 seconds to converge. Then
 // checks_test.go verifies that no acknowledged write is lost and no deleted item has reappeared,
 // and registers_test.go that compare-exchange values and cluster-wide transactions were

@@ -257,15 +257,15 @@ func TestFeed_FiltersByKindAndEtag(t *testing.T) {
 		return err
 	})
 	f.view(func(tx *storage.ReadTx) {
-		wantEtags := func(after int64, kinds bundle.Kinds, wantEtags ...int64) {
+		wantEtags := func(after int64, kinds bundle.Kinds, want ...int64) {
 			t.Helper()
 			var got []int64
 			for c, err := range f.store.Feed(tx, after, kinds) {
 				must(t, err)
 				got = append(got, c.Etag)
 			}
-			if !slices.Equal(got, wantEtags) {
-				t.Errorf("after %d got %v, want %v", after, got, wantEtags)
+			if !slices.Equal(got, want) {
+				t.Errorf("after %d got %v, want %v", after, got, want)
 			}
 		}
 		wantEtags(0, bundle.NewKinds(bundle.Documents, bundle.Tombstones), 3, 5)

@@ -87,9 +87,9 @@ func TestParse_LaterSourceWins(t *testing.T) {
 func TestParse_AcceptsEverySpellingOfKey(t *testing.T) {
 	check := func(args, env []string, file string) {
 		t.Helper()
-		useFile, warnings := mustParse(t, args, env, file)
-		if want := []config.Endpoint{{Scheme: "tcp", Host: "127.0.0.1", Port: 9}}; !cmp.Equal(useFile.TCPURLs, want) || len(warnings) > 0 {
-			t.Errorf("TCPURLs = %v, want %v; warnings %v", useFile.TCPURLs, want, warnings)
+		c, warnings := mustParse(t, args, env, file)
+		if want := []config.Endpoint{{Scheme: "tcp", Host: "127.0.0.1", Port: 9}}; !cmp.Equal(c.TCPURLs, want) || len(warnings) > 0 {
+			t.Errorf("TCPURLs = %v, want %v; warnings %v", c.TCPURLs, want, warnings)
 		}
 	}
 	useFile := []string{"-c", "s.json"}

@@ -39,9 +39,9 @@ func TestJobs_RunOnSchedule(t *testing.T) {
 		if err := f.db.Indexes().ApplyDefinitions(nil, nil); err != nil {
 			t.Fatal(err)
 		}
-		wantProcessed := func(wantProcessed map[string]int64) {
+		wantProcessed := func(want map[string]int64) {
 			t.Helper()
-			if diff := cmp.Diff(wantProcessed, f.processedByJob()); diff != "" {
+			if diff := cmp.Diff(want, f.processedByJob()); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		}

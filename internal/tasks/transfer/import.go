@@ -92,8 +92,8 @@ func importFile(
 		return Report{}, err
 	}
 	if err != nil {
-		restore := imp.committer.currentReport("The import was interrupted.")
-		return restore, &StoppedError{Report: restore, Err: orCanceled(ctx, err)}
+		stoppedReport := imp.committer.currentReport("The import was interrupted.")
+		return stoppedReport, &StoppedError{Report: stoppedReport, Err: orCanceled(ctx, err)}
 	}
 	if o.DryRun {
 		return imp.committer.currentReport("Dry run completed. Nothing was written."), nil

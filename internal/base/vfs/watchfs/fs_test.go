@@ -40,11 +40,11 @@ func TestFS_DetectsStallsOfCommitOperations(t *testing.T) {
 		})
 	}
 	write := func(bytes int) func(vfs.File) error {
-		return func(check vfs.File) error { _, err := check.WriteAt(vfs.AlignedBytes(bytes), 0); return err }
+		return func(f vfs.File) error { _, err := f.WriteAt(vfs.AlignedBytes(bytes), 0); return err }
 	}
 	check("a durable write", vfs.WriteThrough, write(vfs.AlignBytes), true)
 	check("a large durable write", vfs.WriteThrough, write(12<<20), false)
-	check("an allocation", 0, func(check vfs.File) error { return check.Allocate(0, 1<<10) }, true)
+	check("an allocation", 0, func(f vfs.File) error { return f.Allocate(0, 1<<10) }, true)
 	check("a buffered write", 0, write(vfs.AlignBytes), false)
 	check("a sync", 0, vfs.File.Sync, false)
 }

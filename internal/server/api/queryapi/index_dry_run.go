@@ -60,7 +60,7 @@ func (h *handler) readDryRunRequest(r *web.Request) (request dryRunRequest, err 
 	if request.sample.IDs, err = web.StringsField(body, "Ids"); err != nil {
 		return request, err
 	}
-	if rawQuery, err := web.StringField(body, "Query"); rawQuery == "" || err != nil {
+	if queryText, err := web.StringField(body, "Query"); queryText == "" || err != nil {
 		return request, err
 	}
 	rawQuery, err := readQuery(body)

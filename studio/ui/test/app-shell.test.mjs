@@ -86,7 +86,7 @@ suite("the app shell", () => {
     await page.getByRole("alert").getByText("this server has no TLS").waitFor();
   });
 
-  test("the search finds views, databases and documents by keyboard; the theme is remembered", skipInMainRun, async (t) => {
+  test("keyboard search, the theme, the database switcher, notifications and the menu work", skipInMainRun, async (t) => {
     const studio = await Studio.open(t, { sample: true });
     const page = await studio.page("#/databases?filter=south", { theme: "dark" });
     await page.getByText("No databases match “south”.").waitFor();
@@ -111,8 +111,8 @@ suite("the app shell", () => {
     await page.reload();
     assert.equal(await page.locator("html").getAttribute("data-theme"), "light");
 
-    // Clicking the database name offers the other databases. The previous view must send no
-    // requests for the new URL.
+    // Clicking the database name offers the other databases. After the user leaves a database, its
+    // view must not send requests with an empty database name.
     const requestedUrls = [];
     const other = await studio.page("#/db/Northwind/documents", {
       prepare: (page) => page.on("request", (request) => requestedUrls.push(request.url())),
