@@ -29,6 +29,8 @@ type ReplicationBatch struct {
 	// External replaces Items for a batch from a database outside the group. Such batches need not
 	// be consecutive, and carry no known or settled vector.
 	External *bundle.ExternalBatch
+	// FurthestKey, if not empty, is a second key for the position. Its value never decreases.
+	FurthestKey string
 
 	Out           changevector.Vector // the result: this replica's known vector after the batch
 	Repeated      int                 // the result: the number of items that this replica already had
@@ -72,11 +74,26 @@ func (b *ReplicationBatch) Run(tx *storage.WriteTx, store *bundle.Store) error {
 			return err
 		}
 	}
+	if err := b.advanceFurthest(tx, store); err != nil {
+		return err
+	}
 	if err := store.AdvanceKnown(tx, b.Known); err != nil {
 		return err
 	}
 	b.Out, err = store.KnownVector(tx)
 	return err
+}
+
+// advanceFurthest raises the position under FurthestKey to the end of the batch.
+func (b *ReplicationBatch) advanceFurthest(tx *storage.WriteTx, store *bundle.Store) error {
+	if b.FurthestKey == "" {
+		return nil
+	}
+	furthest, err := store.ReplicaPosition(tx, b.FurthestKey)
+	if err != nil || furthest.Own >= b.To.Own {
+		return err
+	}
+	return store.SetReplicaPosition(tx, b.FurthestKey, b.To)
 }
 
 func (b *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settled changevector.Vector) error {

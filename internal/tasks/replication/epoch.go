@@ -47,6 +47,9 @@ type epochGuard struct {
 	lostEtag   int64        // the highest etag that a peer has and the files lack; 0 if there is none
 	fork       *forkCommand // planned and not yet committed
 	isForking  bool
+	// sentExternally is the highest position sent to any database outside the group since the
+	// database was opened.
+	sentExternally int64
 
 	// The maps below are keyed by the peer's replica ID.
 	confirmed    map[string]bool  // the peer has nothing newer than the files

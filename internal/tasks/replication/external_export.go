@@ -27,6 +27,12 @@ func (e *exporter) run(ctx context.Context) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+	// A hub does not let a sink, which it may not trust, make it rewrite its documents.
+	if !e.set.external.isHub(e.session.Link) {
+		if err := e.set.epochs.verifyDestination(ctx, e.lastAck.Furthest); err != nil {
+			return err
+		}
+	}
 	if err := e.start(); err != nil {
 		return err
 	}
@@ -88,6 +94,7 @@ func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
 		return r.pause, err
 	}
 	text := appendBatch(nil, &b)
+	e.set.epochs.recordSentExternally(b.To.Own)
 	e.requestsSent, e.sentUpTo, e.allowedContents = e.requestsSent+1, r.at, append(e.allowedContents, r.contents)
 	e.updatePeer(func(p *peer) { p.sent.Rows, p.sent.Bytes = p.sent.Rows+int64(b.Items), p.sent.Bytes+int64(len(text)) })
 	return 0, e.conn.Send(batchKind, text)

@@ -23,7 +23,9 @@ import (
 type importer struct {
 	*exchange
 	source string // key under which this replica stores its position in the sender's feed
-	ack    externalAck
+	// furthestKey is like source, for the highest position that any task of the sender has reached.
+	furthestKey string
+	ack         externalAck
 	// unreplicated holds the stored positions that no second replica has yet. It keeps at most two:
 	// the newest, and the oldest, so that the safe position advances even while batches keep
 	// arriving.
@@ -43,6 +45,7 @@ func newImporter(x *exchange) *importer {
 	names := append([]string{x.set.opts.DB.GroupID(), x.peer.Key, x.remoteHello.Replica}, x.inFlow.Paths.List()...)
 	return &importer{
 		exchange: x, source: externalPrefix + digest(names...), transferred: map[blob.Hash]bool{},
+		furthestKey:  externalPrefix + digest(x.remoteHello.GroupID, x.remoteHello.Replica),
 		isRestricted: x.session.Receive.Paths.limited || x.session.Send != nil && x.session.Send.Paths.limited,
 	}
 }
@@ -54,8 +57,12 @@ func (im *importer) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		furthest, err := db.Store().ReplicaPosition(tx, im.furthestKey)
+		if err != nil {
+			return err
+		}
 		ids, _, err := db.Store().IDs(tx, "", 1)
-		im.ack.Stored, im.ack.IsEmpty = at.Own, len(ids) == 0
+		im.ack = externalAck{Stored: at.Own, Furthest: furthest.Own, IsEmpty: len(ids) == 0}
 		return err
 	})
 	for needsAck := true; err == nil; {
@@ -69,7 +76,7 @@ func (im *importer) run(ctx context.Context) error {
 			if err := im.sendJSON(ackKind, im.ack); err != nil {
 				return err
 			}
-			im.ack.IsEmpty, im.ack.Has = false, nil
+			im.ack.IsEmpty, im.ack.Furthest, im.ack.Has = false, 0, nil
 		}
 		if needsAck = false; len(im.unreplicated) == 0 {
 			changed = nil
@@ -148,6 +155,7 @@ func (im *importer) applyBatch(ctx context.Context, body []byte) error {
 	}
 	im.recordBatchMark(h.Mark)
 	cmd := &database.ReplicationBatch{Source: im.source, To: bundle.Position{Own: h.To.Own}, External: &bundle.ExternalBatch{Items: items}}
+	cmd.FurthestKey = im.furthestKey
 	cmd.External.DeliveredEtag = im.set.external.deliveredEtag(im.remoteHello.GroupID)
 	if im.isRestricted {
 		cmd.External.Peers = im.set.replicaIDs()

@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"context"
 	"slices"
 
 	"github.com/rookerydb/rookery/internal/base/changevector"
@@ -123,6 +124,37 @@ func (e *exporter) beginResend(last int64) error {
 	})
 }
 
+// recordSentExternally records the end position of a batch before it is sent to a database outside
+// the group.
+func (g *epochGuard) recordSentExternally(position int64) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.sentExternally = max(g.sentExternally, position)
+}
+
+// verifyDestination checks the furthest position that an external destination has reached in this
+// replica's feed, with any task.
+//
+// Files that are older than the database's first task show no sign of a destination, so a single
+// replica continues its epoch on them, and reuses etags that the destination has received. When the
+// task is added again, the destination reports a position that this process has not sent. The
+// replica then forks at the etag that its files had when they were opened, and returns errForked.
+func (g *epochGuard) verifyDestination(ctx context.Context, position int64) error {
+	opts := &g.set.opts
+	if opts.Epochs == nil || g.isNew || len(g.set.linkedReplicas()) > 0 || !opts.Epochs.Allowed() {
+		return nil
+	}
+	g.mu.Lock()
+	continuesEpoch := g.decided && g.epochAfter == 0
+	if continuesEpoch && position > max(g.etagAtOpen, g.sentExternally) {
+		tag, id := opts.DB.Store().LastWriter()
+		end := changevector.Entry{Tag: tag, Etag: g.etagAtOpen, DatabaseID: id}
+		g.fork = &forkCommand{end: end, next: g.newEpochLocked()}
+	}
+	g.mu.Unlock()
+	return g.runFork(ctx)
+}
+
 // endResend records that the destination has caught up, once the etag safe covers all changes that
 // had to be resent.
 func (e *exporter) endResend(safe int64) {
@@ -146,4 +178,11 @@ func (e *externalState) needsEpoch(hasReplicas bool) bool {
 	// back. They do so by its high-water mark, so the replica must not reuse the etags of its last
 	// epoch.
 	return !hasReplicas && (e.hasReceived || len(e.peers) > 0)
+}
+
+// isHub reports whether the link with the given name is a hub.
+func (e *externalState) isHub(link string) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.links[link].IsHub
 }

@@ -42,6 +42,7 @@ type externalAck struct {
 	Stored   int64    // the sender's etag up to which the receiver has stored all changes durably
 	Safe     int64    // like Stored, but also on a second replica if there is one
 	IsEmpty  bool     `json:",omitempty"` // in the first message only: the receiver has no documents
+	Furthest int64    `json:",omitempty"` // in the first message only: the highest Stored of any task of the sender
 	Wants    []string `json:",omitempty"` // hashes of the contents that the receiver requests
 	Has      []byte   `json:",omitempty"` // in response to an offer: 1 for each document that the receiver has
 	Mark     string   `json:",omitempty"` // the receiver's high-water mark

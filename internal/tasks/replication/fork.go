@@ -103,7 +103,7 @@ func (g *epochGuard) runFork(ctx context.Context) error {
 		return err
 	}
 	g.fork = nil
-	g.set.opts.Logger.Error("the replica was reverted with its memory or its clock: reissued its recent writes, but counter increments may be lost",
+	g.set.opts.Logger.Error("the replica was rolled back and has reused etags: reissued its recent writes, but counter increments may be lost",
 		"db", g.set.opts.DB.Name(), "after_etag", planned.end.Etag)
 	return errForked
 }

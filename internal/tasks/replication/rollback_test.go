@@ -586,6 +586,68 @@ func TestExchange_DeliversWritesOfRolledBackSource(t *testing.T) {
 	})
 }
 
+// The restored files and the cluster state show no task, so the source continues its epoch.
+func TestExchange_DeliversWritesOnFilesOlderThanFirstTask(t *testing.T) {
+	for _, newWrites := range []int{2, 30} { // fewer and more than were lost
+		t.Run(fmt.Sprint("new writes: ", newWrites), func(t *testing.T) {
+			withEnv(t, func(env *testEnv) {
+				t, source, destination := env.t, env.addGroup(1), env.addGroup(1)
+				from, to := source.replicas[0], destination.replicas[0]
+				from.put(t, "docs/1", `{"v":"first"}`)
+				snapshot := from.snapshot()
+				env.addReplication(source, destination).connect(0, 0)
+				for i := range 10 {
+					from.put(t, fmt.Sprint("lost/", i), `{}`)
+				}
+				from.put(t, "docs/1", `{"v":"lost"}`)
+				settle()
+				env.disconnectAll()
+				source.links = nil
+				source.rollBack(from, snapshot)
+				from.put(t, "docs/1", `{"v":"new"}`)
+				for i := range newWrites {
+					from.put(t, fmt.Sprint("new/", i), `{}`)
+				}
+
+				forward, reverse := env.addReplication(source, destination), env.addReplication(destination, source)
+				for range 2 { // The fork ends the first session.
+					forward.connect(0, 0)
+					settle()
+				}
+				reverse.connect(0, 0)
+				settle()
+				for side, replica := range map[string]*testReplica{"source": from, "destination": to} {
+					if lost, added := replica.countByPrefix(t, "lost"), replica.countByPrefix(t, "new"); lost != 10 || added != newWrites {
+						t.Errorf("the %s has %d lost and %d new documents, want 10 and %d", side, lost, added, newWrites)
+					}
+					if _, body := replica.document(t, "docs/1"); body != `{"v":"new"}` {
+						t.Errorf("docs/1 at the %s is %s, want the new version", side, body)
+					}
+				}
+			})
+		})
+	}
+}
+
+func TestExchange_ContinuesEpochWhenFirstTaskFollowsRestart(t *testing.T) {
+	withEnv(t, func(env *testEnv) {
+		t, source, destination := env.t, env.addGroup(1), env.addGroup(1)
+		from := source.replicas[0]
+		source.stop(from)
+		source.start(from)
+		from.put(t, "docs/1", `{}`)
+		task := env.addReplication(source, destination)
+		for range 3 {
+			task.connect(0, 0)
+			settle()
+			from.put(t, "docs/1", `{}`)
+		}
+		if d, _ := from.document(t, "docs/1"); d.ChangeVector != "A:4-"+from.db.ID() {
+			t.Errorf("the change vector is %s, want one entry with etag 4 and the replica's ID", d.ChangeVector)
+		}
+	})
+}
+
 // A replica issues HiLo ranges under its ordinary node tag again once a peer reports that it has
 // sent all its changes. Those changes must include a HiLo document that the peer received or merged
 // only a moment ago.
