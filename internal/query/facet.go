@@ -36,11 +36,12 @@ type facetRange struct {
 }
 
 // facetAggregation describes the aggregates of one numeric field that are reported for each facet
-// value. Several aggregate functions can share a name.
+// value. Functions with the same field and result name share one facetAggregation.
 type facetAggregation struct {
-	name                                   string // empty if the facet has no aggregations
-	fieldIndex                             int    // index into facet.aggregatedFields
-	wantSum, wantMin, wantMax, wantAverage bool   // the aggregates to report
+	// name is the alias or the field name. It is empty in the placeholder that facet.finish adds.
+	name                                   string
+	fieldIndex                             int  // index into facet.aggregatedFields
+	wantSum, wantMin, wantMax, wantAverage bool // the aggregates to report
 }
 
 // translateFacet translates facet(…) into one facet, or into all the facets of a setup document.

@@ -26,7 +26,7 @@ func seriesTooLongError(document, name string, limit int) error {
 }
 
 // appendSeries appends the result of a time series query for the current row. args holds the
-// arguments of a declared time series, with IDs in place of documents.
+// arguments of a call to a "declare timeseries" function; a document is passed as its ID.
 func (p *projector) appendSeries(dst []byte, s *seriesPlan, args []jsondoc.Doc) ([]byte, error) {
 	id := ""
 	if i := s.from.argument; i >= 0 && i < len(args) {
@@ -69,8 +69,8 @@ func shiftTimes(entries iter.Seq2[timeseries.Entry, error], offset timeseries.In
 	}
 }
 
-// openSeriesRange opens the series and resolves the range to read. The last and first ranges are
-// relative to the ends of the series.
+// openSeriesRange opens the series and resolves the range to read. rql.RangeLast is measured back
+// from the end of the series, and rql.RangeFirst forward from its start.
 func (p *projector) openSeriesRange(id string, s *seriesPlan, args []jsondoc.Doc) (view timeseries.View, from, to timeseries.Instant, ok bool, err error) {
 	view, record, ok, err := p.r.db.Store.Series(p.r.tx, id, s.name)
 	if err != nil || !ok {

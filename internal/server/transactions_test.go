@@ -61,7 +61,7 @@ func loadSession(ctx context.Context, s *server.Server, ids ...string) (*cluster
 				vector = guards.Vector(id, doc.ChangeVector)
 				sess.read[id] = string(doc.Data.Text())
 			} else {
-				_, vector, _ = guards.ForMissing(id)
+				_, vector, _ = guards.ForMissingDocument(id)
 				sess.read[id] = ""
 			}
 			sess.cmd.Documents = append(sess.cmd.Documents, values.DocumentWrite{ID: id})

@@ -33,11 +33,12 @@ var parts = []part{
 		duration:    100 * time.Second,
 	},
 	{
-		name:        "crash",
-		description: "100,000 power cuts lose no acknowledged write; histories give the same result under every option",
-		packages:    []string{"./internal/storage/...", "./internal/database/...", "./test/model", "./test/salvage"},
-		targets:     []string{"crash"},
-		duration:    440 * time.Second,
+		name: "crash",
+		description: "100,000 power cuts lose no acknowledged write; random sequences of operations give the same " +
+			"result with every storage option",
+		packages: []string{"./internal/storage/...", "./internal/database/...", "./test/model", "./test/salvage"},
+		targets:  []string{"crash"},
+		duration: 440 * time.Second,
 	},
 	{
 		name:        "backups",
@@ -99,7 +100,7 @@ var parts = []part{
 	},
 	{
 		name:        "clients",
-		description: "both official Node.js clients, servers killed 30 times, and the commands work with the real binary",
+		description: "the real binary works with both official Node.js clients and the CLI, and survives 30 kills",
 		packages:    []string{binaryPackage, "./test/e2e"},
 		targets:     []string{"e2e", "KILL_LOOPS=30"},
 		duration:    450 * time.Second,
@@ -138,6 +139,7 @@ var parts = []part{
 		needsInstall: true,
 	},
 	{
+		// "whole" means that the unit tests run at full size. It does not run the other parts.
 		name:        "whole",
 		description: "the unit tests pass at full size",
 		packages:    []string{"./internal/...", "./client/...", "./cmd/...", ".", "./examples/...", "./test/failover"},

@@ -11,6 +11,10 @@ import (
 // *NodeMissingError, *ReplicaExistsError, *InvalidCommandError.
 type AddReplica struct{ Name, Tag string }
 
+// AddMentoredReplica is like AddReplica, but also names the member that brings the new replica up
+// to date. It has the same errors.
+type AddMentoredReplica struct{ Name, Tag, Mentor string }
+
 // PromoteReplica makes a promotable or a rehab a member of its group. It has no effect on a member.
 // Errors: *DatabaseMissingError, *NodeMissingError.
 type PromoteReplica struct{ Name, Tag string }
@@ -25,6 +29,12 @@ type ReorderMembers struct {
 
 // Type returns the command's name in the log.
 func (AddReplica) Type() string { return "AddReplica" }
+
+// Type returns the command's name in the log.
+func (AddMentoredReplica) Type() string { return "AddMentoredReplica" }
+
+// ClusterVersion returns the lowest cluster version that supports the command.
+func (AddMentoredReplica) ClusterVersion() int { return ObserverVersion }
 
 // Type returns the command's name in the log.
 func (PromoteReplica) Type() string { return "PromoteReplica" }
@@ -215,6 +225,21 @@ func (s *State) addReplica(e Entry, cmd AddReplica) (*State, []Outcome, error) {
 		next.Topology.Added = mapWith(d.Topology.Added, tag, e.Index)
 	}
 	return s.withDatabase(next), []Outcome{{Name: tag, Done: true}}, nil
+}
+
+func (s *State) addMentoredReplica(e Entry, cmd AddMentoredReplica) (*State, []Outcome, error) {
+	next, outcomes, err := s.addReplica(e, AddReplica{Name: cmd.Name, Tag: cmd.Tag})
+	if err != nil {
+		return nil, nil, err
+	}
+	d := next.databases[Key(cmd.Name)].modifiedBy(e)
+	if !slices.Contains(d.Topology.Members, cmd.Mentor) {
+		return nil, nil, &InvalidCommandError{
+			Field: "mentor", Reason: fmt.Sprintf("is %q, and the members are %v", cmd.Mentor, d.Topology.Members),
+		}
+	}
+	d.Topology.Mentors = mapWith(d.Topology.Mentors, outcomes[0].Name, cmd.Mentor)
+	return next.withDatabase(d), outcomes, nil
 }
 
 func (s *State) promoteReplica(e Entry, cmd PromoteReplica) (*State, []Outcome, error) {

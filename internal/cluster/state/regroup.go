@@ -81,7 +81,7 @@ func (s *State) regroup(e Entry, cmd Regroup) (*State, []Outcome, error) {
 	return next, outcomes, nil
 }
 
-// allowsChange reports whether d is still a valid group after c. It also checks the conditions that
+// allowsChange reports whether the preconditions of c hold for d. They include the conditions that
 // can change without a new stamp: the state of the nodes, and whether d is disabled.
 func (s *State) allowsChange(d *Database, c Change) bool {
 	t := &d.Topology
@@ -144,29 +144,4 @@ func (t *Topology) Counterpart(tag string) string {
 		}
 	}
 	return ""
-}
-
-// AddMentoredReplica is like AddReplica, but also names the member that brings the new replica up
-// to date. It has the same errors.
-type AddMentoredReplica struct{ Name, Tag, Mentor string }
-
-// Type returns the command's name in the log.
-func (AddMentoredReplica) Type() string { return "AddMentoredReplica" }
-
-// ClusterVersion returns the lowest cluster version that supports the command.
-func (AddMentoredReplica) ClusterVersion() int { return ObserverVersion }
-
-func (s *State) addMentoredReplica(e Entry, cmd AddMentoredReplica) (*State, []Outcome, error) {
-	next, outcomes, err := s.addReplica(e, AddReplica{Name: cmd.Name, Tag: cmd.Tag})
-	if err != nil {
-		return nil, nil, err
-	}
-	d := next.databases[Key(cmd.Name)].modifiedBy(e)
-	if !slices.Contains(d.Topology.Members, cmd.Mentor) {
-		return nil, nil, &InvalidCommandError{
-			Field: "mentor", Reason: fmt.Sprintf("is %q, and the members are %v", cmd.Mentor, d.Topology.Members),
-		}
-	}
-	d.Topology.Mentors = mapWith(d.Topology.Mentors, outcomes[0].Name, cmd.Mentor)
-	return next.withDatabase(d), outcomes, nil
 }

@@ -57,6 +57,6 @@ func (e *Endpoint) compareSettings(req *handshakeRequest, self Identity) *Refuse
 	return nil
 }
 
-// IsEarlyBuild reports whether the peer runs one of the first builds that supported clusters. They
-// report no version, and are recognized by not counting their starts.
+// IsEarlyBuild reports whether the peer runs one of the first builds that supported clusters. Those
+// builds speak protocol version 1, and send neither Identity.Build nor Identity.Starts.
 func (c *Conn) IsEarlyBuild() bool { return c.Version == 1 && c.Peer.Starts == 0 }

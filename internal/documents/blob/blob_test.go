@@ -169,13 +169,14 @@ func (m *modelTest) release(t *rapid.T) {
 // clean removes some or all garbage. Sometimes it also drops the unfinished uploads.
 func (m *modelTest) clean(t *rapid.T) {
 	limit := rapid.SampledFrom([]int{0, 1, 2, 1000}).Draw(t, "chunks")
-	dropUploads := rapid.Bool().Draw(t, "forget")
+	dropUploads := rapid.Bool().Draw(t, "dropUploads")
 	m.update(t, func(tx *storage.WriteTx) {
 		before := countChunks(tx)
 		more, err := cleanStreams(tx, m.store, limit, func(blob.Number) bool { return !dropUploads })
 		must(t, err)
 		if removed := before - countChunks(tx); removed > limit || more && removed != limit {
-			t.Fatalf("%d chunks were removed, more: %v, want %d at most", removed, more, limit)
+			t.Fatalf("removed %d chunks, more = %v; want at most %d, and exactly that many if more is true",
+				removed, more, limit)
 		}
 	})
 	if dropUploads { // some uploads may have been partly removed, so remove them all
@@ -249,7 +250,7 @@ func TestStore_MatchesModel(t *testing.T) {
 		}
 		defer m.env.MustClose(t)
 		t.Repeat(map[string]func(*rapid.T){
-			"upload": m.upload, "upload again": m.upload, "finish": m.finish, "finish again": m.finish, "abandon": m.abandon, "reference": m.retain,
+			"upload": m.upload, "upload again": m.upload, "finish": m.finish, "finish again": m.finish, "abandon": m.abandon, "retain": m.retain,
 			"release": m.release, "clean": m.clean,
 			"": m.checkModel,
 		})

@@ -21,7 +21,8 @@ var (
 	databaseKey  = []byte("database")   // ID of the database whose documents are indexed
 	createdAtKey = []byte("begun")      // Unix nanoseconds, 8 bytes
 	progressKey  = []byte("progress")   // see progress.go
-	// present once the output documents of earlier indexes are deleted; see output.go
+	// outputCleanedKey is present once removeStaleOutput has deleted the documents that previous
+	// indexes left in this index's output collections and that this index does not produce.
 	outputCleanedKey = []byte("tidy")
 )
 

@@ -108,7 +108,10 @@ func TestAPIKeys_PermissionsApplyToEveryRoute(t *testing.T) {
 	n := apitest.StartSecured(t)
 	wantHighestPermission := func(client apitest.RemoteClient, highest string) {
 		t.Helper()
-		client.Handler, client.Disconnected = api.NewWithNoopHandlers(api.Options{Server: n.Server, Now: time.Now, Logger: n.Log}), highest == "anyone"
+		client.Handler = api.NewWithNoopHandlers(api.Options{Server: n.Server, Now: time.Now, Logger: n.Log})
+		// A client whose key was deleted may use only the routes that are open to anyone.
+		isRevoked := highest == "anyone"
+		client.Disconnected = isRevoked // skips the delay that the server adds to a refusal
 		for _, rt := range api.Routes() {
 			allowed := slices.Index(permissionOrder, rt.Permission.String()) <= slices.Index(permissionOrder, highest)
 			if got := client.Do(rt.Method, strings.Replace(rt.Path, "{db}", "db1", 1), "").Status; got != map[bool]int{true: 204, false: 403}[allowed] {

@@ -11,7 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Guards holds the atomic guards of a set of documents, as of one index of the Raft log.
+// Guards holds the atomic guards of a set of documents, as of one index of the Raft log. A guard is
+// a compare-exchange value per document, whose index is normally the Raft index of the last
+// cluster-wide transaction that wrote the document.
 //
 // Clients see a guard as the RAFT entry of a change vector. They send it back with a write, to
 // state which version of the document they have read. Callers must read the guards first and the
@@ -22,8 +24,11 @@ type Guards struct {
 	clusterTxID string            // ID of the database's cluster-wide transactions in change vectors
 	indexByKey  map[string]uint64 // Raft index of each existing guard, by the guard's key
 
-	restored   map[string]bool // keys of the guards that values.RestoreGuards has written
-	epochStart uint64          // entries before this index may have been lost in a recovery of the cluster
+	recreated map[string]bool // keys of the guards that values.RestoreGuards has recreated
+
+	// logEpochStart is the first index of the Raft log's epoch, which is unrelated to the epochs of
+	// replicas. Earlier entries may have been lost in a recovery of the cluster.
+	logEpochStart uint64
 }
 
 // Guards reads the guards of the documents with these IDs from this node's state, which may be
@@ -37,7 +42,8 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 		return Guards{}, err
 	}
 	g := Guards{clusterTxID: d.Topology.ClusterTransactionID, indexByKey: make(map[string]uint64, len(ids))}
-	g.restored, g.epochStart = map[string]bool{}, state.EpochStart(s.cluster.State().Index)
+	g.recreated = map[string]bool{}
+	g.logEpochStart = state.EpochStart(s.cluster.State().Index)
 	err := s.cluster.ViewValues(name, func(v *values.View) error {
 		var err error
 		if g.Index, err = v.Index(); err != nil {
@@ -53,7 +59,7 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 			}
 			if ok {
 				g.indexByKey[values.GuardKey(id)] = value.Index
-				g.restored[values.GuardKey(id)] = value.IsRestoredGuard()
+				g.recreated[values.GuardKey(id)] = value.IsRestoredGuard()
 			}
 		}
 		return nil
@@ -63,7 +69,8 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 
 // Vector returns the change vector of a document, including its guard. That is normally
 // changeVector itself, because ordinary writes keep the entry of the last cluster-wide transaction.
-// It differs if the guard was restored, or if a user has changed or removed it directly.
+// It differs if the guard was recreated (see values.RestoreGuards), or if a user has changed or
+// removed it directly.
 func (g *Guards) Vector(id, changeVector string) string {
 	v, err := changevector.Parse(changeVector)
 	guardIndex := int64(g.indexByKey[values.GuardKey(id)])
@@ -83,9 +90,9 @@ func (g *Guards) Vector(id, changeVector string) string {
 	}).String()
 }
 
-// ForMissing returns the guard that remains for a missing document, and a change vector with which
-// the document can be created again. ok is false if there is no guard.
-func (g *Guards) ForMissing(id string) (index uint64, changeVector string, ok bool) {
+// ForMissingDocument returns the guard that remains for a missing document, and a change vector
+// with which the document can be created again. ok is false if there is no guard.
+func (g *Guards) ForMissingDocument(id string) (index uint64, changeVector string, ok bool) {
 	index, ok = g.indexByKey[values.GuardKey(id)]
 	if !ok {
 		return 0, "", false
@@ -93,13 +100,14 @@ func (g *Guards) ForMissing(id string) (index uint64, changeVector string, ok bo
 	return index, changevector.Vector{}.With(docstore.ClusterTxTag, int64(index), g.clusterTxID).String(), true
 }
 
-// setGuards sets the guard that each document write in cmd expects, based on loadedVectors, the
-// change vectors with which the caller loaded the documents. It returns a *StaleDocumentError if an
-// ordinary write has changed a document since the caller read it.
+// resolveExpectedGuards calls setExpectedGuards for the document writes in cmd, and recreates
+// guards and retries until none is missing or outdated. loadedVectors holds the change vectors with
+// which the caller loaded the documents. It returns a *StaleDocumentError if an ordinary write has
+// changed a document since the caller read it.
 //
 // This check runs on this node before the transaction is committed. An ordinary write that happens
 // between the check and the commit is overwritten.
-func (s *Service) setGuards(ctx context.Context, cmd *values.Transaction, loadedVectors []string) error {
+func (s *Service) resolveExpectedGuards(ctx context.Context, cmd *values.Transaction, loadedVectors []string) error {
 	if cmd.Unguarded || len(cmd.Documents) == 0 {
 		return nil
 	}
@@ -116,17 +124,17 @@ func (s *Service) setGuards(ctx context.Context, cmd *values.Transaction, loaded
 		if err != nil {
 			return err
 		}
-		var missing []values.MissingGuard
+		var toRecreate []values.MissingGuard
 		err = db.View(func(tx *storage.ReadTx) (err error) {
-			missing, err = guards.setConditions(tx, db.Store().Documents(), cmd.Documents, loadedVectors)
+			toRecreate, err = guards.setExpectedGuards(tx, db.Store().Documents(), cmd.Documents, loadedVectors)
 			return err
 		})
-		if err != nil || len(missing) == 0 {
+		if err != nil || len(toRecreate) == 0 {
 			return err
 		}
-		// Another transaction may write the documents while the guards are being restored, so the
+		// Another transaction may write the documents while the guards are being recreated, so the
 		// next iteration reads both again.
-		if err := values.RestoreGuards(ctx, cmd.Name, missing, s.executor.ClusterAccess(db).Propose); err != nil {
+		if err := values.RestoreGuards(ctx, cmd.Name, toRecreate, s.executor.ClusterAccess(db).Propose); err != nil {
 			return err
 		}
 	}
@@ -154,14 +162,14 @@ func loadVersion(tx *storage.ReadTx, store *docstore.Store, id string) (storedVe
 	return storedVersion{vector: vector, exists: exists}, err
 }
 
-// setConditions sets the guard that each write expects. A delete without a loaded change vector
+// setExpectedGuards sets the guard that each write expects. A delete without a loaded change vector
 // accepts any guard.
 //
 // It returns the documents whose guards are missing or outdated (see isOutdated). The caller must
-// restore these guards, and then call setConditions again.
-func (g *Guards) setConditions(
+// recreate these guards with values.RestoreGuards, and then call setExpectedGuards again.
+func (g *Guards) setExpectedGuards(
 	tx *storage.ReadTx, store *docstore.Store, writes []values.DocumentWrite, loadedVectors []string,
-) (missing []values.MissingGuard, err error) {
+) (toRecreate []values.MissingGuard, err error) {
 	for i := range writes {
 		w := &writes[i]
 		stored, err := loadVersion(tx, store, w.ID)
@@ -174,7 +182,7 @@ func (g *Guards) setConditions(
 		case loadedVectors[i] == "" && w.Document == nil:
 			w.AnyGuard = true
 		case g.isOutdated(w.ID, stored.vector) && (stored.exists || guard != 0):
-			missing = append(missing, values.MissingGuard{ID: w.ID, Index: guard})
+			toRecreate = append(toRecreate, values.MissingGuard{ID: w.ID, Index: guard})
 		case loadedVectors[i] != "":
 			if w.Guard, err = g.expectedGuard(w.ID, loadedVectors[i], stored); err != nil {
 				return nil, err
@@ -185,7 +193,7 @@ func (g *Guards) setConditions(
 			w.Guard = guard
 		}
 	}
-	return missing, nil
+	return toRecreate, nil
 }
 
 // isOutdated reports whether the transaction that wrote the document version v is missing from the
@@ -197,7 +205,7 @@ func (g *Guards) isOutdated(id string, v changevector.Vector) bool {
 	if writtenIndex == 0 {
 		return guardIndex == 0 && g.isInherited(v)
 	}
-	return guardIndex < writtenIndex && writtenIndex < g.epochStart
+	return guardIndex < writtenIndex && writtenIndex < g.logEpochStart
 }
 
 // clusterTxIndex returns the index of this database's last transaction in v, or 0 if there is none.
@@ -205,8 +213,8 @@ func (g *Guards) clusterTxIndex(v changevector.Vector) uint64 {
 	return uint64(v.Etag(docstore.ClusterTxTag, g.clusterTxID))
 }
 
-// isInherited reports whether v has an entry for a cluster-wide transaction of a database from
-// which this database was restored.
+// isInherited reports whether v has an entry for a cluster-wide transaction of another database,
+// from whose backup this database was restored.
 func (g *Guards) isInherited(v changevector.Vector) bool {
 	return slices.ContainsFunc(v, func(e changevector.Entry) bool {
 		return e.Tag == docstore.ClusterTxTag && e.DatabaseID != g.clusterTxID
@@ -230,7 +238,7 @@ func (g *Guards) expectedGuard(id, loadedVector string, stored storedVersion) (u
 	if !stored.exists {
 		// A transaction that deletes a document also removes its guard. If the caller expects no
 		// guard either, comparing guards cannot detect the delete. The delete then shows only in
-		// the tombstone or, for a restored document, in the absence of the document.
+		// the tombstone or, for a document restored from a backup, in the absence of the document.
 		deleted := g.clusterTxIndex(stored.vector) != 0 && (order == changevector.Equal || order == changevector.After)
 		if index == 0 && (deleted || len(stored.vector) == 0 && g.isInherited(loaded)) {
 			return 0, stale
@@ -241,9 +249,9 @@ func (g *Guards) expectedGuard(id, loadedVector string, stored storedVersion) (u
 	if order == changevector.After || order == changevector.Conflict {
 		return 0, stale
 	}
-	// Queries and ordinary loads return the stored change vector, which lacks a restored guard.
+	// Queries and ordinary loads return the stored change vector, which lacks a recreated guard.
 	key := values.GuardKey(id)
-	if g.restored[key] && index == g.clusterTxIndex(stored.vector) && index < g.indexByKey[key] {
+	if g.recreated[key] && index == g.clusterTxIndex(stored.vector) && index < g.indexByKey[key] {
 		return g.indexByKey[key], nil
 	}
 	return index, nil

@@ -39,7 +39,7 @@ func (s *Service) Transact(
 	defer cancel()
 	err := s.checkLogIsCurrent(ctx, &cmd)
 	if err == nil {
-		err = s.setGuards(ctx, &cmd, loadedVectors)
+		err = s.resolveExpectedGuards(ctx, &cmd, loadedVectors)
 	}
 	if err != nil {
 		if err := s.rejectUnlessRetry(ctx, requestID, err); err != nil {

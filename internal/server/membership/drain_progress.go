@@ -26,16 +26,16 @@ type DrainProgress struct {
 	SafeToStop             bool
 	Waiting                []string // the reasons why the node is not yet safe to stop
 	Warnings               []string // the consequences of stopping the node even when that is safe
-	Databases              []DrainedDatabase
+	Databases              []ReplicaDrainStatus
 }
 
-// DrainedDatabase is a replica on a draining node.
-type DrainedDatabase struct {
+// ReplicaDrainStatus is the status of a replica on a draining node.
+type ReplicaDrainStatus struct {
 	Name  string
 	State string // one of the constants below
 }
 
-// The states of a DrainedDatabase.
+// The states of a ReplicaDrainStatus.
 const (
 	drainReplicated  = "Replicated"
 	drainReplicating = "Replicating"
@@ -70,7 +70,7 @@ func (s *Service) DrainProgress(ctx context.Context, tag string) (DrainProgress,
 func newDrainProgress(n state.Node) DrainProgress {
 	return DrainProgress{
 		NodeTag: n.Tag, Draining: n.Draining, MoveReplicas: n.MovesReplicas, Waiting: []string{},
-		Warnings: []string{}, Databases: []DrainedDatabase{},
+		Warnings: []string{}, Databases: []ReplicaDrainStatus{},
 	}
 }
 
@@ -194,7 +194,7 @@ func (s *Service) checkReplica(ctx context.Context, progress *DrainProgress, d *
 			return slices.ContainsFunc(links, func(l replication.LinkState) bool { return l.Tag == tag && l.Connected && l.Confirmed >= lastEtag })
 		})
 		if len(lagging) == 0 {
-			progress.Databases = append(progress.Databases, DrainedDatabase{Name: d.Name, State: drainReplicated})
+			progress.Databases = append(progress.Databases, ReplicaDrainStatus{Name: d.Name, State: drainReplicated})
 			return
 		}
 		if !sleep(ctx, replicaPollInterval) {
@@ -206,11 +206,12 @@ func (s *Service) checkReplica(ctx context.Context, progress *DrainProgress, d *
 
 // addWaiting lists d with a status, and adds a reason why the node is not safe to stop.
 func (p *DrainProgress) addWaiting(d *state.Database, status, reason string) {
-	p.Databases = append(p.Databases, DrainedDatabase{Name: d.Name, State: status})
+	p.Databases = append(p.Databases, ReplicaDrainStatus{Name: d.Name, State: status})
 	p.Waiting = append(p.Waiting, fmt.Sprintf("database %q: %s", d.Name, reason))
 }
 
 // addWarning lists d with a status, and adds a warning, which does not affect SafeToStop.
 func (p *DrainProgress) addWarning(d *state.Database, status, text string) {
-	p.Databases, p.Warnings = append(p.Databases, DrainedDatabase{Name: d.Name, State: status}), append(p.Warnings, fmt.Sprintf("database %q %s", d.Name, text))
+	p.Databases = append(p.Databases, ReplicaDrainStatus{Name: d.Name, State: status})
+	p.Warnings = append(p.Warnings, fmt.Sprintf("database %q %s", d.Name, text))
 }

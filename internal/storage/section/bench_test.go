@@ -68,7 +68,7 @@ func BenchmarkGet(b *testing.B) {
 }
 
 // BenchmarkDeleteInsert deletes rows at scattered positions and inserts new ones, which is the
-// steady state of a set that does not grow.
+// steady state when the number of rows is constant.
 func BenchmarkDeleteInsert(b *testing.B) {
 	s := section.New(&slicePages{pages: make([][]byte, 3)}, section.State{})
 	const rows = 20_000

@@ -14,7 +14,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-func TestRefresh_IsPromptWithDelayedSubscription(t *testing.T) {
+func TestRefresh_RunsOnTimeForDelayedSubscriptionEvenIfDisabled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fixture{t: t, db: databasetest.Open(t, time.Now())}
 		f.Set = job.New(job.Options{
@@ -52,6 +52,7 @@ func TestRefresh_IsPromptWithDelayedSubscription(t *testing.T) {
 		f.sleep(57 * time.Second)
 		wantWaiting("late", false)
 
+		// Without the subscription, the disabled setting applies.
 		f.Reconcile(refreshDisabled.database())
 		f.sleep(0)
 		putDelayed("never", time.Second)

@@ -17,7 +17,7 @@ func newAuthorityCommand() *cobra.Command {
 	return cli.Requires(access.Operate, "GET /admin/certificates/authority", &cobra.Command{
 		Use: "authority URL", Short: "Show the cluster's certificate authority and the nodes' certificates", Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return showAuthority(cmd, http.MethodGet, certificatesURL(args[0])+"/authority")
+			return callAndPrintAuthority(cmd, http.MethodGet, certificatesURL(args[0])+"/authority")
 		},
 	})
 }
@@ -29,7 +29,8 @@ func newRotateAuthorityCommand() *cobra.Command {
 		Long: `Replace the cluster's certificate authority while it runs. Each node renews its certificate at once, or when it returns.
 The old authority is retired when all have done so. Client certificates stay valid.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return showAuthority(cmd, http.MethodPost, certificatesURL(args[0])+"/authority/rotate?now="+strconv.FormatBool(immediately))
+			address := certificatesURL(args[0]) + "/authority/rotate?now=" + strconv.FormatBool(immediately)
+			return callAndPrintAuthority(cmd, http.MethodPost, address)
 		},
 	}
 	cmd.Flags().BoolVar(&immediately, "now", false,
@@ -37,7 +38,9 @@ The old authority is retired when all have done so. Client certificates stay val
 	return cli.Requires(access.AdminCluster, "POST /admin/certificates/authority/rotate", cmd)
 }
 
-func showAuthority(cmd *cobra.Command, method, address string) error {
+// callAndPrintAuthority sends a request, and prints the authorities and the node certificates in
+// its response.
+func callAndPrintAuthority(cmd *cobra.Command, method, address string) error {
 	var resp struct {
 		Authorities []struct {
 			ID, State string

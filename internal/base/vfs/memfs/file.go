@@ -166,18 +166,20 @@ func (h *file) newOp(kind Kind) Op {
 	return Op{Kind: kind, Name: h.node.path(), node: h.node.id}
 }
 
-func (h *file) check(verb string, off int64) error {
+// check fails if h is closed or if n, an offset or a length, is negative.
+func (h *file) check(verb string, n int64) error {
 	if h.closed {
 		return pathError(verb, h.node.path(), fs.ErrClosed)
 	}
-	if off < 0 {
+	if n < 0 {
 		return pathError(verb, h.node.path(), fs.ErrInvalid)
 	}
 	return nil
 }
 
-func (h *file) checkWritable(verb string, off int64) error {
-	if err := h.check(verb, off); err != nil {
+// checkWritable is like check, but also fails if h is not open for writing.
+func (h *file) checkWritable(verb string, n int64) error {
+	if err := h.check(verb, n); err != nil {
 		return err
 	}
 	if h.mode&(vfs.Write|vfs.WriteThrough) == 0 {

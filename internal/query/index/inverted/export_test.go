@@ -44,7 +44,8 @@ func ChangeBlock(old []byte, removed, added []uint32) []byte {
 	return appendBlock(nil, old, changes)
 }
 
-// DecodeBlock returns the rows of block 0 and the result of checkBlock.
+// DecodeBlock decodes one stored block as if its number were 0, so that rows are relative to the
+// block. It also returns the result of checkBlock.
 func DecodeBlock(stored []byte) (rows []uint32, problem string) {
 	builder := newRowSetBuilder(blockRows)
 	builder.addBlock(0, stored)
@@ -63,7 +64,8 @@ func ChangeCounts(old []byte, set map[uint32]int) []byte {
 	return appendCounts(nil, old, changes)
 }
 
-// DecodeCounts returns the counts in block 0.
+// DecodeCounts decodes one stored block of counts as if its number were 0, so that rows are
+// relative to the block.
 func DecodeCounts(stored []byte) map[uint32]int {
 	counts := map[uint32]int{}
 	for c := range decodeCounts(0, stored) {

@@ -320,7 +320,7 @@ func (g *LoadGuards) findOrphaned(found []render.LoadedDocument, ids []string) (
 		return nil
 	}
 	for i, id := range ids {
-		if index, vector, ok := g.ForMissing(id); ok && !found[i].Found {
+		if index, vector, ok := g.ForMissingDocument(id); ok && !found[i].Found {
 			guards = append(guards, orphanedGuard{id: id, index: index, changeVector: vector})
 		}
 	}

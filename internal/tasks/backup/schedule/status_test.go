@@ -29,34 +29,34 @@ func wantUnprotected(t *testing.T, stage string, s Status, minutes time.Duration
 
 func TestStatus_UnprotectedTimeOutlivesTheRunner(t *testing.T) {
 	var s Status
-	newRunner := func() { s = ParseStatus(s.encode(), 0) }
+	saveAndReload := func() { s = ParseStatus(s.encode(), 0) } // as when a new Runner starts
 	reportLog(&s, "/a", 1, 0, false)
-	newRunner()
+	saveAndReload()
 	reportLog(&s, "/a", 3, 2, false)
 	wantUnprotected(t, "after a restart during the first backup", s, 3)
 	reportLog(&s, "/a", 10, 10, true)
 	wantUnprotected(t, "after the first backup", s, 0)
 
-	newRunner()
+	saveAndReload()
 	reportLog(&s, "/a", 13, 12, false)
-	wantUnprotected(t, "on a new owner", s, 3)
-	newRunner()
+	wantUnprotected(t, "a new owner has shipped nothing, so minute 10 still applies", s, 3)
+	saveAndReload()
 	reportLog(&s, "/a", 15, 15, false)
-	wantUnprotected(t, "after a compaction", s, 5)
-	newRunner()
+	wantUnprotected(t, "another Runner starts at minute 15, and minute 10 still applies", s, 5)
+	saveAndReload()
 	reportLog(&s, "/a", 16, 4, true)
-	wantUnprotected(t, "on a former owner", s, 6)
-	newRunner()
+	wantUnprotected(t, "a former owner reports minute 4, older than the known minute 10", s, 6)
+	saveAndReload()
 	reportLog(&s, "/b", 18, 18, false)
-	wantUnprotected(t, "after the target was replaced", s, 8)
+	wantUnprotected(t, "a replacement target inherits minute 10", s, 8)
 
 	reportLog(&s, "/b", 20, 20, true)
 	wantUnprotected(t, "after the full backup", s, 0)
 	reportLog(&s, "/b", 25, 19, true)
-	wantUnprotected(t, "after damage was found", s, 6)
-	newRunner()
+	wantUnprotected(t, "the same Runner goes back from minute 20 to 19, as after damage", s, 6)
+	saveAndReload()
 	reportLog(&s, "/b", 26, 26, false)
-	wantUnprotected(t, "on a new owner after damage", s, 7)
+	wantUnprotected(t, "a new owner has shipped nothing, so minute 19 still applies", s, 7)
 }
 
 func TestStatus_UnprotectedTimeContinuesFromAnOlderBuild(t *testing.T) {

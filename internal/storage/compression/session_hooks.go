@@ -4,6 +4,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
+// This file holds the Service methods that sessions call, and their helpers.
+
 // pendingCandidate returns the trained dictionary that is waiting to replace current, or nil.
 //
 // A candidate is kept until it is known to be committed, because the transaction that registers it
@@ -77,7 +79,7 @@ func (s *Service) startCollectingLocked(m *monitor) {
 	}
 }
 
-// mergeSession merges the statistics and samples of a session whose transaction has committed.
+// mergeSession merges the statistics and samples of a session, after Session.Committed.
 func (s *Service) mergeSession(session *Session) {
 	tx, err := s.opts.Env.Read()
 	if err != nil {
@@ -85,7 +87,9 @@ func (s *Service) mergeSession(session *Session) {
 	}
 	defer tx.Close()
 	if tx.ID() < session.txID {
-		return // Committed was called, but the transaction was rolled back or empty
+		// Session.Committed was called, but no commit took place: the transaction was empty or
+		// rolled back.
+		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
