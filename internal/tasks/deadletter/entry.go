@@ -54,8 +54,7 @@ func (e *Entry) Key() Key {
 	return Key{ID: e.ID, Script: e.Script}
 }
 
-// other data, in UTF-8, that a retry needs and cannot read from a document; ETL stores the
-// collection
+// State is the state of an entry: waiting for a retry, or dead.
 type State string
 
 // The states. AnyState matches both.
