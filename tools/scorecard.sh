@@ -78,7 +78,7 @@ test_flags() {
 	trust-plan) echo "-run TestPatch_" ;;
 	tell-early) echo "-run TestChanges_" ;;
 	forget-waiter) echo "-run TestAwait_" ;;
-	forget-early) echo "-run TestFollow_" ;;
+	forget-early) echo "-run TestConsumer_" ;;
 	skip-table) echo "-run TestFeed_ -rapid.shrinktime=1s -rapid.nofailfile" ;;
 	add-entry | keep-round) echo "-run TestReplicas_ -rapid.shrinktime=1s -rapid.nofailfile" ;;
 	foreign-etag | merge-sent | claim-known | merge-cuts | claim-uncopied | forget-beyond | forget-owed | trust-behind | trust-dropped) echo "-run TestModel|TestPosition_ -short=false" ;;
