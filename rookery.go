@@ -26,9 +26,10 @@ type Options struct {
 	// closed.
 	Dir string
 	// Settings holds server settings by their dotted names, such as
-	// "Storage.MaxTransactionSizeInMb"; docs/settings.md lists them. It may include "Master.Key".
-	// An embedded node reads neither environment variables nor settings files, and it ignores
-	// settings for network addresses.
+	// "Storage.MaxTransactionSizeInMb"; docs/settings.md lists them. An embedded node reads neither
+	// environment variables nor settings files, and it ignores settings for network addresses.
+	// Settings may therefore include "Master.Key", which the rookery binary accepts only from the
+	// environment.
 	Settings map[string]string
 	// Logger receives the node's log messages. If Logger is nil, they are discarded.
 	Logger *slog.Logger
@@ -74,8 +75,8 @@ func Open(o Options) (*Node, error) {
 	return n, nil
 }
 
-// config parses the settings. Dir determines the location of the data, and overrides the
-// corresponding entry of Settings.
+// config parses the settings. It derives one setting from Dir: DataDir if Dir is set, and
+// RunInMemory if it is empty. An entry of the same name in Settings is ignored.
 func (o Options) config() (config.Config, error) {
 	locationKey, value := "DataDir", o.Dir
 	if o.Dir == "" {

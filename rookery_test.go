@@ -124,7 +124,7 @@ func TestNode_SupportsWebSocket(t *testing.T) {
 	must(t, err)
 	defer func() { _ = conn.CloseNow() }()
 	must(t, conn.Write(t.Context(), websocket.MessageText, []byte(`{"CommandId":1,"Command":"watch-docs"}`)))
-	_, _, err = conn.Read(t.Context()) // the initial message of every feed
+	_, _, err = conn.Read(t.Context()) // the server first sends its capabilities
 	must(t, err)
 	_, confirmed, err := conn.Read(t.Context())
 	must(t, err)

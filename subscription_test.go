@@ -9,12 +9,13 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
-// A worker runs without a socket, stops when its node is closed, and after a restart resumes with
-// the documents that it had not acknowledged.
+// A subscription worker runs without a socket, stops when its node is closed, and after a restart
+// resumes with the documents that it had not acknowledged.
 //
 // The test opens the node twice, and expects two deliveries each time. The handler blocks on the
 // second delivery until the node closes, so that document is not acknowledged. The second run
-// therefore receives teas/2 again, without saving it again.
+// therefore starts with another delivery of teas/2, which is the only expected document that the
+// test does not save just before its delivery.
 func TestOpen_SubscriptionWorkerResumesAfterRestart(t *testing.T) {
 	o := rookery.Options{Dir: t.TempDir()}
 	for _, want := range [][2]string{{"teas/1", "teas/2"}, {"teas/2", "teas/3"}} {

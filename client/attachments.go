@@ -89,7 +89,7 @@ func (m Metadata) Attachments() []AttachmentDetails {
 }
 
 // An Attachment is an attachment that is being downloaded. The caller reads the content from it and
-// must close it.
+// must close it. ChangeVector is the version of the attachment, not of its document.
 type Attachment struct {
 	io.ReadCloser
 	AttachmentDetails

@@ -67,6 +67,7 @@ func (b Backup) withKey(body map[string]any) map[string]any {
 	return body
 }
 
+// body returns the JSON properties of b. The protocol calls a logical backup just "Backup".
 func (b Backup) body() map[string]any {
 	body := map[string]any{"BackupType": "Snapshot", "SkipDrill": b.SkipDrill, "MaxBytesPerSec": b.BytesPerSecond}
 	if b.Logical {

@@ -18,7 +18,7 @@ type Backup struct {
 	SFTP   *SFTPTarget
 
 	// Logical selects a logical backup (a dump, which any server version can read) instead of a
-	// snapshot.
+	// snapshot (a copy of the pages of the data file).
 	Logical bool
 	// Key is the 32-byte key that encrypts the backup files. If Key is nil and the database is
 	// encrypted, the key of the database is used.
@@ -56,7 +56,9 @@ type BackupStatus struct {
 	Schedules  []BackupScheduleStatus `json:"Tasks"`
 }
 
-// BackupScheduleStatus describes the state of one schedule. A zero time means never.
+// BackupScheduleStatus describes the state of one schedule. Owner is the tag of the node that runs
+// it, and State is the state of that task, such as "Active" or "Failing". LastProven is the time of
+// the last successful restore drill. A zero time means never.
 type BackupScheduleStatus struct {
 	ID                                    int64 `json:"TaskId"`
 	Name, State, Owner                    string

@@ -11,6 +11,8 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
+// The schedule is due only on February 29, so that the only backups are the full one and the
+// incremental one that the test starts. The restored database must have the documents of both.
 func TestBackups_ScheduleAndRestore(t *testing.T) {
 	ctx, node := t.Context(), rookerytest.Node(t)
 	store := rookerytest.Open(t, node, client.Config{})

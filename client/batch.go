@@ -43,7 +43,7 @@ func newBatch[T any](conn *connection, raw *batchstream.Batch) *Batch[T] {
 	}
 }
 
-// lazyByDocument returns a function that decodes text, a JSON object keyed by document ID, on its
+// decodeOnFirstUse returns a function that decodes text, a JSON object keyed by document ID, on its
 // first call. The keys of the result are normalized with idKey.
 func lazyByDocument[V any](conn *connection, text []byte) func() (map[string]V, error) {
 	return sync.OnceValues(func() (map[string]V, error) {
@@ -118,13 +118,13 @@ func trackItem[T any](s *Session, item *Item[T]) error {
 // share the JSON, so that opening a session for each item does not copy the includes each time.
 type sharedIncludes struct {
 	texts map[string]json.RawMessage // by idKey; shared and read-only
-	// consumed marks the includes that this session has used or made outdated. After Evict, they
-	// are loaded from the server.
+	// consumed marks the includes that this session must not take from texts again: it has copied
+	// them already, or has evicted or deleted the document, so the text may be outdated.
 	consumed map[string]bool
 }
 
-// useSharedInclude copies the document id, if the session's batch includes it, into the session's
-// own included documents.
+// useSharedInclude copies the document with the given ID, if the subscription batch includes it,
+// into the session's cache of undecoded documents.
 func (s *Session) useSharedInclude(id string) {
 	key := idKey(id)
 	text, ok := s.batchIncludes.texts[key]

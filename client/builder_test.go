@@ -13,13 +13,16 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// object is an untyped JSON document. This file tests package rql. The tests are here rather than
-// beside that package, because they need a server, which this test binary links anyway.
+// object is an untyped JSON document.
 
 type object = map[string]any
 
 var nonStale = client.WaitForNonStale(time.Minute)
 
+// The clauses are added in reverse order, and must come out in the order that RQL requires.
+//
+// The tests in this file are for package rql. They are here rather than beside that package,
+// because most of them need a server, which this test binary links anyway.
 func TestBuilder_WritesClausesInRQLOrder(t *testing.T) {
 	price := rql.Field("Price")
 	q := rql.From("Teas").Offset(5).Limit(10).Include("Maker").Select(rql.ID(), price.As("Cost")).OrderBy(price.Descending(), rql.Field("Name")).
@@ -38,7 +41,8 @@ func TestBuilder_WritesClausesInRQLOrder(t *testing.T) {
 
 func TestBuilder_IsImmutable(t *testing.T) {
 	base := rql.From("A")
-	for _, name := range []string{"a", "b", "c"} { // after three appends, a slice has spare capacity
+	// three appends leave spare capacity, which derived queries must not share
+	for _, name := range []string{"a", "b", "c"} {
 		base = base.GroupBy(name).Where(rql.Field(name).Exists()).OrderBy(rql.Field(name)).Select(rql.Field(name)).Include(name)
 	}
 	extend := func(name string) rql.Builder {
@@ -51,6 +55,15 @@ func TestBuilder_IsImmutable(t *testing.T) {
 	}
 }
 
+// newTeaStore returns a store with the document makers/1, and five teas that refer to it. Only
+// teas/3 has a Note, which is null.
+//
+//	ID      Name          Price  Origin.Country  Tags     Picked
+//	teas/0  Green Sencha  0      Japan           tea, t0  2020-01-01
+//	teas/1  green mint    2      India           tea, t1  2021-01-01
+//	teas/2  Black Assam   4      Japan           tea, t2  2022-01-01
+//	teas/3  White Peony   6      India           tea, t0  2023-01-01
+//	teas/4  Black Mint    8      Japan           tea, t1  2024-01-01
 func newTeaStore(t *testing.T) *client.Store {
 	t.Helper()
 	store := rookerytest.New(t)
@@ -89,7 +102,8 @@ func TestBuilder_MatchesHandwrittenQueries(t *testing.T) {
 		t.Helper()
 		checkQuery(wantCount, "from Teas where "+handwritten+" order by Price", all.Where(c...).OrderBy(price))
 	}
-	// This query comes first, so that its auto-index serves all the others.
+	// This query comes first and mentions the fields that the others need, so that its auto-index
+	// serves them too. The conditions after Tags = 'tea' are there only for that purpose.
 	checkWhere(2, "Origin.Country = 'india' and (Tags = 'tea' or Note = 1 or Picked = 1 or Name = 1 or exact(Name = 1) or search(Name, 'x'))",
 		country.Equal("india"),
 		rql.Or(tags.Equal("tea"), note.Equal(1), rql.Field("Picked").Equal(1), name.Equal(1), rql.Exact(name.Equal(1)), name.Search("x")))
@@ -132,6 +146,8 @@ func TestBuilder_MatchesHandwrittenQueries(t *testing.T) {
 			Select(rql.Key().As("Country"), rql.Count().As("Teas"), rql.Sum("Price").As("Total")))
 }
 
+// A built query can be run, streamed and counted. Running or streaming an invalid Builder returns a
+// *UsageError.
 func TestBuilder_WorksWithQueryStreamAndCount(t *testing.T) {
 	s, ctx := newTeaStore(t).Session(), t.Context()
 	q := rql.From("Teas").Where(rql.ID().In("teas/1", "teas/2"))

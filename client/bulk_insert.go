@@ -153,7 +153,8 @@ func (b *BulkInsert) Increment(id, name string, delta int64) error {
 	return b.writeJSON(countersCommand{"Counters", id, counterOperations{id, []counterOperation{{"Increment", name, delta}}}})
 }
 
-// AppendEntries appends entries to the named time series of the given document.
+// AppendEntries appends entries to the named time series of the given document. Each entry is sent
+// as an array: Unix time in milliseconds, number of values, the values, and the tag if any.
 func (b *BulkInsert) AppendEntries(id, name string, entries ...Entry) error {
 	type series struct {
 		Name    string
@@ -266,9 +267,9 @@ func (b *BulkInsert) write(text []byte) error {
 	return nil
 }
 
-// fail ends the bulk insert after a write failed with err, and returns the error to report. If the
-// request has already finished, that is the error of the request. Otherwise fail aborts the request
-// with err.
+// fail ends the bulk insert after a write failed with err: it aborts the request if that is still
+// running, and waits for it. It returns the request's error, which explains the failed write,
+// unless the request has none or err is a *ContentError. In these cases it returns err.
 func (b *BulkInsert) fail(err error) error {
 	if !errors.Is(err, io.ErrClosedPipe) {
 		_ = b.pipe.CloseWithError(err) // never fails

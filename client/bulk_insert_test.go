@@ -47,7 +47,9 @@ func TestBulkInsert_StoresDocumentsAndExtensions(t *testing.T) {
 	wantEqual(t, entries, []client.Entry{{At: at, Values: []float64{1, 2}, Tag: "x"}, {At: at.Add(time.Second), Values: []float64{3}}})
 }
 
-// An error is returned by later writes and by Close. Data stored before the error is kept.
+// If the server rejects a command, here the increment of a counter of a missing document, later
+// writes and Close return the error. Data stored before that command is kept. An attachment that is
+// shorter than its declared size also fails the bulk insert.
 func TestBulkInsert_ReportsErrorsAndKeepsStoredData(t *testing.T) {
 	store := rookerytest.New(t)
 	b := store.BulkInsert(t.Context())

@@ -25,7 +25,9 @@ func (c *notModifiedCounter) RoundTrip(req *http.Request) (*http.Response, error
 	return resp, err
 }
 
-// Unchanged data is not transferred again, and changed data is never served from the cache.
+// Unchanged data is not transferred again, and changed data is never served from the cache. The map
+// gives the expected number of 304 responses for each Config.CacheBytes: 0 selects the default
+// size, and -1 disables the cache.
 func TestCache_RevalidatesAndIsNeverStale(t *testing.T) {
 	for cacheBytes, want := range map[int64]int{0: 5, -1: 0} {
 		counter := &notModifiedCounter{}

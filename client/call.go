@@ -35,9 +35,9 @@ type call struct {
 	ifNoneMatch string      // change vector from the caller; must not be combined with cacheable
 	snapshot    string      // token of the snapshot to read; empty for the latest state
 	route       route       // selects the node to try first
-	after       string      // replication position that the node must have reached
+	after       string      // writes that the node must have; see Session.Position
 	write       *writeID    // makes a nonIdempotent call retryable; may be nil
-	probe       bool        // the call is a liveness probe, and must not wait for anything
+	probe       bool        // a liveness probe, which waits for neither login nor Raft index
 	noRedirect  bool        // do not follow redirects, even if Config.HTTPClient does
 	node        string      // URL of the only node that can serve the call; empty for any node
 	header      http.Header // additional request headers

@@ -197,7 +197,8 @@ type notification struct {
 	}
 }
 
-// change converts n to a Change. ok is false if n does not describe a write.
+// change converts n to a Change. ok is false if n does not describe a write. The ChangeType has two
+// parts: for example, n.Type "CounterChange" and n.Value.Type "Put" give CounterPut.
 func (n *notification) change() (c Change, ok bool) {
 	subject, ok := strings.CutSuffix(n.Type, "Change")
 	v := &n.Value

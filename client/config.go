@@ -47,9 +47,9 @@ type Config struct {
 	// before its requests are moved to another node. Zero means 600 milliseconds. A negative value
 	// makes a request wait until its context is done or its connection fails.
 	//
-	// FailoverTimeout does not limit the duration of a slow request, as long as health checks show
-	// that the node is alive. A custom HTTPClient must therefore allow a spare connection for those
-	// checks.
+	// FailoverTimeout does not limit the duration of a slow request, as long as the node responds
+	// to the liveness probes that the store sends meanwhile. A custom HTTPClient must therefore
+	// allow a spare connection for those probes.
 	FailoverTimeout time.Duration
 	// MaxRequests is the maximum number of requests that a session may make. Zero means 30, and a
 	// negative value means no limit. The limit helps to detect code that loads documents one at a

@@ -37,6 +37,8 @@ func TestIDPrefix(t *testing.T) {
 	}
 }
 
+// Open rejects missing and malformed URLs. It accepts a Config without a Database, but then a
+// request that needs a database fails.
 func TestConfig_RejectsInvalidValues(t *testing.T) {
 	for _, urls := range [][]string{nil, {""}, {"localhost:8080"}, {"ftp://a"}, {"http://"}} {
 		_, err := client.Open(t.Context(), client.Config{URLs: urls, Database: "x"})

@@ -57,6 +57,8 @@ func lastDeferred[T any](s *Session, id string) *T {
 }
 
 // deferredCommands encodes the deferred commands. puts holds the document puts of the same batch.
+// It sets canAdoptVersion if the session may take over the change vector in a command's result,
+// because the same batch checks the document's version or returns its new content.
 func (s *Session) deferredCommands(puts []command) ([]command, error) {
 	safeToAdopt := map[*entity]bool{}
 	for _, p := range puts {
@@ -96,8 +98,8 @@ func (s *Session) deferredEntity(cmd *deferredCommand) *entity {
 	return nil
 }
 
-// versionChecks returns read set entries for the tracked documents that deferred commands will
-// write, so that the server verifies that they are still at the version that the session has.
+// versionChecks returns read set entries (see the type snapshot) for the tracked documents that
+// deferred commands will write. The server verifies that they still have the session's versions.
 //
 // After the save, the session adopts the new change vectors of these documents. Without the check,
 // its next save could then overwrite a change that another client made in between.

@@ -15,7 +15,8 @@ import (
 )
 
 // The code blocks in docs/client.md parse as Go, and the names that they use from this package
-// exist.
+// exist. The blocks are not type-checked: a variable named store is taken to be a *Store, and a
+// variable named s to be a *Session.
 func TestDocs_ReferToExistingNames(t *testing.T) {
 	text, err := os.ReadFile("../docs/client.md")
 	must(t, err)

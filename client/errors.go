@@ -43,8 +43,8 @@ type ConcurrencyError struct {
 	ID               string // document ID; may be empty
 	Expected, Actual string // change vectors; an empty Expected means that no document was expected
 
-	// Moved lists what a snapshot session read that has changed since the snapshot: first document
-	// IDs, then ID prefixes and collections.
+	// Moved lists what has changed among the things that a [Store.SnapshotSession] has read: first
+	// document IDs, then ID prefixes and collections.
 	Moved []string
 }
 

@@ -20,7 +20,7 @@ import (
 const protocolVersion = "5.4.0"
 
 // do sends c to a node. If the node fails and repeating the request is safe, do tries the next one.
-// It fails with ctx.Err() or with one of the errors declared in errors.go.
+// It fails with ctx.Err() or with one of this package's errors.
 //
 // Every request of a Session or Store takes this path: do chooses a node (nodes.go), watchedAttempt
 // detects whether that node stops responding (silence.go), and attempt consults the cache and sends
@@ -100,7 +100,8 @@ func (s *Store) roundTrip(req *http.Request, c *call) (*http.Response, error) {
 }
 
 // handleFailure handles a failed attempt to send c to n. It returns nil if the next node should be
-// tried, and otherwise the error for the caller.
+// tried, and otherwise the error for the caller. Status 425 (Too Early) means that n is healthy,
+// but lacks the session's writes, or cannot safely run a retry without its receipt.
 func (s *Store) handleFailure(ctx context.Context, n node, c *call, err error) error {
 	status := 0
 	if e, ok := errors.AsType[*ServerError](err); ok {
@@ -254,7 +255,7 @@ func (s *Store) newRequest(ctx context.Context, c *call, address string) (*http.
 	return req, nil
 }
 
-// handleHeaders acts on the headers that any response may carry.
+// refreshTopologyIfAsked starts a refresh if a response says that the topology is outdated.
 func (s *Store) handleHeaders(h http.Header) {
 	if h.Get("Refresh-Topology") != "" {
 		s.refreshInBackground()
@@ -301,7 +302,7 @@ func hasErrorClass(body []byte) bool {
 // preallocBytesMax limits the memory that is allocated up front based on Content-Length.
 const preallocBytesMax = 1 << 20
 
-// readAll reads at most limit+1 bytes of the body.
+// readAll reads at most limit+1 bytes of the body, so that the caller can detect a longer one.
 func readAll(resp *http.Response, limit int64) ([]byte, error) {
 	var out bytes.Buffer
 	if n := resp.ContentLength; n > 0 {

@@ -12,5 +12,6 @@ func ExpireSnapshot(ctx context.Context, s *Session) error {
 	return err
 }
 
-// SetKeyClock replaces the clock that s uses to renew its tokens. The store must be idle.
+// SetKeyClock replaces the clock by which s decides when to renew the tokens of its API key. The
+// store must be idle.
 func SetKeyClock(s *Store, now func() time.Time) { s.keyTransport.now = now }

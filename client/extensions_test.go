@@ -109,8 +109,9 @@ func (r failingReader) Read(p []byte) (int, error) {
 
 var errReadFailed = errors.New("bad disk")
 
-// A failed save can be retried if the attachment content can be rewound. A failed save writes
-// nothing.
+// A failed save writes nothing. It can be retried if the attachment content can be rewound, and the
+// retry is a *UsageError otherwise. The test wraps a reader in io.MultiReader to hide its Seek
+// method.
 func TestAttachments_FailedSaveWritesNothing(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
@@ -138,7 +139,9 @@ func TestAttachments_FailedSaveWritesNothing(t *testing.T) {
 	wantAs[*client.UsageError](t, s.Attachments("users/").Delete("a"))
 }
 
-// Increments accumulate, whether they are saved with SaveChanges or applied immediately.
+// Increments accumulate, whether they are saved with SaveChanges or applied immediately. Counter
+// names are case-insensitive, a counter can be deleted, and a sum outside the range of int64 is an
+// error.
 func TestCounters_AddUp(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
@@ -182,8 +185,9 @@ func TestCounters_DoNotMaskConcurrentWrites(t *testing.T) {
 	wantEqual(t, loadRaw(t, store, "users/1")["Name"], any("Lovelace"))
 }
 
-// Creating or removing a counter or time series writes the document. A session that had the latest
-// version adopts the new one, so it can still save the document.
+// Creating or removing a counter or time series gives the document a new change vector. A session
+// that had the previous change vector adopts the new one, so it can still save the document. A
+// session that has missed another client's write does not adopt it, and its save fails.
 func TestSession_TracksVersionAcrossExtensionWrites(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
@@ -218,7 +222,9 @@ func TestSession_TracksVersionAcrossExtensionWrites(t *testing.T) {
 	wantAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
 }
 
-// A patch runs on the server, and the tracked value is updated with its result.
+// A patch runs on the server, and the tracked value is updated with its result. The script "throw
+// 1" shows that the script does not run for a missing document: users/2 is created by the IfMissing
+// script, and users/3 is skipped.
 func TestPatch_UpdatesTrackedValue(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada", Age: 36, Address: address{City: "London"}}})

@@ -22,13 +22,16 @@ import (
 
 // fakeCluster is an http.RoundTripper that simulates nodes with names such as a, b and c. Tests use
 // it under synctest, so they do not wait in real time.
+//
+// A node without a handler is healthy: it serves the topology and health checks, accepts every
+// save, and responds to any other request with the document users/1.
 type fakeCluster struct {
 	mu       sync.Mutex
 	log      []string                               // requests, such as "a GET /docs"
 	etag     int                                    // topology etag
 	nodes    []string                               // nodes in the topology
 	handlers map[string]func(*http.Request) outcome // by node; nil for a healthy node
-	// if not nil, adds headers to the responses of healthy nodes
+	// addHeaders, if not nil, is called to add headers to each response of a healthy node.
 	addHeaders func(node string, req *http.Request, resp http.Header)
 }
 
@@ -109,6 +112,8 @@ func (f *fakeCluster) takeLog() []string {
 	return log
 }
 
+// failWithStatus returns a handler that responds with the status code and the message "no". class
+// is the name of the exception in the error body, from which the client chooses its error type.
 func failWithStatus(code int, class string) func(*http.Request) outcome {
 	return func(*http.Request) outcome {
 		return outcome{status: code, body: fmt.Sprintf(`{"Type":"Raven.Client.Exceptions.%s","Message":"no"}`, class)}
@@ -139,6 +144,10 @@ func saveUser(ctx context.Context, store *client.Store) error {
 // The first of two nodes fails in various ways, during a read and during a write. Each case gives
 // the behavior of that node, and the expected outcomes of the read and of the write: the request
 // succeeds on the second node, it returns an *UncertainError, or it returns another error.
+//
+// The fake nodes do not recognize write IDs, so a write may fail over only if the first node has
+// certainly not executed it. That is unknown after a broken connection, and after a 502 or 504 from
+// a proxy.
 func TestFailover_RetriesOnlyWhenSafe(t *testing.T) {
 	const failsOver, uncertain, fails = "next", "uncertain", "fails"
 	for name, c := range map[string]struct {
@@ -307,7 +316,8 @@ func TestReadBalance_RoundRobinOverSessions(t *testing.T) {
 	})
 }
 
-// A client configured with HTTPS URLs does not use nodes that have plain HTTP URLs.
+// A client configured with HTTPS URLs does not use nodes that have plain HTTP URLs. The topology of
+// a fakeCluster lists only such nodes, so Open fails.
 func TestTopology_DoesNotDowngradeTLS(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster("a")
@@ -316,6 +326,9 @@ func TestTopology_DoesNotDowngradeTLS(t *testing.T) {
 	})
 }
 
+// Node a never responds, and a request ends with its context instead of failing over. A write whose
+// context was done before it started has certainly not been applied. A write that is interrupted
+// may have been applied, so it returns an *UncertainError.
 func TestContext_CancelsRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFakeCluster("a", "b")

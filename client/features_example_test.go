@@ -26,7 +26,7 @@ func ExampleSession_Attachments() {
 	defer closeAll()
 
 	files := s.Attachments("employees/1")
-	// any reader, such as a file or a request body
+	// The content can come from any reader, such as a file or a request body.
 	check(files.Put("cv.txt", strings.NewReader("Born in Seattle."), "text/plain"))
 	check(files.Copy("cv.txt", "employees/1", "old-cv.txt"))
 	check(s.SaveChanges(ctx)) // one transaction, together with any document changes
@@ -214,7 +214,7 @@ func ExampleOperation() {
 
 	operation, err := store.Compact(ctx, "shop")
 	check(err)
-	_, err = operation.Wait(ctx) // use States to follow the progress
+	_, err = operation.Wait(ctx) // Operation.States would also report the progress
 	fmt.Println(err != nil)      // an in-memory database has no files to compact
 	// Output: true
 }

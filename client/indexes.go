@@ -29,7 +29,8 @@ type Index struct {
 // IndexField specifies how a field is indexed. With the zero value, strings are compared
 // case-insensitively.
 type IndexField struct {
-	Indexing string `json:",omitempty"` // "Search" for full-text search, "Exact" or "No"
+	// Indexing is "Search" for full-text search, "Exact" to respect case, or "No" for no indexing.
+	Indexing string `json:",omitempty"`
 	Analyzer string `json:",omitempty"`
 	// "Yes" stores the value in the index, so that it can be read without loading the document
 	Storage string `json:",omitempty"`

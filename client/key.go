@@ -106,6 +106,7 @@ func (t *KeyTransport) token(ctx context.Context, u *url.URL, rejected string) (
 }
 
 // sendLogin sends one request of the login protocol. It is the login.Sender of t's token cache.
+// Status 421 is not an error: its body has the node's new public key, for another attempt.
 func (t *KeyTransport) sendLogin(ctx context.Context, method, address string, message []byte) (status int, body []byte, err error) {
 	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(message))
 	if err != nil {
@@ -154,8 +155,8 @@ func (t *KeyTransport) send(req *http.Request, do sender, canResend bool) (*http
 	}
 }
 
-// isTokenRejected reports whether resp calls for a new login. If it reads the body, it replaces it
-// with an in-memory copy, which does not need to be closed.
+// isTokenRejected reports whether resp calls for a new login. To find out, it may read and close
+// resp.Body. It then sets resp.Body to an in-memory copy, which does not need to be closed.
 func isTokenRejected(resp *http.Response) bool {
 	if resp.StatusCode != http.StatusForbidden {
 		return false

@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
-// A key that is created on node a works on node c, also after a has stopped. Once it is revoked on
-// node b, the store can no longer use it.
+// An API key that is created on node a works on node c, also after a has stopped. Once the key is
+// revoked on node b, the store can no longer use it.
 func TestKey_IsValidAndRevokedOnAllNodes(t *testing.T) {
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(2)

@@ -26,9 +26,12 @@ type interceptor struct {
 	node      *nodetest.Node
 	transport *http.Transport
 
-	mu        sync.Mutex // guards the fields below
-	log       []string
-	wire      bytes.Buffer // all requests, as an eavesdropper would see them without TLS
+	mu sync.Mutex // guards the fields below
+	// log holds the requests since the last wantRequests, such as "a /docs".
+	log  []string
+	wire bytes.Buffer // all requests, as an eavesdropper would see them without TLS
+	// intercept, if not nil, sees each request first and may modify it. If it returns nil, nil, the
+	// request is then handled as usual; any other result is returned to the client.
 	intercept func(*http.Request) (*http.Response, error)
 }
 
@@ -82,6 +85,7 @@ func (i *interceptor) open(t *testing.T, url, key string) (*client.Store, error)
 	return store, err
 }
 
+// newKey creates an API key that may read and write the database shop.
 func (i *interceptor) newKey(t *testing.T) (key string, revoke func()) {
 	t.Helper()
 	var created struct{ ID, Key string }
@@ -90,7 +94,10 @@ func (i *interceptor) newKey(t *testing.T) (key string, revoke func()) {
 	return created.Key, func() { i.node.Want(i.node.Admin, 204, "DELETE", "/admin/api-keys?id="+created.ID, "") }
 }
 
-// openWithClock returns a store with a new key, and a function that moves its clock forward.
+// openWithClock returns a store with a new API key, and a function that advances the clock by which
+// the store renews its tokens. A token is valid for 30 minutes, and is due for renewal after 20. So
+// 21 minutes cause a renewal while the old token is still valid, and an hour makes the store regard
+// the token as expired.
 func (i *interceptor) openWithClock(t *testing.T) (*client.Store, func(time.Duration)) {
 	t.Helper()
 	key, _ := i.newKey(t)
@@ -101,7 +108,8 @@ func (i *interceptor) openWithClock(t *testing.T) (*client.Store, func(time.Dura
 	return store, func(d time.Duration) { offset.Add(int64(d)) }
 }
 
-// runUnderLoad calls step repeatedly during concurrent reads and writes, none of which may fail.
+// runUnderLoad calls step five times during concurrent reads and writes, none of which may fail.
+// After each call, it waits for 20 requests to complete.
 func runUnderLoad(t *testing.T, store *client.Store, step func()) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
@@ -138,7 +146,8 @@ func overwriteUser(ctx context.Context, store *client.Store) error {
 	return s.SaveChanges(ctx)
 }
 
-// The subtests share a node, because starting a secured node is slow.
+// TestKey tests authentication with an API key. The subtests share a node, because starting a
+// secured node is slow.
 func TestKey(t *testing.T) {
 	t.Parallel()
 	n := nodetest.Start(t, t.TempDir(), "--Security.AllowedHosts=a;b", "--RunInMemory=true")
@@ -158,6 +167,8 @@ func TestKey(t *testing.T) {
 	run("streams", testKeyStreams)
 }
 
+// testKeyRoundTrips checks which requests a store sends to log in. Only the first login fetches the
+// node's public key, and a request needs no login until the token is due for renewal.
 func testKeyRoundTrips(t *testing.T, proxy *interceptor) { //nolint:thelper // this function is the body of a test
 	store, advanceClock := proxy.openWithClock(t)
 	proxy.wantRequests(t, "a /.well-known/rookery-login, a /login, a /topology")
@@ -168,9 +179,9 @@ func testKeyRoundTrips(t *testing.T, proxy *interceptor) { //nolint:thelper // t
 	must(t, loadUser(t.Context(), store))
 	proxy.wantRequests(t, "a /login, a /docs")
 
-	// Simulate a restart, after which the node no longer has the public key that the client knows.
-	// Zeroing the body of the first login makes it equally undecryptable, so the client must log in
-	// again.
+	// Simulate a restart of the node, which replaces the key pair for logins. The node then cannot
+	// decrypt a login that was encrypted for its old public key, and the client must log in again.
+	// Zeroing the body of the first login has the same effect.
 	advanceClock(time.Hour)
 	proxy.setIntercept(func(req *http.Request) (*http.Response, error) {
 		proxy.setIntercept(nil)
@@ -216,6 +227,9 @@ func testKeyRenewal(t *testing.T, proxy *interceptor) { //nolint:thelper // this
 	}
 }
 
+// testKeyRotation replaces the store's API key while requests are running, and no request may fail.
+// At the end, it checks that the secret part of the last key (its seed, the third of the parts
+// between hyphens) was never sent.
 func testKeyRotation(t *testing.T, proxy *interceptor) { //nolint:thelper // this function is the body of a test
 	key, revoke := proxy.newKey(t)
 	store, err := proxy.open(t, "https://a", key)
@@ -232,7 +246,8 @@ func testKeyRotation(t *testing.T, proxy *interceptor) { //nolint:thelper // thi
 		revokeOld()
 		revokeOld = rotate()
 	})
-	for _, path := range []string{"/bulk_docs", "/login"} { // revoke the key while a request is in flight
+	// replace and revoke the key while a request is in flight
+	for _, path := range []string{"/bulk_docs", "/login"} {
 		proxy.setIntercept(func(req *http.Request) (*http.Response, error) {
 			if strings.HasSuffix(req.URL.Path, path) {
 				proxy.setIntercept(nil)
@@ -267,6 +282,9 @@ func testKeyFailover(t *testing.T, proxy *interceptor) { //nolint:thelper // thi
 	}
 }
 
+// testKeyImpostors checks that no token and no ordinary request reaches a server that must not be
+// trusted. A relay forwards the login to the real node, but has a host name that is not among the
+// node's allowed hosts. An impostor makes up its own response to the login.
 func testKeyImpostors(t *testing.T, proxy *interceptor) { //nolint:thelper // this function is the body of a test
 	key, _ := proxy.newKey(t)
 	for url, code := range map[string]string{"https://relay": "api-key-wrong-host", "http://a": "api-key-over-http"} {
@@ -288,6 +306,8 @@ func testKeyImpostors(t *testing.T, proxy *interceptor) { //nolint:thelper // th
 	}
 }
 
+// testKeyStreams checks that a bulk insert and Store.Changes work with an API key, and that
+// revoking the key ends a running Store.Changes.
 func testKeyStreams(t *testing.T, proxy *interceptor) { //nolint:thelper // this function is the body of a test
 	key, revoke := proxy.newKey(t)
 	store, err := client.Open(t.Context(), client.Config{URLs: []string{proxy.node.URL}, Database: "shop", Key: key, TLS: proxy.node.TLS(nil)})

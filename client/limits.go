@@ -7,8 +7,8 @@ const (
 	// always loading documents in a loop, which LoadMany or Include would do in one request.
 	maxRequestsDefault = 30
 
-	// responseBytesMax limits a response that is read into memory. The server accepts bodies of up
-	// to 512 MiB. Larger results must be streamed.
+	// responseBytesMax limits a response that is read into memory; larger results must be streamed.
+	// It is twice the largest request body that the server accepts, 512 MiB.
 	responseBytesMax = 1 << 30
 
 	// errorBytesMax limits how much of an error response is read.
@@ -59,7 +59,7 @@ const (
 
 	// Transact makes up to transactAttemptsMax attempts when transactions conflict. The random
 	// backoff before the second attempt is at most twice transactBackoffMin, and that bound doubles
-	// up to transactBackoffMax. The backoffs total about three seconds at most.
+	// up to transactBackoffMax. The backoffs total less than four seconds.
 	transactAttemptsMax = 20
 	transactBackoffMin  = time.Millisecond
 	transactBackoffMax  = 300 * time.Millisecond

@@ -39,7 +39,7 @@ type Lock struct {
 	cancel context.CancelCauseFunc
 
 	sem   chan struct{} // semaphore held while the value is being changed; guards index
-	index int64         // last known index of the compare-exchange value
+	index int64         // last known Value.Index; each write of the value raises it
 
 	mu          sync.Mutex // guards the fields below
 	expires     time.Time  // on the monotonic clock
@@ -85,6 +85,9 @@ func (s *Store) TryLock(ctx context.Context, name string, o LockOptions) (l *Loc
 	return l, l != nil, err
 }
 
+// acquire creates the lock's value, or polls it if it exists. A changed index shows that the holder
+// is alive; unless wait is set, acquire then returns nil, nil. If the index stays the same for a
+// whole lease, acquire replaces the value, on the condition that it still has that index.
 func (s *Store) acquire(ctx context.Context, name string, o LockOptions, wait bool) (*Lock, error) {
 	lease := cmp.Or(o.Lease, lockLeaseDefault)
 	if name == "" || lease < lockLeaseMin {
@@ -175,7 +178,8 @@ func (l *Lock) extend(sentAt time.Time) {
 	l.expiryTimer = time.AfterFunc(time.Until(l.expires), l.expire)
 }
 
-// renewLoop renews the lock until it is released or lost, or the store is closed.
+// renewLoop renews the lock until it is released or lost, or the store is closed. It renews three
+// times per lease, and retries a failed renewal after a twentieth of the lease.
 func (l *Lock) renewLoop(storeCtx context.Context) {
 	defer context.AfterFunc(storeCtx, func() { l.markLost("the store is closed") })()
 	for pause := l.value.lease() / 3; sleep(l.ctx, pause) == nil; {

@@ -15,9 +15,11 @@ import (
 	"github.com/rookerydb/rookery/client"
 )
 
+// lease is the lease with which the tests normally acquire the lock "report".
 const lease = 3 * time.Second
 
-// A process is a store whose requests a test can delay, and whose responses it can drop.
+// A process simulates one of the programs that compete for a lock. It is a store whose requests a
+// test can delay, and whose responses it can drop.
 type process struct {
 	*client.Store
 	transport http.RoundTripper
@@ -38,6 +40,8 @@ func (p *process) RoundTrip(r *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
+// freeze blocks the requests of p until thaw is called. A blocked request is then delivered even if
+// its context has been canceled, like a request that was delayed in the network.
 func (p *process) freeze() (thaw func()) {
 	thawed := make(chan struct{})
 	p.frozen.Store(&thawed)
@@ -112,7 +116,8 @@ func TestLock_HasOneHolder(t *testing.T) {
 	})
 }
 
-// The holder is paused after its last check of the lock, with a write in flight.
+// The holder is paused after its last check of the lock, with a write in flight. The write reaches
+// the server after another process has acquired the lock, and must be rejected.
 func TestLock_RefusesAFrozenHolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p1, p2 := startProcesses(t)
@@ -156,6 +161,9 @@ func TestLock_SurvivesLostResponses(t *testing.T) {
 	})
 }
 
+// The holder notices when another client deletes the lock's compare-exchange value. Before the
+// first renewal, the index of that value equals the fencing token. The test also checks that Lock
+// rejects a lease that is too short.
 func TestLock_IsLostWhenValueIsDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p1, p2 := startProcesses(t)

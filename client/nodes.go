@@ -12,7 +12,7 @@ type node struct {
 	url      string // without a trailing slash
 	tag      string // such as "A"; empty if only the URL is known
 	database string // name of the database, as this node spells it
-	role     string // "Member" or another role, which is used only if no member is available
+	role     string // nodes with a role other than "Member" are tried after healthy members
 }
 
 // A topology lists the nodes of a database in order of preference. It is immutable.

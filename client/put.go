@@ -82,7 +82,8 @@ func (s *Session) Store(ctx context.Context, doc any, id string, options ...Stor
 	return s.store.config.Conventions.setID(doc, id)
 }
 
-// storeSettings applies options on top of the session's defaults.
+// storeSettings applies options on top of the session's defaults. In the result, expected is the
+// change vector that the save must find: "" for no document, or nil for no check.
 func (s *Session) storeSettings(options []StoreOption) storeSettings {
 	var o storeSettings
 	if !s.options.LastWriteWins {

@@ -71,7 +71,8 @@ func WaitForNonStale(timeout time.Duration) QueryOption {
 	})
 }
 
-// QueryStats holds information about the execution of a query. See [Statistics].
+// QueryStats holds information about the execution of a query. See [Statistics]. SkippedResults is
+// the number of matches within the page that produced no result.
 type QueryStats struct {
 	TotalResults   int64 // number of results before paging
 	SkippedResults int64

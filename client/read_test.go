@@ -102,6 +102,8 @@ func TestLoad_UntrackedIsNotTracked(t *testing.T) {
 	}
 }
 
+// Besides tracking and statistics, this test covers the hint for a misspelled collection ("User"),
+// Count, Page, First, a syntax error, and a query parameter that cannot be encoded.
 func TestQuery_TracksResultsAndReportsStatistics(t *testing.T) {
 	store := newUserStore(t, 5)
 	s := store.Session()
@@ -192,6 +194,8 @@ func TestStream_YieldsUntrackedResults(t *testing.T) {
 	wantAs[*client.QueryError](t, err)
 }
 
+// Send runs all lazy loads and queries in one request, and an invalid query fails alone. Calling
+// Value before Send is a *UsageError.
 func TestLazily_OneRequestForAll(t *testing.T) {
 	store := newUserStore(t, 3)
 	s := store.Session()

@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
-// The tests in this file run code from docs/client.md. This test checks that the two copies match.
+// The tests in this file run copies of code blocks from docs/client.md. This test checks that each
+// copy matches its block, apart from white space.
 func TestRecipes_MatchManual(t *testing.T) {
 	readCollapsingSpace := func(name string) string {
 		text, err := os.ReadFile(name)
@@ -59,6 +60,8 @@ func issue(ctx context.Context, store *client.Store, invoice any) error {
 	return errors.New("no free invoice number")
 }
 
+// Concurrent callers get the invoice numbers 1 to 8. Each caller first tries an invoice that cannot
+// be saved, which must not use up a number.
 func TestRecipe_NumbersWithoutGaps(t *testing.T) {
 	const invoices = 8
 	store := rookerytest.New(t)

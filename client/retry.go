@@ -68,10 +68,10 @@ func (w *writeID) expired() bool {
 	return w.uncertain != nil && time.Since(w.started.Round(0)) > retryWindow
 }
 
-// wrapError returns the error to report for a write that failed with err after an earlier attempt
-// may have been applied. A rejection then no longer proves that nothing was written: the write
-// itself may have caused a *ConcurrencyError, on which Transact would run it again. wrapError turns
-// such errors into an *UncertainError.
+// asUncertain returns the error to report for a write that failed with err after an earlier attempt
+// may have been applied. A rejection then no longer proves that nothing was written: the earlier
+// attempt may be the cause of a *ConcurrencyError, on which Transact would repeat the transaction.
+// asUncertain turns such errors into an *UncertainError.
 func (w *writeID) wrapError(err error) error {
 	// These errors already leave open whether the write was applied.
 	if is[*UncertainError](err) || !is[*NodesDownError](err) && (is[*TimeoutError](err) || is[*AnswerError](err)) {
@@ -121,7 +121,7 @@ func (p *writerPool) put(w *writeID) {
 }
 
 // A pendingSave records a SaveChanges that failed but may have been applied. If the session saves
-// the same batch again, it uses the same ID.
+// the same commands again, it reuses the write ID or request ID, so they are applied only once.
 type pendingSave struct {
 	bodyHash  [sha256.Size]byte
 	write     *writeID

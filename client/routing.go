@@ -51,8 +51,8 @@ func (s *Session) write(ctx context.Context, c *call) (*response, error) {
 // The position is empty if the database has only one node.
 func (s *Session) Position() string { return s.position }
 
-// advancePosition adds an entry such as "A:7-ID" to a position, replacing an older entry for the
-// same replica.
+// advancePosition adds an entry to a position, replacing an older entry for the same replica. A
+// position has the form of a change vector: its entries are "<node tag>:<etag>-<database ID>".
 func advancePosition(position, entry string) string {
 	_, replica, ok := strings.Cut(entry, "-")
 	if !ok {

@@ -51,9 +51,12 @@ func openThreeNodeCluster(t *testing.T, c client.Config) (*fakeCluster, *client.
 	return f, store
 }
 
+// A node is silent if it does not respond to probes while other nodes do. A request fails over from
+// a silent node, but not if only that request is slow, or if all nodes are.
+//
 // Each case gives the handler of node a, the handler of the other two nodes (nil if they are
-// healthy), Config.FailoverTimeout, the nodes that must receive the load, in order, and how long
-// the load must take.
+// healthy), Config.FailoverTimeout (0 means 600 ms), the nodes that must receive the load, in
+// order, and how long the load must take.
 func TestSilence_FailsOverOnlyFromSilentNode(t *testing.T) {
 	for name, c := range map[string]struct {
 		a, others func(*http.Request) outcome
@@ -105,7 +108,9 @@ func TestSilence_RequestsShareAProbe(t *testing.T) {
 	})
 }
 
-// The fake nodes do not recognize write IDs, so a save cannot fail over.
+// The fake nodes do not recognize write IDs, so a save cannot fail over. The client then waits for
+// a silent node for silenceMax (20 seconds) rather than for Config.FailoverTimeout: a save survives
+// a silence of 15 seconds, but not of a minute.
 func TestSilence_NonRetryableWriteWaitsLonger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, store := openThreeNodeCluster(t, client.Config{})
@@ -138,6 +143,9 @@ func TestReadBalance_FollowsTheFastestNode(t *testing.T) {
 	})
 }
 
+// Each of 90 tenants has its own routing key. The tenants are spread over the nodes. When node b
+// fails, only its tenants move, and they return when it recovers. tenantNodes returns one letter
+// per tenant: the node that served it.
 func TestRoutingKey_KeepsATenantOnOneNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f, store := openThreeNodeCluster(t, client.Config{ReadBalance: client.RoundRobin})

@@ -85,7 +85,8 @@ func (s *Session) SaveChanges(ctx context.Context) error {
 }
 
 // sendBatch sends commands. If the previous save had the same commands and may have been applied,
-// sendBatch reuses the write ID or request ID of that save.
+// sendBatch reuses the write ID or request ID of that save. For that purpose, it records a failed
+// save in s.pending, unless the server has definitely rejected it.
 func (s *Session) sendBatch(ctx context.Context, commands []command) (*response, error) {
 	body := batchBody(commands, s.readSet(s.versionChecks(commands)))
 	previous := s.pending
@@ -188,8 +189,9 @@ func (s *Session) expectedChangeVector(e *entity) *string {
 	return &e.changeVector
 }
 
-// appendVersion appends the property that specifies the expected version of e. In a cluster-wide
-// transaction, the server checks the atomic guard of the version that the session has seen.
+// appendVersion appends the property that specifies the expected version of e. A cluster-wide save
+// sends OriginalChangeVector instead of ChangeVector. That version includes the index of the
+// document's atomic guard, a compare-exchange value that the cluster checks.
 func (s *Session) appendVersion(out []byte, e *entity) []byte {
 	if !s.options.ClusterWide {
 		return appendExpected(out, s.expectedChangeVector(e))

@@ -122,6 +122,8 @@ func TestSession_StoresLoadsChangesDeletes(t *testing.T) {
 	}
 }
 
+// A save keeps the properties that the Go type lacks, also in nested objects. It also keeps the
+// stored spelling of a property: "name" does not become "Name".
 func TestSaveChanges_PreservesUnknownProperties(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/7": &map[string]any{
@@ -184,6 +186,9 @@ func TestSaveChanges_RejectsConcurrentChanges(t *testing.T) {
 	wantAs[*client.ConcurrencyError](t, s.SaveChanges(t.Context()))
 }
 
+// Overwrite and LastWriteWins disable the concurrency check, and ExpectChangeVector replaces it.
+// The same expected change vector succeeds only once, because the first save changes the document.
+// An empty one fails because the document exists.
 func TestStore_ConcurrencyOptions(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})
@@ -238,6 +243,10 @@ func TestStore_GeneratesAndCompletesIDs(t *testing.T) {
 	must(t, s.SaveChanges(t.Context()))
 }
 
+// After the table of invalid calls, the test checks that a session refuses to delete a modified
+// document by its ID, to store a value that it has deleted, and to load a tracked document as
+// another type, although a new session may use any type. A document that does not fit its type is a
+// *DecodeError.
 func TestSession_RejectsInvalidUsage(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}})

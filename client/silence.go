@@ -21,7 +21,7 @@ const diskHeader = "Rookery-Disk"
 var errSilent = errors.New("the node or its disk does not respond, while other nodes do")
 
 // watchedAttempt is like attempt but fails with errSilent if n turns out to be silent. A request
-// that cannot fail over is given at least silenceMax.
+// that cannot fail over, or a response stream, is abandoned only after a silence of silenceMax.
 func (s *Store) watchedAttempt(ctx context.Context, n node, c *call) (*response, error) {
 	if !s.failoverEnabled() {
 		return s.attempt(ctx, n, c)
@@ -75,7 +75,7 @@ func (w *watchedStream) Write(p []byte) (int, error) {
 }
 
 // watchSilence calls cancel once n has been silent for FailoverTimeout, and for at least
-// silenceMin. It starts no goroutine if stop is called soon, so fast requests stay cheap.
+// gracePeriod. It starts no goroutine if stop is called soon, so fast requests stay cheap.
 func (s *Store) watchSilence(n node, silenceMin time.Duration, cancel context.CancelCauseFunc) (stop func()) {
 	interval, lastAlive, done := max(s.config.FailoverTimeout, silenceMin)/4, time.Now(), make(chan struct{})
 	timer := time.AfterFunc(interval, func() {
@@ -157,8 +157,8 @@ func (s *Store) isSilent(ctx context.Context, n node) bool {
 }
 
 // probe sends a liveness probe to all nodes. It reports whether suspect is silent: another node
-// responds, and suspect does not respond within 3/4 of FailoverTimeout or four times that node's
-// latency, whichever is longer.
+// responds, and suspect does not within 3/4 of FailoverTimeout or four times the other node's
+// latency, whichever is longer. (watchSilence has already waited for the first quarter.)
 func (s *Store) probe(ctx context.Context, suspect node) bool {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -190,7 +190,7 @@ func (s *Store) probe(ctx context.Context, suspect node) bool {
 }
 
 // responds reports whether n sends any response to a request that needs neither a database nor the
-// cluster.
+// cluster. An error response counts, but a successful one with diskHeader does not.
 func (s *Store) responds(ctx context.Context, n node) bool {
 	resp, err := s.attempt(ctx, n, &call{method: http.MethodGet, path: "/build/version", serverWide: true, effect: readOnly, probe: true})
 	return err == nil && resp.header.Get(diskHeader) == "" || is[*ServerError](err)

@@ -18,7 +18,8 @@ const snapshotHeader = "Rookery-Snapshot"
 const allDocuments = "@all_docs"
 
 // snapshot identifies the server snapshot from which a session reads, and holds the session's read
-// set.
+// set: the documents, ID prefixes and collections that it has read. A save sends the read set, and
+// the server rejects the save if any part of it has changed since the snapshot.
 type snapshot struct {
 	token string
 	state string // the server's identifier for the database state
@@ -155,8 +156,9 @@ var (
 )
 
 // recordQuery adds to the read set the collections that a query could have matched or loaded
-// documents from. It infers them from the text of the query and the name of the index that served
-// it.
+// documents from. It infers them from the name of the index that served the query: "AllDocs",
+// "collection/<name>" or "Auto/<collection>/By<fields>". A query that uses the keyword "load" can
+// read any collection. Queries of static indexes, or of other data than documents, are errors.
 func (s *Session) recordQuery(rql, index string) error {
 	if s.snapshot == nil {
 		return nil

@@ -21,8 +21,9 @@ func newSnapshotSession(tb testing.TB, store *client.Store) *client.Session {
 }
 
 // For every way of reading a document, or of finding it missing, a concurrent change makes the save
-// fail, and the error lists what changed. A write to an unrelated document does not make it fail.
-// That second check is skipped for the two queries whose read set covers all collections.
+// fail, and ConcurrencyError.Moved lists what changed. A write to an unrelated document does not
+// make the save fail. That second check is skipped for the two queries whose read set (what the
+// save validates) covers all collections.
 func TestSnapshotSession_ValidatesEveryKindOfRead(t *testing.T) {
 	read := map[string]func(ctx context.Context, s *client.Session) error{
 		"load": func(ctx context.Context, s *client.Session) error {
@@ -121,6 +122,7 @@ func TestSnapshotSession_ValidatesEveryKindOfRead(t *testing.T) {
 	}
 }
 
+// errorUnless returns nil if ok is true, and otherwise an error with the given text.
 func errorUnless(ok bool, text string) error {
 	if ok {
 		return nil
@@ -128,8 +130,9 @@ func errorUnless(ok bool, text string) error {
 	return errors.New(text)
 }
 
-// A snapshot session is one transaction: it reads from its snapshot throughout, and cannot be used
-// after it has been saved.
+// A snapshot session is one transaction: it reads from its snapshot throughout, and can neither
+// load nor save again once it has saved changes. It refuses Stream, because a save could not
+// validate streamed results.
 func TestSnapshotSession_IsOneTransaction(t *testing.T) {
 	store := rookerytest.New(t)
 	putDocuments(t, store, map[string]any{"users/1": &user{Name: "Ada"}, "users/2": &user{Name: "Grace"}})
@@ -170,7 +173,8 @@ func TestSnapshotSession_CanSaveAfterExpiry(t *testing.T) {
 }
 
 // Concurrent withdrawals lose no updates, and an invariant over two accounts holds even though each
-// transaction writes only one of them.
+// transaction writes only one of them. The workers try to withdraw 10 forty times from a total of
+// 200, so exactly twenty withdrawals must take place.
 func TestTransact_PreventsWriteSkew(t *testing.T) {
 	type account struct{ Balance int }
 	store := rookerytest.New(t)

@@ -106,6 +106,8 @@ func TestChanges_ReportsDroppedConnection(t *testing.T) {
 	})
 }
 
+// If the server sends nothing, not even pings, the client gives up after the idle timeout of
+// package socket, which is 20 seconds.
 func TestChanges_ClosesIdleConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
@@ -116,6 +118,8 @@ func TestChanges_ClosesIdleConnection(t *testing.T) {
 	})
 }
 
+// Pings keep the connection alive. The server then confirms the watch with a message that is padded
+// to over 1 MiB, far above the default limit of package websocket.
 func TestChanges_AcceptsPingsAndLargeMessages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		change, err := firstChange(t, func(ctx context.Context, conn *websocket.Conn) {

@@ -6,8 +6,8 @@ import (
 	"github.com/rookerydb/rookery/client/internal/wiretime"
 )
 
-// optionsBody holds the fields that subscription requests and responses share. Requests send every
-// field, because an update leaves omitted fields unchanged.
+// optionsBody holds the fields that definitionBody (a request) and stateBody (a response) share.
+// Requests send every field, because an update leaves omitted fields unchanged.
 type optionsBody struct {
 	Query, MentorNode                            string
 	PinToMentorNode, Disabled, Deletes, Delayed  bool

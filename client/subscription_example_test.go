@@ -38,6 +38,8 @@ func ExampleConsume() {
 	// Output: Robert works for Nancy - 0 requests
 }
 
+// This example fails one item and acknowledges the rest of the batch. With Retries set to 1, a
+// document becomes a dead letter after its first failure.
 func ExampleItem_Fail() {
 	ctx := context.Background()
 	store, closeAll := openShop(ctx)

@@ -30,9 +30,9 @@ type Subscription struct {
 	// VisibilityTimeout is how long a worker may hold a batch before the batch is delivered to
 	// another worker. Zero means for as long as the worker stays connected.
 	VisibilityTimeout time.Duration
-	// Retries is the number of failed deliveries after which a document becomes a dead letter. The
-	// delay between deliveries starts at RetryAfter (default 1 second), and doubles up to
-	// RetryAfterMax (default 15 minutes).
+	// Retries is the number of failed deliveries after which a document becomes a dead letter; zero
+	// means no limit. The delay between deliveries starts at RetryAfter (default 1 second), and
+	// doubles up to RetryAfterMax (default 15 minutes).
 	Retries                   int
 	RetryAfter, RetryAfterMax time.Duration
 	Delayed                   bool     // hold back each document until the time in its @refresh metadata
@@ -48,9 +48,9 @@ const (
 // FromTime returns a value for [Subscription.From] that skips the documents last written before t.
 func FromTime(t time.Time) string { return t.UTC().Format(dateFormat) }
 
-// A Webhook is an HTTP endpoint that receives the batches of a subscription. SecretName and
-// PreviousSecretName name the secrets in the cluster's secret store that are used to sign the
-// requests.
+// A Webhook is an HTTP endpoint that receives the batches of a subscription. SecretName names the
+// secret in the cluster's secret store that signs the requests. While secrets are being rotated,
+// PreviousSecretName names the old one, and each request has both signatures.
 type Webhook struct {
 	URL                            string
 	SecretName, PreviousSecretName string

@@ -14,6 +14,7 @@ import (
 	"github.com/rookerydb/rookery/rookerytest"
 )
 
+// storeMembers stores a document members/NAME in the collection Members for each name.
 func storeMembers(t *testing.T, store *client.Store, names ...string) {
 	t.Helper()
 	s := store.Session()
@@ -104,6 +105,10 @@ func TestSubscriptions_Lifecycle(t *testing.T) {
 	})
 }
 
+// Each worker has the name of its strategy as its ID. The TakeOver worker ends the first worker.
+// After the query is updated, the TakeOver worker and the standby must both still be running, and
+// the status must show both of them and one delivered document. Dropping a worker ends that worker,
+// and deleting the subscription ends the standby.
 func TestConsume_StopsWhenReplacedDroppedOrDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store, ctx := rookerytest.New(t), t.Context()
@@ -139,6 +144,10 @@ func TestConsume_StopsWhenReplacedDroppedOrDeleted(t *testing.T) {
 	})
 }
 
+// The handler takes 10 seconds, twice the visibility timeout, so it extends each batch. It fails
+// members/bo with a delay of 20 seconds, so the second attempt comes after 30 seconds and, with
+// Retries set to 2, leaves a dead letter. Each delivery is recorded as the ID, the number of the
+// attempt, and the time since the start.
 func TestConsume_FailsItemsAndExtends(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := rookerytest.New(t)
@@ -175,6 +184,9 @@ func TestConsume_FailsItemsAndExtends(t *testing.T) {
 	})
 }
 
+// The subscription "all" includes the document whose ID is in the field Name, so the test renames
+// ann to "names/ann". That subscription delivers members/ann twice: first the document, which the
+// handler deletes, and then the deletion.
 func TestConsume_SeesIncludesDeletesAndRevisions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store, ctx := rookerytest.New(t), t.Context()

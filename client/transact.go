@@ -48,7 +48,8 @@ func (s *Store) transactOnce(ctx context.Context, work func(*Session) error) err
 	return session.SaveChanges(ctx)
 }
 
-// shouldRetry reports whether another attempt at the transaction may succeed after err.
+// shouldRetry reports whether another attempt at the transaction may succeed after err. Status 429
+// means that the server is busy, for example because it holds too many snapshots.
 func shouldRetry(err error) bool {
 	if e, ok := errors.AsType[*ServerError](err); ok && e.Status == http.StatusTooManyRequests {
 		return true

@@ -104,7 +104,7 @@ func (e *entity) marshal() (text, metadata []byte, err error) {
 	return text, metadata, nil
 }
 
-// change returns the unsaved change to e. Its Kind is empty if there is none.
+// describeChange returns the unsaved change to e. Its Kind is empty if there is none.
 func (e *entity) change() (DocumentChange, error) {
 	change := DocumentChange{ID: e.id}
 	switch {

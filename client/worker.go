@@ -29,7 +29,7 @@ const (
 type WorkerOptions struct {
 	Strategy Strategy // the default is OpenIfFree
 	MaxDocs  int      // maximum batch size; 0 means the server's default
-	ID       string   // identifies the worker in the status and for Drop; random by default
+	ID       string   // names the worker in Subscriptions.Status and Subscriptions.Drop; random by default
 
 	// CloseWhenNoDocsLeft makes Consume return nil once the worker has processed all documents,
 	// instead of waiting for more.
@@ -56,8 +56,8 @@ type WorkerOptions struct {
 // Consume reconnects automatically, and follows the subscription when it moves to another node. If
 // the connection is lost while handle is running, the context passed to handle is canceled, the
 // result of handle is ignored, and the batch is delivered again. Otherwise, if handle returns an
-// error, Consume stops and returns that error. To fail individual items and continue, use
-// [Item.Fail].
+// error other than the [*BatchExpiredError] from [Batch.Extend], Consume stops and returns that
+// error. To fail individual items and continue, use [Item.Fail].
 //
 // When ctx is done, Consume waits for handle to return, acknowledges the batch if handle returned
 // nil, and returns [context.Cause] of ctx.
@@ -78,7 +78,7 @@ func Consume[T any](ctx context.Context, s *Store, name string, o WorkerOptions,
 	w := &worker{store: s, name: name, options: o, silentSince: map[string]time.Time{}}
 	w.handle = func(ctx context.Context, conn *connection, raw *batchstream.Batch) ([]byte, error) {
 		b := newBatch[T](conn, raw)
-		items := slices.Clone(b.Items) // the handler may reorder or filter its slice
+		items := slices.Clone(b.Items) // the handler may reorder or filter b.Items
 		if err := handle(ctx, b); err != nil {
 			return nil, err
 		}
@@ -106,11 +106,13 @@ type worker struct {
 	options WorkerOptions
 	handle  func(context.Context, *connection, *batchstream.Batch) (acknowledgement []byte, err error)
 
-	presumedOwner string               // URL of the node to try first
-	lastNode      string               // URL of the previous connection's node, until that is tried again
-	lostAt        time.Time            // when the previous connection was lost; zero if there was none
-	confirmedAt   time.Time            // when the last acknowledgement was confirmed
-	silentSince   map[string]time.Time // when each node was last found to be silent, by URL
+	presumedOwner string // URL of the node to try first
+	lastNode      string // node of the connection just lost; cleared by the next attempt on it
+	// lostAt is when a connection was last lost or an attempt to connect timed out; zero if never.
+	// Until the server notices, that connection makes the subscription appear to be in use.
+	lostAt      time.Time
+	confirmedAt time.Time            // when the last acknowledgement was confirmed
+	silentSince map[string]time.Time // when each node was last found to be silent, by URL
 }
 
 // handlerError marks an error as returned by the handler. The handler's error may wrap any error of
@@ -121,6 +123,8 @@ func (e *handlerError) Error() string { return e.err.Error() }
 
 var errNoDocsLeft = errors.New("no documents are left")
 
+// run connects, serves and reconnects until Consume must return. It returns the handler's error,
+// unless that error only repeats ctx.Err(); then it returns the cause of ctx.
 func (w *worker) run(ctx context.Context) error {
 	for pause := time.Duration(0); ; {
 		c, err := w.findOwner(ctx)
@@ -191,7 +195,7 @@ func (w *worker) deliver(ctx context.Context, c *connection, raw *batchstream.Ba
 	switch {
 	case c.hasEnded():
 		return c.err
-	case is[*BatchExpiredError](err): // the handler returned the error from Extend
+	case is[*BatchExpiredError](err): // the handler returned the error from Batch.Extend
 		w.notifyRetry(err)
 		return nil
 	case err != nil:

@@ -27,7 +27,7 @@ func (w *worker) findOwner(ctx context.Context) (*connection, error) {
 		case isFatal(err), limit > 0 && time.Since(start) >= limit:
 			return nil, err
 		}
-		if time.Since(lastReported) >= workerPauseMax { // a normal failover takes less time, and is not reported
+		if time.Since(lastReported) >= workerPauseMax { // a normal failover is faster, and must not call OnRetry
 			lastReported = time.Now()
 			w.store.refreshInBackground()
 			w.notifyRetry(err)
@@ -38,8 +38,9 @@ func (w *worker) findOwner(ctx context.Context) (*connection, error) {
 	}
 }
 
-// tryNodes tries each node once, starting with the presumed owner. It continues even after a node
-// redirects to a dead owner, because the redirecting node may be cut off from the others.
+// tryNodes tries each node once, starting with the presumed owner, but skips nodes that were silent
+// within silentNodeBackoff. It continues even after a node redirects to a dead owner, because the
+// redirecting node may be cut off from the others.
 func (w *worker) tryNodes(ctx context.Context) (*connection, error) {
 	if err := w.store.ensureTopology(ctx); err != nil {
 		return nil, err
@@ -115,8 +116,8 @@ func (w *worker) connect(ctx context.Context, n node) (*connection, error) {
 	if w.options.Strategy == WaitForFree { // a standby may wait for days, so use no timeout and fewer probes
 		silenceMin, timeout = silentNodeBackoff, math.MaxInt64
 	}
-	// If the previous node is cut off from the cluster, it keeps workers waiting while it tries to
-	// rejoin. Use a short timeout for it.
+	// The node of the lost connection may be cut off from the cluster, and would then keep the
+	// worker waiting while it tries to rejoin. Give the first attempt on that node a short timeout.
 	if n.url == w.lastNode && w.store.failoverEnabled() {
 		w.lastNode, timeout = "", w.store.config.FailoverTimeout
 	}

@@ -100,8 +100,8 @@ func (c *connection) watchHeartbeats(ctx context.Context) {
 	const ticksPerTimeout = 5
 	ticker := time.NewTicker(heartbeatTimeout / ticksPerTimeout)
 	defer ticker.Stop()
-	// Count ticks rather than elapsed time: a process that resumes from a pause has unread
-	// heartbeats waiting.
+	// Count ticks rather than elapsed time. After this process was paused, heartbeats are waiting
+	// to be read, and the length of the pause must not count as silence of the node.
 	for reads, silentTicks := int64(0), 0; ; {
 		select {
 		case <-ctx.Done():
@@ -152,7 +152,7 @@ func (c *connection) acknowledge(ctx context.Context, batchID string, body []byt
 		return err
 	}
 	wait := time.Duration(0)
-	if is[*ServerError](err) { // the last line of the stream reports whether the worker may reconnect
+	if is[*ServerError](err) { // wait for the stream's last line, which says if the worker may reconnect
 		wait = closeReasonTimeout
 	}
 	select {
@@ -173,7 +173,7 @@ func (c *connection) post(ctx context.Context, path string, query url.Values, bo
 	query.Set("name", c.subscription)
 	_, err := c.store.attempt(ctx, c.node, &call{
 		method: http.MethodPost, path: path, query: query, body: body, effect: idempotent, noRedirect: true,
-		header: http.Header{"Idempotency-Key": nil}, // lets net/http retry if a reused connection was closed
+		header: http.Header{"Idempotency-Key": nil}, // not sent; lets net/http retry on a closed idle connection
 	})
 	if conflict, ok := errors.AsType[*ConcurrencyError](err); ok {
 		return &BatchExpiredError{conflict.ServerError}

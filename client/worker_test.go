@@ -29,10 +29,13 @@ type fakeSubscriptionNodes struct {
 	stream func(n int, req *http.Request) (*http.Response, error)
 	ack    func(batch string) *http.Response // if nil, acknowledgements succeed
 
-	mu      sync.Mutex // guards the fields below
-	silent  string     // host that never responds
+	mu     sync.Mutex // guards the fields below
+	silent string     // node that responds to no request, or ""
+	// streams counts the requests that open a stream.
 	streams int
-	log     []string
+	// log lists the POST requests and loads. An entry has the node, the last element of the path,
+	// and the batch ID and body if there are any, as in "a stream" or "a ack 1".
+	log []string
 }
 
 func (f *fakeSubscriptionNodes) open(tb testing.TB) *client.Store {
@@ -86,7 +89,8 @@ func (f *fakeSubscriptionNodes) wantLog(t *testing.T, want ...string) {
 }
 
 // streamResponse returns a response that sends the parts at intervals of one second, and then stays
-// silent. An empty part breaks the connection.
+// silent. An empty part breaks the connection. The body returns short reads, so that long lines
+// arrive in pieces.
 func streamResponse(req *http.Request, parts ...string) (*http.Response, error) {
 	in, out := io.Pipe()
 	context.AfterFunc(req.Context(), func() { out.CloseWithError(req.Context().Err()) })
@@ -122,6 +126,7 @@ func errorResponse(status int, class string) *http.Response {
 	return newResponse(status, `{"Type":"Raven.`+class+`","Message":"no"}`)
 }
 
+// batchText returns the lines of a batch on a stream: its header, the given lines, and its end.
 func batchText(id string, lines ...string) string {
 	return fmt.Sprintf("{\"Batch\":%q,\"Size\":%d}\n%s\n{\"EndOfBatch\":%[1]q}\n", id, len(lines), strings.Join(lines, "\n"))
 }
@@ -142,6 +147,11 @@ type member struct {
 
 func acceptAll(context.Context, *client.Batch[member]) error { return nil }
 
+// The batch has an ordinary item, a large one with escapes, unknown properties and nested metadata,
+// a deletion, an error of the subscription's query, and a document that does not fit the type. Each
+// expected line has the item's ID, Try, Deleted and error type, followed by the ID and the length
+// of the name in its Doc, if it has one. The failures must be reported even though the handler
+// clears b.Items.
 func TestConsume_DecodesItemsAndFailsSome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		long := strings.Repeat("x", 300<<10)
@@ -235,6 +245,9 @@ func TestConsume_EndsWithTypedErrors(t *testing.T) {
 	wantError("AnswerError", sendLine(`{"EndOfBatch":"1"}`))
 }
 
+// The worker follows a redirect to node c, and the URL of node b in the last line of a stream. It
+// ignores c.example and elsewhere.example, which are not in the topology, and tries node a in both
+// cases.
 func TestConsume_FollowsTheOwnerWithinTheTopology(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakeSubscriptionNodes{stream: func(n int, req *http.Request) (*http.Response, error) {
@@ -255,9 +268,10 @@ func TestConsume_FollowsTheOwnerWithinTheTopology(t *testing.T) {
 	})
 }
 
-// Node a owns the subscription and then fails, and the other nodes keep redirecting to it for 600
-// ms. The arguments of checkFailover are whether a goes silent rather than refusing connections,
-// the time within which the worker must have finished on another node, and what a sends first.
+// Node A owns the subscription and then fails, and the other nodes keep redirecting to it for 600
+// ms. The arguments of checkFailover are whether node A goes silent rather than refusing
+// connections, the time within which the worker must have finished on another node, and the parts
+// of the stream that node A sends before it fails.
 func TestConsume_FindsTheNewOwnerSoon(t *testing.T) {
 	checkFailover := func(goesSilent bool, within time.Duration, parts ...string) {
 		t.Helper()
@@ -303,7 +317,7 @@ func TestConsume_ReconnectsAfterLostConnection(t *testing.T) {
 			case n == 2:
 				return streamResponse(req) // half-open: the node responds, but the stream has no heartbeats
 			case n < 10:
-				// the server still counts the previous connection
+				// The server has not yet noticed that the previous connection is gone.
 				return errorResponse(409, "SubscriptionInUseException"), nil
 			}
 			return streamResponse(req, noDocsLeft)
@@ -320,6 +334,9 @@ func TestConsume_ReconnectsAfterLostConnection(t *testing.T) {
 	})
 }
 
+// The node reports every batch as expired. The worker learns this from Extend for batch 1, which it
+// then does not acknowledge, and from the acknowledgement for batch 2. It reports both to OnRetry,
+// and stays on the same stream.
 func TestConsume_ContinuesAfterExpiredBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakeSubscriptionNodes{ack: func(string) *http.Response { return errorResponse(409, "BatchExpiredException") }}
@@ -340,6 +357,9 @@ func TestConsume_ContinuesAfterExpiredBatch(t *testing.T) {
 	})
 }
 
+// The arguments of check are the handler, the error that Consume must return, and the expected
+// requests. If the handler returns nil, the batch is acknowledged even though the handler has
+// canceled the context or closed the store.
 func TestConsume_StopsOnCancelHandlerErrorOrClose(t *testing.T) {
 	check := func(handle func(ctx context.Context, store *client.Store, cancel func()) error, want error, wantLog ...string) {
 		t.Helper()
@@ -362,6 +382,9 @@ func TestConsume_StopsOnCancelHandlerErrorOrClose(t *testing.T) {
 	check(func(ctx context.Context, s *client.Store, _ func()) error { return s.Close(ctx) }, client.ErrClosed, "a stream", "a ack 1")
 }
 
+// A batch's session loads items and included documents without a request, and saves on the node
+// that serves the stream. It does not track the projection m/3 or the revision pair m/4, so it
+// cannot delete them. SessionWith tracks only the items that it is given.
 func TestBatch_SessionTracksItemsAndIncludes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fakeSubscriptionNodes{stream: func(n int, req *http.Request) (*http.Response, error) {

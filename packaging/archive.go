@@ -72,7 +72,9 @@ func gzipBytes(data []byte, level int) []byte {
 	return out.Bytes()
 }
 
-// buildAr returns an ar archive, with the files in the given order. See deb(5).
+// buildAr returns an ar archive, with the files in the given order. See deb(5). Each file has a
+// header of fixed-width fields (name, time, user, group, mode, size), and is padded to an even
+// length.
 func buildAr(modTime time.Time, files ...file) []byte {
 	out := []byte("!<arch>\n")
 	for _, f := range files {

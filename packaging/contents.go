@@ -24,8 +24,8 @@ func systemdUnit(prefix string) []byte {
 	return bytes.Replace(serviceUnit, []byte("ExecStart=/usr/"), []byte("ExecStart="+prefix+"/"), 1)
 }
 
-// programFiles returns the binary and the licenses that must ship with it. Their names are relative
-// to a prefix such as /usr.
+// programFiles returns the binary and the licenses that must ship with it. The file names are
+// relative to an installation prefix such as /usr.
 func (b build) programFiles() ([]file, error) {
 	binary, err := os.ReadFile(b.binary)
 	if err != nil {
@@ -35,8 +35,9 @@ func (b build) programFiles() ([]file, error) {
 	return []file{{"bin/" + filepath.Base(b.binary), 0o755, binary}, {"share/doc/rookery/copyright", 0o644, licenses}}, err
 }
 
-// installedFiles returns all files to install under prefix. zshDir is a parameter because Debian's
-// zsh uses a different directory for completions.
+// installedFiles returns all files to install under prefix, with names relative to it. zshDir is
+// the directory for zsh completions within share/zsh, which differs between Debian and other
+// systems.
 func (b build) installedFiles(prefix, zshDir string) ([]file, error) {
 	files, err := b.programFiles()
 	if err != nil {
@@ -61,6 +62,7 @@ func (b build) installedFiles(prefix, zshDir string) ([]file, error) {
 	return append(files, pages...), err
 }
 
+// manPages generates the man pages by running the host binary, and returns them compressed.
 func (b build) manPages() (pages []file, err error) {
 	dir, err := os.MkdirTemp("", "rookery-man-")
 	if err != nil {

@@ -35,7 +35,8 @@ Description: distributed ACID JSON document database
 `
 
 // debianVersion converts a version to Debian's syntax, preserving the sort order: "~" marks a
-// prerelease for dpkg, as "-" does in a semantic version.
+// prerelease for dpkg, as "-" does in a semantic version. A Debian version must begin with a digit,
+// so any other version gets the prefix "0~", which sorts before every release.
 func debianVersion(version string) string {
 	version = strings.ReplaceAll(strings.TrimPrefix(version, "v"), "-", "~")
 	if version == "" || version[0] < '0' || version[0] > '9' {
@@ -44,6 +45,8 @@ func debianVersion(version string) string {
 	return version
 }
 
+// debianPackage builds the .deb file: an ar archive of the format version, a tar file with the
+// package's metadata and scripts, and a tar file with the files to install.
 func debianPackage(b build) (file, error) {
 	version, arch := debianVersion(b.version), debianArchitectures[b.arch]
 	if arch == "" {

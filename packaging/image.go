@@ -73,6 +73,8 @@ func fullName(registry, repository string) string {
 	return "docker.io/library/" + repository
 }
 
+// imageConfig returns the image's configuration. layerDigest is the digest of its only layer,
+// before compression.
 func (b build) imageConfig(layer string) object {
 	return object{
 		"os": b.os, "architecture": b.arch, "created": b.time,
@@ -81,8 +83,9 @@ func (b build) imageConfig(layer string) object {
 		"config": object{
 			"User": fmt.Sprintf("%d:%[1]d", imageUser), "WorkingDir": dataDir,
 			"Entrypoint": []string{"/usr/bin/rookery"}, "Cmd": []string{"serve"},
-			// The settings are in the environment rather than in Cmd, because arguments of "docker
-			// run" replace Cmd, and the health check would not see them.
+			// The settings are in the environment rather than in Cmd, for two reasons: arguments of
+			// "docker run" replace Cmd, and the health check, a separate process, would not see
+			// settings in Cmd.
 			"Env": []string{
 				"PATH=/usr/bin", "ROOKERY_Setup_Mode=Secured", "ROOKERY_DataDir=" + dataDir, "ROOKERY_Backup_LocalRootPath=" + backupDir,
 			},
@@ -101,8 +104,8 @@ func (b build) imageConfig(layer string) object {
 	}
 }
 
-// rootFileSystem returns the image's only layer. It has no time zone data, which is embedded in the
-// binary.
+// rootFileSystem returns the image's only layer, as an uncompressed tar archive. It needs no time
+// zone files, because the binary embeds that data.
 func (b build) rootFileSystem() ([]byte, error) {
 	program, err := b.programFiles()
 	if err != nil {
@@ -130,7 +133,9 @@ func (b build) rootFileSystem() ([]byte, error) {
 func rootCertificates() []byte {
 	text := []byte("# Root certificates of Mozilla's NSS, under the Mozilla Public License 2.0: https://mozilla.org/MPL/2.0/\n")
 	for root := range bundle.Roots() {
-		if root.Constraint == nil { // PEM cannot express that a root is distrusted after a date
+		// omit roots with a constraint, such as distrust after a date, because PEM cannot express
+		// it
+		if root.Constraint == nil {
 			text = append(text, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: root.Certificate})...)
 		}
 	}

@@ -13,7 +13,8 @@ import (
 var licenseName = regexp.MustCompile(`(?i)^(licen[cs]es?|copying|notice|patents)([-._].*)?$`)
 
 // licenses returns Rookery's license and the licenses of everything in the binary: Go, the linked
-// modules, and the Studio's libraries.
+// modules, and the Studio's libraries. It first builds a list with one line per component, which
+// has a title, a tab and a directory, and then reads the license files in each directory.
 func (b build) licenses() ([]byte, error) {
 	args := []string{"list", "-m", "-f", "{{.Path}} {{.Version}}\t{{.Dir}}"}
 	for _, m := range b.info.Deps {
@@ -46,6 +47,7 @@ func (b build) licenses() ([]byte, error) {
 	return text, nil
 }
 
+// readLicenses returns the concatenated license files in dir, or nil if there are none.
 func readLicenses(dir string) (text []byte, err error) {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {

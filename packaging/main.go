@@ -28,8 +28,10 @@ type build struct {
 	info       *buildinfo.BuildInfo
 	os, arch   string
 	version    string
-	time       time.Time
-	image      string // name and tag
+	// time is the modification time of all packaged files.
+	time  time.Time
+	image string // name and tag of the OCI image
+	// maintainer is the name and email address for the Debian package.
 	maintainer string
 }
 
@@ -52,6 +54,8 @@ func main() {
 	}
 }
 
+// run builds the package in the given format, and writes it to the directory outDir. The format
+// "systemd" is not a package: it writes only the files for running Rookery as a systemd service.
 func run(b build, format, out string) error {
 	if format == "systemd" {
 		return writeFiles(out, file{"rookery.service", 0o644, systemdUnit("/usr/local")},
@@ -101,6 +105,7 @@ func (b *build) inspect() (err error) {
 // name returns the name of the tar file and of the image archive, without an extension.
 func (b build) name() string { return fmt.Sprintf("rookery-%s-%s-%s", b.version, b.os, b.arch) }
 
+// writeFiles writes files to dir, and prints the path of each.
 func writeFiles(dir string, files ...file) error {
 	err := os.MkdirAll(dir, 0o755)
 	for _, f := range files {

@@ -8,6 +8,8 @@ import (
 )
 
 const (
+	// manualPath is the directory under Path in which the manual is served, and contentsName is the
+	// name of its table of contents, a JSON array of manualPage.
 	manualPath   = "manual/"
 	contentsName = manualPath + "contents.json"
 )
@@ -18,8 +20,8 @@ type manualPage struct {
 	Headings []string // as written, without the leading "#"; the first is the title
 }
 
-// addManual adds the Markdown pages, which the Studio renders itself, and their table of contents
-// to assets.
+// addManual adds to assets the Markdown pages of the manual, which the Studio renders in the
+// browser, and their table of contents. Each asset is built on its first request.
 func addManual(assets map[string]func() asset, pages fs.FS) {
 	names := fileNames(pages)
 	for _, name := range names {
@@ -35,6 +37,7 @@ func addManual(assets map[string]func() asset, pages fs.FS) {
 	})
 }
 
+// parseHeadings returns the headings of a Markdown page, ignoring lines in fenced code blocks.
 func parseHeadings(page string) []string {
 	headings, inCode := []string{}, false
 	for line := range strings.Lines(page) {

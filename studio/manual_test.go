@@ -20,7 +20,8 @@ func TestParseHeadings_SkipsCodeBlocks(t *testing.T) {
 }
 
 // The Help button of each view links to a page that the binary serves, and to a heading that exists
-// on that page.
+// on that page. A heading's anchor is its text in lower case, without punctuation, and with hyphens
+// for spaces. The test also checks that nothing but Markdown pages is served from the manual.
 func TestManual_HasHelpForEveryView(t *testing.T) {
 	h := Handler()
 	fetch := func(name string) *httptest.ResponseRecorder {

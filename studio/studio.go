@@ -22,7 +22,8 @@ import (
 const Path = "/studio/"
 
 // contentSecurityPolicy allows the Studio to load resources from, and connect to, its own server
-// only. A script embedded in a document therefore cannot run.
+// only, and forbids inline scripts. A script in the data that the Studio displays therefore cannot
+// run.
 const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data: " +
 	"blob:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
 
@@ -47,6 +48,8 @@ func Handler() http.Handler {
 	return newHandler(files, docs.Pages)
 }
 
+// newHandler returns a handler for the Studio's files and the manual's pages. Its map of assets is
+// keyed by the path relative to Path, and each value builds its asset on the first call.
 func newHandler(files, manual fs.FS) http.Handler {
 	assets := map[string]func() asset{}
 	for _, name := range fileNames(files) {
@@ -104,7 +107,9 @@ func serve(w http.ResponseWriter, r *http.Request, assets map[string]func() asse
 		return
 	}
 	name, found := strings.CutPrefix(r.URL.Path, Path)
-	if !found { // relative URLs in the page need the trailing slash
+	// the request is for /studio; redirect it, because relative URLs in the page need the trailing
+	// slash
+	if !found {
 		header.Set("Location", "studio/") // relative, because http.Redirect would drop a proxy's path prefix
 		w.WriteHeader(http.StatusFound)
 		return
@@ -126,7 +131,8 @@ func sendAsset(w http.ResponseWriter, r *http.Request, name string, a asset) {
 	header.Set("ETag", a.etag)
 	header.Set("Vary", "Accept-Encoding")
 	header.Set("Cache-Control", "no-cache")
-	if strings.HasPrefix(name, "assets/") { // these file names contain a content hash
+	// these file names contain a hash of the content, so they can be cached forever
+	if strings.HasPrefix(name, "assets/") {
 		header.Set("Cache-Control", "public, max-age=31536000, immutable")
 	}
 	if r.Header.Get("If-None-Match") == a.etag {

@@ -15,6 +15,8 @@ var testFiles = fstest.MapFS{
 	"assets/a-1.js": {Data: []byte("1")}, // compression would make it larger
 }
 
+// serveRequest sends a request to a handler for testFiles. header holds alternating names and
+// values.
 func serveRequest(t *testing.T, method, path string, header ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequest(method, path, nil)
@@ -86,8 +88,8 @@ func TestHandler_RejectsUnknownPathsAndMethods(t *testing.T) {
 	}
 }
 
-// The first page must load quickly on slow connections: the files that it references total at most
-// 150 KiB when compressed.
+// The Studio must start quickly on slow connections: the files that index.html references total at
+// most 150 KiB when compressed.
 func TestHandler_FirstPageIsSmall(t *testing.T) {
 	const budget = 150 << 10
 	page := httptest.NewRecorder()

@@ -13,12 +13,14 @@ import (
 // back, so it is a lower bound on the cost of a durable PUT.
 type appender struct {
 	journal *os.File
-	writeMu sync.Mutex // held by the goroutine that writes a group; guards off
+	writeMu sync.Mutex // held by the goroutine that writes a group; guards off, the file offset of the next write
 	off     int64
 
-	mu    sync.Mutex   // guards the fields below
-	next  *appendGroup // collects appends while the previous group is being written
-	spare []byte       // buffer for the group after next
+	mu   sync.Mutex   // guards the fields below
+	next *appendGroup // collects appends while the previous group is being written
+	// spare is the buffer for the group after next. Two buffers alternate, so spare belongs to the
+	// previous group until that group's write has finished.
+	spare []byte
 }
 
 // appendGroup holds the appends that share one write.
@@ -49,7 +51,8 @@ func newAppendGroup(buffer []byte) *appendGroup {
 }
 
 // append returns once data is durable. The first caller to join a group is its leader: it writes
-// the group as soon as the previous group has been written, while the other callers wait.
+// the group as soon as the previous group has been written, while the other callers wait. append
+// returns an error if data does not fit into what is left of the group's buffer.
 func (a *appender) append(data []byte) error {
 	a.mu.Lock()
 	g := a.next

@@ -41,7 +41,7 @@ func TestAppender_WritesDataBeforeReturning(t *testing.T) {
 }
 
 // readJournalHead reads the part of the journal that the test can write to: at most one block for
-// each of its 800 appends.
+// each of its 800 appends. It reads one more block as a margin.
 func readJournalHead(t *testing.T, name string) []byte {
 	t.Helper()
 	f, err := os.OpenFile(name, os.O_RDONLY|syscall.O_CLOEXEC, 0)

@@ -32,7 +32,7 @@ func openBleve(dir string, texts *workload.Texts) (workload.TextDatabase, error)
 	return &bleveIndex{index: index, texts: texts}, nil
 }
 
-// Store only records how many texts there are. Index generates them.
+// Store does nothing but remember count. The method Index generates the texts.
 func (b *bleveIndex) Store(count uint64) error {
 	b.count = count
 	return nil

@@ -99,7 +99,8 @@ func (s *changeStream) Read(count uint64, decode bool, each func(no string)) err
 	return nil
 }
 
-// decodeOrders decodes a batch in parallel on all CPUs, as Rookery's client does.
+// decodeOrders decodes a batch in parallel on all CPUs, as Rookery's client does. It then calls the
+// function each with the field No of every order, in sequence.
 func decodeOrders(batch []bson.Raw, each func(no string)) error {
 	orders, parts := make([]workload.Order, len(batch)), runtime.GOMAXPROCS(0)
 	errs := make([]error, parts)

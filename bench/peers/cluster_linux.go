@@ -25,11 +25,12 @@ import (
 const (
 	clusterStartTimeout = 2 * time.Minute // includes the replay of the log after a crash
 	clusterStopTimeout  = time.Minute
-	readyPollInterval   = 10 * time.Millisecond // each readiness probe makes the server fork a process
+	// not shorter, because each connection attempt makes the server fork a process
+	readyPollInterval = 10 * time.Millisecond
 )
 
-// cluster is a PostgreSQL server and its data directory (a "database cluster" in PostgreSQL's
-// terms).
+// postgresCluster is a single PostgreSQL server and its data directory (a "database cluster" in
+// PostgreSQL's terms).
 type cluster struct {
 	bin         string // directory of the PostgreSQL binaries
 	dir         string
@@ -59,8 +60,8 @@ func (cl *cluster) settings() []string {
 	}
 }
 
-// newCluster initializes a cluster in dir and starts it. PostgreSQL refuses to run as root, so
-// under root the server runs as the user "postgres", which the distribution's package creates.
+// newPostgresCluster initializes a cluster in dir and starts it. PostgreSQL refuses to run as root,
+// so under root the server runs as the user "postgres", which the distribution's package creates.
 func newCluster(dir string) (*cluster, error) {
 	cl := &cluster{dir: dir, procAttr: &syscall.SysProcAttr{}}
 	var err error
@@ -88,7 +89,8 @@ func newCluster(dir string) (*cluster, error) {
 // postgresBinDir returns the binary directory of the newest installed PostgreSQL.
 func postgresBinDir() (string, error) {
 	if paths, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb"); len(paths) > 0 {
-		// Sort by version number: 9.6 before 15 before 17.
+		// Sort by the version number in the path. The comparison assumes numbers of equal length,
+		// such as 15 and 17.
 		slices.SortFunc(paths, func(a, b string) int { return len(a) - len(b) + strings.Compare(a, b) })
 		return filepath.Dir(paths[len(paths)-1]), nil
 	}
@@ -178,7 +180,7 @@ func (cl *cluster) dial() (*pgconn.PgConn, error) {
 	return pgconn.Connect(context.Background(), fmt.Sprintf("host=127.0.0.1 port=%d user=bench dbname=postgres sslmode=disable", cl.port))
 }
 
-// Started returns how long the server took to accept connections. It does not include initdb.
+// StartupTime returns how long the server took to accept connections. It does not include initdb.
 func (cl *cluster) Started() time.Duration { return cl.startupTime }
 
 // Memory returns the private memory of all server processes plus their shared memory.

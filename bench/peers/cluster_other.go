@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// cluster is a stub: it is implemented only on Linux.
+// postgresCluster is a stub: it is implemented only on Linux.
 type cluster struct{ dir string }
 
 var errLinuxOnly = errors.New("PostgreSQL is measured on Linux only: its memory is counted as Linux tells it")

@@ -36,7 +36,8 @@ func baselineWorkloads() []string {
 	}
 }
 
-// mainWorkloads returns the workloads that are also measured with TLS and with followers.
+// mainWorkloads returns the workloads that are also measured on Rookery with TLS (the subject
+// "secured"), and with two more nodes that replicate the database (the subject "followers").
 func mainWorkloads() []string {
 	return []string{
 		workload.HTTPPut1, workload.HTTPPut32, workload.HTTPPut128, workload.HTTPP99, workload.HTTPStall,
@@ -52,8 +53,14 @@ type measurement struct {
 	backgroundLoad float64 // fraction of the CPU that other processes used during the round
 }
 
-// compare runs every subject once per round, rotating their order from round to round, and prints
-// the results.
+// compare runs every subject once per round, rotating their order from round to round. It prints
+// the medians and how they compare with the goals and, with -history, with earlier runs.
+//
+// Besides Rookery and the other products, the table of subjects has these entries:
+//   - "limit" is an upper bound for storage engines; see limitEngine.
+//   - "nethttp" and "durable" are the bare HTTP server of serve, without and with --durable.
+//   - "secured" and "followers" are Rookery in other setups; see mainWorkloads.
+//   - "go-client" is a Rookery cluster that is accessed through the Go client.
 func compare(args []string) error {
 	flags := flag.NewFlagSet("peers compare", flag.ExitOnError)
 	config := workload.Flags(flags)
@@ -162,8 +169,8 @@ func (s subject) runRound(c *workload.Config) ([]measurement, error) {
 }
 
 // onlyFlag returns the value of the -only flag for this subject: the comma-separated names in
-// wanted that the subject supports. If wanted is empty, it returns s.workloads, which is empty for
-// a subject that supports all workloads.
+// wanted that the subject supports, or "" if it supports none of them. If wanted is empty, onlyFlag
+// returns the names in s.workloads; "" then means that the subject runs all workloads of its kind.
 func (s subject) onlyFlag(wanted []string) string {
 	if len(wanted) == 0 {
 		return strings.Join(s.workloads, ",")

@@ -27,6 +27,9 @@ func openEtcd(dir string, _ workload.OrderGenerator) (workload.Cluster, error) {
 	return c, nil
 }
 
+// open starts the three members, waits until they have elected a leader, and points the client at
+// the leader alone. Each member needs two addresses: member i serves clients on addrs[i], and the
+// other members on addrs[3+i].
 func (c *etcdCluster) open(dir string) error {
 	addrs, err := freeAddresses(6)
 	if err != nil {

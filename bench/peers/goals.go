@@ -11,10 +11,11 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// goal is a performance target for Rookery. It bounds either the ratio to a baseline that is
-// measured in the same run, or an absolute value.
+// goal is a performance target for Rookery in the workload that kind and name identify, such as
+// "http" and "put/32". It bounds either the ratio to a baseline that is measured in the same run,
+// or an absolute value in the workload's unit.
 type goal struct {
-	label      string // row in docs/benchmarks.md; empty for a ratio that is shown but has no target
+	label      string // name of the goal in docs/benchmarks.md; empty for a ratio that is shown but has no target
 	kind, name string
 	// peer is the subject to compare with. If peer and baselineWorkload are both empty, the bounds
 	// apply to Rookery's absolute value instead of a ratio.
@@ -25,8 +26,8 @@ type goal struct {
 	mustBeZero       bool
 }
 
-// goals lists the rows of the table of goals, in order. E1 to E8 cover the storage engine, H1 to
-// H13 and N1 to N8 a single server, C1 to C7 a cluster, S1 to S4 subscriptions, and B1 to B3
+// goals lists all goals, in the order in which they are printed. E1 to E8 cover the storage engine,
+// H1 to H13 and N1 to N8 a single server, C1 to C7 a cluster, S1 to S4 subscriptions, and B1 to B3
 // backups.
 var goals = []goal{
 	{label: "E1", kind: "engine", name: workload.Put1, peer: "limit", atLeast: 0.85},
@@ -86,7 +87,7 @@ var goals = []goal{
 	{label: "H8", kind: "http", name: workload.HTTPPatch100, atLeast: 15_000},
 	{label: "H8", kind: "http", name: workload.HTTPPatchAll, atLeast: 30_000},
 	{label: "H9", kind: "http", name: workload.MemoryAfter, peer: "postgres", atMost: 0.3},
-	{label: "H9", kind: "http", name: workload.MemoryIdle, atMost: 62.9}, // 60 MiB
+	{label: "H9", kind: "http", name: workload.MemoryIdle, atMost: 62.9}, // in MB; equals 60 MiB
 	{label: "H9", kind: "http", name: workload.ServerDisk, peer: "postgres", atMost: 1.0},
 	{label: "H11", kind: "http", name: workload.ServerStart, atMost: 100},
 	{label: "H11", kind: "http", name: workload.Restart, atMost: 2000},
@@ -137,7 +138,9 @@ var unavailablePeers = []string{"lmdb", "rocksdb", "mariadb"}
 // measurement may be an average, so it need not be exactly zero.
 const zeroThreshold = 0.01
 
-// goalResult is the outcome of one goal.
+// goalResult is the outcome of one goal. Goal is the goal's label, and Against names the peer or
+// workload that Rookery is compared with. Verdict is "reached", "missed", "not on this machine" for
+// one of unavailablePeers, or empty if the goal has no bound.
 type goalResult struct {
 	Goal    string  `json:"goal,omitempty"`
 	Kind    string  `json:"kind"`

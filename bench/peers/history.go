@@ -17,8 +17,8 @@ import (
 
 // historyColumns is the header of the history file, which holds the medians of earlier runs,
 // tab-separated and oldest first. Runs are made on different machines, so only the ratios between
-// values of one run are meaningful. Some runs are recorded only as such ratios, with the unit
-// "relative".
+// values of one run are meaningful. Of some runs, the file has only these ratios. Their lines have
+// the unit "relative": for example, 1 for Rookery and 0.4 for a peer.
 const historyColumns = "date\tcommit\tworkload\tsubject\tmedian\tunit"
 
 // historyEntry is one result of an earlier run.
@@ -70,6 +70,9 @@ type drift struct {
 
 // computeDrifts compares each ratio of the current run with its newest value in the history. It
 // skips absolute values, which depend on the machine as much as on Rookery.
+//
+// A ratio gets worse by rising if its goal is an upper bound. Every other ratio, including one
+// without a bound, counts as worse when it falls.
 func computeDrifts(history []historyEntry, current []goalResult) []drift {
 	type ratio struct{ kind, name, against string }
 	last := map[ratio]drift{}

@@ -12,7 +12,9 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// sampleHistory has two runs. The second one, on a slower machine, did not measure PostgreSQL.
+// sampleHistory has two runs. In the first, Rookery's ratios are 3 (puts, to postgres), 0.75 (puts,
+// to durable) and 0.5 (disk usage, to postgres). The second run is recorded only as a ratio, 0.5
+// (puts, to durable), and did not measure PostgreSQL.
 const sampleHistory = historyColumns + `
 2026-01-01	aaaaaaa	http put/32	rookery	3000	1/s
 2026-01-01	aaaaaaa	http put/32	postgres	1000	1/s
@@ -72,7 +74,9 @@ func TestDrifts_CompareWithNewestRecordedRatio(t *testing.T) {
 	check(diskUsage(80), 0.3, "http disk against postgres")
 }
 
-// A recorded run becomes the baseline for the next run.
+// A recorded run becomes the baseline for the next run. All three runs have the ratio 1, where the
+// history has 3. The first has no commit, so it is not recorded. The second is recorded, but is
+// still compared with the old history. The third is compared with the second.
 func TestCompareWithHistory_RecordsRunAsNextBaseline(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "history.tsv")
 	if err := os.WriteFile(file, []byte(sampleHistory), 0o600); err != nil {

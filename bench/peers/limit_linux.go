@@ -17,7 +17,7 @@ import (
 type limitEngine struct {
 	journal *os.File
 	off     int64
-	buffer  []byte // aligned to limitBlockBytes for direct I/O
+	buffer  []byte // aligned to directIOBlockBytes
 
 	mu   sync.RWMutex // guards rows
 	rows map[string][]byte
@@ -89,7 +89,8 @@ func (e *limitEngine) Settle() error { return nil }
 
 func (e *limitEngine) Close() error { return e.journal.Close() }
 
-// writeZeros fills the journal with zeros, so that later writes do not change the file's block map.
+// writeZeros creates the named file and fills it with journalFileBytes zeros, so that later writes
+// do not change the file's block map.
 func writeZeros(name string) error {
 	f, err := os.Create(name)
 	if err != nil {
@@ -105,7 +106,8 @@ func writeZeros(name string) error {
 	return f.Sync()
 }
 
-// alignedBuffer returns a buffer of size bytes whose address is a multiple of limitBlockBytes.
+// alignedBuffer returns a buffer of size bytes whose address is a multiple of directIOBlockBytes,
+// as direct I/O requires.
 func alignedBuffer(size int) []byte {
 	b := make([]byte, size+limitBlockBytes)
 	skip := limitBlockBytes - int(uintptr(unsafe.Pointer(&b[0]))%limitBlockBytes)

@@ -1,5 +1,5 @@
-// Command peers runs the workloads of rookery-bench on other engines and servers. Its subcommand
-// compare runs Rookery and all peers in turn.
+// Command peers runs the workloads of rookery-bench on the peers: the other storage engines and
+// servers that Rookery is compared with. Its subcommand compare runs Rookery and all peers in turn.
 //
 //	peers engine  -subject bbolt|pebble|limit [-short] [-json] [-dir DIR] [-only names] [-rounds N]
 //	peers postgres [-short] [-json] [-dir DIR] [-only names] [-rounds N]
@@ -9,9 +9,19 @@
 //	peers compare -bench bin/rookery-bench -rookery bin/rookery [-rounds N] [-only names] [-json] [-dir DIR]
 //	              [-history bench/history.tsv [-tolerance 0.3] [-record COMMIT]]
 //
-// The subcommand etl measures ETL from Rookery to PostgreSQL against a plain COPY. The subcommand
-// serve is a bare net/http server, which "rookery-bench http -subject nethttp -bin peers" starts.
-// With -history, compare also checks its ratios against earlier runs.
+// The subcommands measure the following:
+//   - engine: a storage engine. The subject "limit" is a minimal engine that shows how fast any
+//     engine could be on this machine.
+//   - postgres: requests to a PostgreSQL server.
+//   - pg-dump: backups and restores of PostgreSQL.
+//   - bleve: full-text indexing and search.
+//   - etcd and mongodb: writes to a cluster of three nodes.
+//   - mongodb-load: bulk loads into a single MongoDB server.
+//   - change-stream: reading a MongoDB change stream, for comparison with subscriptions.
+//   - etl: ETL from Rookery to PostgreSQL, against a plain COPY.
+//
+// The subcommand serve is a bare net/http server, which "rookery-bench http -subject nethttp -bin
+// peers" starts. With -history, compare also checks its ratios against earlier runs.
 //
 // The command is a separate module, so that the peers do not become dependencies of Rookery.
 package main

@@ -20,7 +20,9 @@ import (
 type replicaSet struct {
 	members
 	client *mongo.Client
-	orders []bson.Raw // converted in advance, so that JSON parsing is not measured
+	// orders converted to BSON in advance, so that JSON parsing is not measured; writes use them in
+	// rotation
+	orders []bson.Raw
 }
 
 // newReplicaSet returns a replicaSet with no members yet.
@@ -45,6 +47,8 @@ func openMongoDB(dir string, orders workload.OrderGenerator) (workload.Cluster, 
 	return s, nil
 }
 
+// open starts count mongod processes in subdirectories of dir, forms a replica set of them, and
+// waits until all members acknowledge a write.
 func (s *replicaSet) open(dir string, count int) error {
 	addrs, err := freeAddresses(count)
 	if err != nil {

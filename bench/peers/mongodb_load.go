@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// loadWorkloads lists the workloads that run on a standalone mongod.
+// bulkLoadWorkloads lists the workloads that run on a standalone mongod.
 var loadWorkloads = []string{workload.HTTPBulk1, workload.HTTPBulk4}
 
 // standalone is a single mongod without an oplog, for the bulk load workloads. Its clients share
@@ -42,8 +42,8 @@ func openStandalone(dir string, orders workload.OrderGenerator) (workload.Databa
 
 func (s standalone) Connect() (workload.Conn, error) { return &loader{server: s.replicaSet}, nil }
 
-// loader is a workload.Conn that supports only loadWorkloads. Methods other than Load and Close
-// panic.
+// loader is a workload.Conn that supports only bulkLoadWorkloads. Methods other than Load and Close
+// panic, because the embedded Conn is nil.
 type loader struct {
 	workload.Conn
 	server *replicaSet

@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// pebbleEngine runs Pebble with cache and memtable sizes that are typical for a machine of this
-// kind. The defaults (8 MB and 4 MB) suit only tests.
+// pebbleEngine runs Pebble with cache and memtable sizes that are typical for a server. The
+// defaults (8 MB and 4 MB) suit only tests.
 type pebbleEngine struct {
 	db    *pebble.DB
 	cache *pebble.Cache

@@ -76,6 +76,7 @@ func TestUsableRounds_DropsDisturbedRoundsIfTwoRemain(t *testing.T) {
 	check(nil)
 }
 
+// A subject gets only the workload names of its kind. The name "put/1" exists in both kinds.
 func TestOnlyFlag_FiltersByKind(t *testing.T) {
 	check := func(kind, want string, names ...string) {
 		t.Helper()
@@ -128,6 +129,8 @@ func TestBackgroundCPUFraction_IsClampedToZeroAndOne(t *testing.T) {
 	check(time.Hour, 0, time.Second, 1, 1)
 }
 
+// RunText succeeds only if every query has a match, because bleveIndex.Search otherwise returns an
+// error.
 func TestBleve_FindsIndexedTexts(t *testing.T) {
 	_, err := workload.RunText(&workload.Config{Dir: t.TempDir(), Short: true}, "bleve", openBleve)
 	if err != nil {

@@ -26,8 +26,8 @@ func runPgDump(args []string) error {
 	return workload.Print(os.Stdout, list, config.JSON)
 }
 
-// Dump runs pg_dump with the fastest compression level. More jobs would not help, because pg_dump
-// uses one job per table.
+// Dump runs pg_dump with the fastest compression level. Parallel jobs (--jobs) would not help,
+// because pg_dump uses one job per table, and there is only one table.
 func (db *postgres) Dump(folder string) error {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return err

@@ -13,8 +13,8 @@ import (
 	"github.com/rookerydb/rookery/bench/workload"
 )
 
-// createOrders is the conventional schema for documents: the ID as primary key, and the document as
-// JSONB.
+// createOrdersTable is the conventional schema for documents: the ID as primary key, and the
+// document as JSONB.
 const createOrders = `create table orders (id text primary key, doc jsonb not null)`
 
 // statements holds the statements that each connection prepares, by name.

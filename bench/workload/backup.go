@@ -9,14 +9,15 @@ import (
 	"time"
 )
 
-// Names of the backup workloads. Rates are in orders per second, measured until the output is
-// durable.
+// Names of the backup workloads. A logical backup is a dump of the documents, and a snapshot is a
+// physical backup of the data file's pages. Rates are in orders per second, measured until the
+// output is durable.
 const (
 	BackupLogical   = "backup/logical"
 	RestoreLogical  = "restore/logical"
 	BackupSnapshot  = "backup/snapshot"
 	RestoreSnapshot = "restore/snapshot"
-	CopyFiles       = "copy"          // copying and syncing the data file
+	CopyFiles       = "copy"          // baseline for snapshots: copying and syncing the data file
 	SizeLogical     = "size/logical"  // size of a full logical backup, in megabytes
 	SizeSnapshot    = "size/snapshot" // size of a snapshot, in megabytes
 	SizeData        = "size/data"     // size of the data file, in megabytes
@@ -97,7 +98,9 @@ func (r *backupRound) run(db Dumper) error {
 	if conn.Close(); err != nil {
 		return err
 	}
-	<-time.After(r.config.duration()) // wait until the load is flushed and the database counts as idle
+	// Wait until the loaded orders are flushed. Rookery also throttles a backup if there were
+	// recent commits.
+	<-time.After(r.config.duration())
 	if err := r.measureLogicalBackups(db); err != nil {
 		return err
 	}

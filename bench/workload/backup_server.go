@@ -26,6 +26,8 @@ func (d *backupDatabase) dataFile() string { return filepath.Join(d.dir, "Databa
 
 func (d *backupDatabase) Dump(folder string) error { return d.backup("Backup", folder) }
 
+// backup takes a one-time backup into folder, and waits until it has finished. kind is the
+// protocol's BackupType: "Backup" for a logical backup, or "Snapshot".
 func (d *backupDatabase) backup(kind, folder string) error {
 	return d.runOperation("POST", "/admin/backup",
 		fmt.Sprintf(`{"BackupType":%q,"SkipDrill":true,"LocalSettings":{"FolderPath":%q}}`, kind, folder))

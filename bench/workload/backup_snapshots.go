@@ -86,7 +86,8 @@ func (r *backupRound) measureClientLatency(db *backupDatabase) error {
 			return fmt.Errorf("clients beside a backup: %w", err)
 		}
 	}
-	// Use the lower baseline, so that a stall of the machine does not favor the backup.
+	// Of the two phases without a backup, use the one with the lower p99. A stall of the machine
+	// would otherwise raise the baseline, and make the backup look better.
 	baseline := min(before.percentile(99), after.percentile(99))
 	r.results.add(BackupP99Baseline, "µs", float64(baseline.Microseconds()))
 	r.results.add(BackupP99During, "µs", float64(during.percentile(99).Microseconds()))

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// Names of the results of the catch-up workload.
+// Names of the results of RunCatchUp. They are unrelated to the cluster workload CatchUp, in which
+// a restarted node receives the writes that it missed.
 const (
 	// p99 latency in microseconds on the mentor before and after the catch-up, at 1,000 requests
 	// per second, a fifth of them puts
@@ -47,7 +48,7 @@ func RunCatchUp(c *Config, subject string, s Server) ([]Result, error) {
 }
 
 // catchUpRound is one round of RunCatchUp. The database is on nodes A and B, the clients use A, and
-// C gets the new replica.
+// C gets the new replica. The methods of httpCluster number these nodes 0, 1 and 2.
 type catchUpRound struct {
 	config  *Config
 	cluster *httpCluster
@@ -83,6 +84,8 @@ func (r *catchUpRound) run(collected *results) error {
 	return nil
 }
 
+// setUp creates the database on A and B, connects the clients to A, stores the orders, and waits
+// until B has them too.
 func (r *catchUpRound) load() error {
 	if err := r.cluster.database(0, catchUpDatabase).createOnNodes(`"A","B"`); err != nil {
 		return err

@@ -13,9 +13,11 @@ import (
 )
 
 const (
-	dialTimeout    = 10 * time.Second
-	requestTimeout = 2 * time.Minute // for one administrative request
-	// deadline of a connection, so that a hung server fails the run instead of blocking it
+	dialTimeout = 10 * time.Second
+	// limits each request of doExpectSuccess and doJSON, and each wait for a condition
+	requestTimeout = 2 * time.Minute
+	// connLifetime is the initial deadline of a connection, so that a hung server fails the run
+	// instead of blocking it. doExpectSuccess replaces it with requestTimeout.
 	connLifetime = 10 * time.Minute
 )
 
@@ -31,7 +33,10 @@ type client struct {
 	etag        []byte // from the last response that had an ETag header
 
 	extraHeader []byte // an additional request header line, without CRLF
-	position    []byte // the Rookery-Position header of the last response that had one; retryable writes return it
+	// position is the Rookery-Position header of the last response that had one. The response to a
+	// retryable write has this header, which identifies the write, so that a read on another node
+	// can wait for it.
+	position []byte
 }
 
 // parseHost returns the host:port of an http URL.

@@ -21,15 +21,18 @@ const (
 	// meanwhile.
 	LagMedian = "lag/p50"
 	LagP99    = "lag/p99" // the same, 99th percentile
-	// baseline for lag/p50: microseconds for a put and a get (two round trips and a flush) in an
-	// unreplicated database
+	// LagBaselineMedian is the baseline for lag/p50: microseconds for a put and a get (two round
+	// trips and one durable write) in an unreplicated database.
 	LagBaselineMedian = "floor/p50"
-	LagBaselineP99    = "floor/p99"   // the same, 99th percentile
-	BulkUnreplicated  = "bulk/alone"  // orders per second loaded into an unreplicated database
-	CatchUp           = "catch-up"    // orders per second that a restarted node receives
-	KillGap           = "kill/gap"    // longest load or save in milliseconds, while each node in turn is killed
-	KillErrors        = "kill/errors" // number of loads and saves that failed meanwhile
-	// like kill/gap, but each node in turn is paused, with its connections left open
+	LagBaselineP99    = "floor/p99"  // the same, 99th percentile
+	BulkUnreplicated  = "bulk/alone" // orders per second loaded into an unreplicated database
+	CatchUp           = "catch-up"   // orders per second that a restarted node receives
+	// KillGap is the longest time in milliseconds that the Go client takes to load or save a
+	// document, while each node in turn is killed.
+	KillGap    = "kill/gap"
+	KillErrors = "kill/errors" // number of loads and saves that failed meanwhile
+	// StopGap and StopErrors are like KillGap and KillErrors, but each node in turn is paused with
+	// SIGSTOP, which leaves its connections open.
 	StopGap    = "stop/gap"
 	StopErrors = "stop/errors"
 )

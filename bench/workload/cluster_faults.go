@@ -44,6 +44,8 @@ func (r *clusterRound) measureFaults(cluster *httpCluster) error {
 	return nil
 }
 
+// measureSlowMember measures majority writes while the third node alternates between 90 ms paused
+// and 10 ms running.
 func (r *clusterRound) measureSlowMember(cluster *httpCluster) error {
 	var done atomic.Bool
 	freezeErr := make(chan error, 1)
@@ -61,6 +63,10 @@ func (r *clusterRound) measureSlowMember(cluster *httpCluster) error {
 
 // measureLag measures the replication lag and its baseline. It alternates between the two, so that
 // both see the same disk conditions.
+//
+// To measure the lag, it writes an order on the first node, and reads it on the second. The read
+// carries the position of the write in the header Rookery-After, which makes the second node wait
+// until it has received that write.
 func (r *clusterRound) measureLag(cluster *httpCluster) error {
 	const idle = 2 * time.Millisecond
 	source, err1 := cluster.connect(0, replicatedName)
@@ -146,7 +152,9 @@ func (r *clusterRound) measureFreezes(cluster *httpCluster) error {
 }
 
 // measureFailover fails each node in turn while clients use all nodes. It records the longest
-// request and the number of errors.
+// request under gapName, and the number of errors under errorsName. fail causes the outage of a
+// node, and returns after outageDuration. recoverNode brings the node back once the clients have
+// stopped.
 func (r *clusterRound) measureFailover(
 	cluster *httpCluster, gapName, errorsName string, fail func(*process) error, recoverNode func(node int) error,
 ) error {

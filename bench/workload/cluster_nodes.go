@@ -13,6 +13,7 @@ import (
 	goclient "github.com/rookerydb/rookery/client"
 )
 
+// replicatedName is the name of the database that is on all three nodes.
 const replicatedName = "replicated"
 
 // RunHTTPCluster measures a cluster of three nodes of s.Bin. The subject "go-client" writes through
@@ -107,7 +108,9 @@ func (h *httpCluster) connect(i int, name string) (*httpConn, error) {
 	return h.conns[len(h.conns)-1], nil
 }
 
-// Writer returns a client that sends retryable writes, as the peers' drivers do.
+// Writer returns a write function with its own connection to the first node. The function stores an
+// order or, for the Raft workloads, creates a compare-exchange value. Each request carries an ID
+// that would make a retry safe, as the requests of the peers' drivers do.
 func (h *httpCluster) Writer(workload string) (func(uint64) error, error) {
 	c, err := h.connect(0, replicatedName)
 	switch {
@@ -125,8 +128,11 @@ func (h *httpCluster) Writer(workload string) (func(uint64) error, error) {
 }
 
 // putRetryable stores an order with a retryable write. query is the URL's query string with its
-// "?", or empty. The write ID consists of the connection's address in memory and the order number,
-// so order numbers must increase on each connection.
+// "?", or empty.
+//
+// A write ID has the form WRITER/NUMBER, and the server rejects a number that is lower than the
+// writer's previous one. Here the writer is the memory address of c and the number is order, so
+// order numbers must increase on each connection.
 func (c *httpConn) putRetryable(order uint64, query string) error {
 	c.extraHeader = fmt.Appendf(c.extraHeader[:0], "Rookery-Write-Id: %p/%d", c, order)
 	c.body = append(c.appendPut(append(c.body[:0], `{"Commands":[`...), order, false), `]}`...)

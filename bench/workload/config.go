@@ -17,8 +17,9 @@ type Config struct {
 	Only   []string // names of workloads; empty means all
 	Rounds int      // number of times that each workload is measured; 0 means 3, or 1 with Short
 
-	durationOverride time.Duration // replaces the default duration if positive; for tests and short runs
-	quiet            bool          // do not print the description of the machine
+	// if positive, replaces the default of the method duration; set by tests and RunRegress
+	durationOverride time.Duration
+	quiet            bool // do not print the description of the machine
 }
 
 // Flags defines the flags that all benchmark commands share. The returned Config is filled in when

@@ -21,12 +21,13 @@ type Database interface {
 // their method returns.
 type Conn interface {
 	Get(order uint64) error
-	// GetIfChanged is a conditional read of an order whose current version the client has cached.
-	// The only response that it expects is "not modified".
+	// GetIfChanged is a conditional read, which must get the response "not modified". The first
+	// call for an order on a connection is a plain read, which caches the order's version.
 	GetIfChanged(order uint64) error
 	// Put stores a new order.
 	Put(order uint64) error
-	// Batch stores count new orders, numbered from first, in one transaction.
+	// Batch stores count orders, numbered from first, in one transaction. It overwrites existing
+	// orders.
 	Batch(first, count uint64) error
 	// Patch changes one field of each order on the server, in one transaction.
 	Patch(orders []uint64) error
@@ -45,7 +46,8 @@ type IndexedDatabase interface {
 	// CreateIndex creates an index on a field of the orders, in the way that takes a user the least
 	// effort, and waits until all orders are indexed.
 	CreateIndex(field string) error
-	// DefineIndex creates a user-defined index on a field. It is separate from any existing index.
+	// DefineIndex creates a user-defined index on a field. The new index is separate from any
+	// existing index.
 	DefineIndex(field string) error
 	// PatchAll changes one field of every order on the server with a single statement, and waits
 	// until it has finished.
@@ -68,7 +70,8 @@ type VersionedDatabase interface {
 	EnableRevisions() error
 }
 
-// ReplicatedDatabase is a Database with followers.
+// ReplicatedDatabase is a Database with followers: other nodes that replicate the database, but get
+// no requests from the measured clients.
 type ReplicatedDatabase interface {
 	Database
 	// Settle waits until the followers have all orders, so that a workload does not slow down the
@@ -88,7 +91,7 @@ const (
 // LocalDatabase is a Database whose server the benchmark started on an empty directory.
 type LocalDatabase interface {
 	Database
-	// Started returns how long the server took to become ready.
+	// StartupTime returns how long the server took to become ready.
 	Started() time.Duration
 	// Memory returns the memory of the server's processes. It excludes file-backed pages, which are
 	// cache. ok is false if the system does not report memory usage.
@@ -103,7 +106,8 @@ type LocalDatabase interface {
 // An OrderGenerator appends the JSON of an order, 1 KB in size, to dst.
 type OrderGenerator func(dst []byte, order uint64) []byte
 
-// Names of the server workloads, in the order in which a round runs them.
+// Names of the server workloads, in the order in which a round runs them. The prefix HTTP refers to
+// their kind, "http"; they also run on servers that use other protocols.
 const (
 	ServerStart      = "start"         // milliseconds until a server that starts on an empty directory is ready
 	MemoryIdle       = "memory/idle"   // memory in megabytes at that point, with an empty database
@@ -121,7 +125,7 @@ const (
 	HTTPStall        = "stall/half"    // maximum latency of the same puts
 	MemoryPeak       = "memory"        // highest memory in megabytes at the end of any workload
 	MemoryAfter      = "memory/after"  // memory in megabytes 20 seconds after the workloads above
-	HTTPPatchAll     = "patch/all"     // orders per second that one statement patches, with 200,000 orders
+	HTTPPatchAll     = "patch/all"     // orders per second while one statement patches all orders stored so far
 	HTTPIndex        = "index"         // orders per second while a new index is built over all orders stored so far
 	HTTPFind1        = "find/1"        // queries per second for the first 25 orders of a company, by one client
 	HTTPFind32       = "find/32"       // the same with 32 clients

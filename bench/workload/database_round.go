@@ -194,6 +194,8 @@ func (r *databaseRound) withConns(clients int, fn func(conns []Conn) error) erro
 	return nil
 }
 
+// awaitFollowers waits until the followers of a ReplicatedDatabase have all orders. For other
+// databases, it does nothing.
 func (r *databaseRound) settle() error {
 	if db, ok := r.db.(ReplicatedDatabase); ok {
 		return db.Settle()

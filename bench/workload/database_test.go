@@ -160,7 +160,9 @@ func TestRunDatabase_RunsEveryWorkload(t *testing.T) {
 	}
 }
 
-// One slow response adds to the latency of all requests that became due meanwhile.
+// One slow response adds to the latency of all requests that became due meanwhile. The only
+// goroutine stalls for 100 ms, during which 100 of the 200 steps become due. The first 50 of them,
+// a quarter of all steps, wait for 50 ms or more. The test requires only 20 ms.
 func TestOpenLoop_MeasuresLatencyFromDueTime(t *testing.T) {
 	const duration, stall = 200 * time.Millisecond, 100 * time.Millisecond
 	var steps atomic.Int64

@@ -9,12 +9,14 @@ import (
 
 const (
 	keyBytes      = 16  // size of a random key, comparable to a hashed ID
-	documentBytes = 404 // size of a small document
+	documentBytes = 404 // size of a document in the storage engine workloads
+	// orderBytes is the size of a document in the workloads that run on a server.
 	orderBytes    = 1024
 	seed          = 20260101
 	templateCount = 512 // number of distinct documents, which are used in rotation
 	numberOffset  = 7   // offset of a document's number, right after {"No":"
-	numberBytes   = 16
+	// numberBytes is the length of a document's number, which is written in hexadecimal.
+	numberBytes = 16
 )
 
 // appendKey appends the key of document i. Keys look random, but are unique and the same in every

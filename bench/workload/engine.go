@@ -15,12 +15,13 @@ type Engine interface {
 	// Commit stores rows atomically and durably: once it returns, they survive a power cut. The
 	// caller keeps ownership of rows.
 	Commit(rows []Row) error
-	// Get opens a snapshot, calls found with the value of key without copying it, and closes the
-	// snapshot.
+	// Get opens a snapshot, passes the value of key to the function found without copying it, and
+	// closes the snapshot.
 	Get(key []byte, found func(value []byte)) error
-	// Scan calls each for every row of one snapshot, in key order.
+	// Scan passes every row of one snapshot to the function each, in key order.
 	Scan(each func(key, value []byte)) error
-	// Settle flushes pending writes to the data files, so that they can be measured.
+	// Settle flushes pending writes to the data files, so that the bytes written and the size of
+	// the files can be measured.
 	Settle() error
 	Close() error
 }
@@ -79,13 +80,15 @@ type Row struct {
 	Key, Value []byte
 }
 
-// Names of the storage engine workloads.
+// Names of the storage engine workloads. Loads, reads, scans and puts are measured in documents per
+// second.
 const (
 	Bulk = "bulk" // 1,000,000 documents with random keys, in durable batches of 1,000
-	// write amplification of bulk: bytes written to the disk, including flushes, per byte of
-	// documents
+	// write amplification of bulk: bytes written to the disk, including flushes, per byte of keys
+	// and documents
 	WrittenBulk = "written/bulk"
-	FileLoad    = "file/load"      // space amplification after bulk: bytes of data files per byte of documents
+	// space amplification after bulk: bytes of data files per byte of keys and documents
+	FileLoad    = "file/load"
 	DiskLoad    = "disk/load"      // the same, including journals and files that await reuse
 	BulkInOrder = "bulk/ascending" // bulk with ascending keys, into a separate database
 	Read1       = "read/1"         // reads of random keys by one goroutine, each in a new snapshot

@@ -13,17 +13,21 @@ import (
 // Names of the ETL workloads. Rates are in orders per second, measured from the creation of the
 // task until the destination has all orders.
 const (
-	ETLBulk            = "bulk"         // a bulk insert into the source
-	ETLRookery         = "to/rookery"   // to a database on another server, without a script
-	ETLP99Baseline     = "p99/without"  // p99 latency in microseconds at 1,000 puts per second
-	ETLP99Running      = "p99/running"  // the same, while a task with a script sends each put
-	ETLP99CatchUp      = "p99/catch-up" // the same, while the task sends all existing orders
-	ETLP99Outage       = "p99/absent"   // the same, while the task's destination is down
-	ETLControl         = "control/"     // prefix for the previous three: the same phase on a server without a task
-	ETLCopy            = "copy"         // one COPY of pregenerated rows for all orders
-	ETLPostgres        = "to/postgres"  // without a script
+	ETLBulk        = "bulk"         // baseline for to/rookery: rate of the bulk insert into the source
+	ETLRookery     = "to/rookery"   // ETL to a database on another Rookery server, without a script
+	ETLP99Baseline = "p99/without"  // p99 latency in microseconds at 1,000 puts per second, without a task
+	ETLP99Running  = "p99/running"  // the same, while a task with a script sends each put
+	ETLP99CatchUp  = "p99/catch-up" // the same, while the task sends all existing orders
+	ETLP99Outage   = "p99/absent"   // the same, while the task's destination is down
+	// ETLControl is a prefix for the names of the three latencies with a task. The prefixed result
+	// is the latency in the same phase of a control run, which has no task; see RunETL.
+	ETLControl = "control/"
+	// baseline for ETL to PostgreSQL: one COPY of pregenerated rows for all orders
+	ETLCopy     = "copy"
+	ETLPostgres = "to/postgres" // ETL to PostgreSQL, without a script
+	// ETLPostgresJS is ETL to PostgreSQL with etlScript.
 	ETLPostgresJS      = "to/postgres/script"
-	ETLPostgresReplace = "to/postgres/replace" // without a script, when all rows already exist
+	ETLPostgresReplace = "to/postgres/replace" // like to/postgres, but the rows already exist
 )
 
 // RookeryETLWorkloads returns the workloads that RunETL measures.
@@ -75,6 +79,8 @@ type etlRound struct {
 	isControl bool // measure the clients without a task
 }
 
+// runETLRounds runs the rounds of an ETL benchmark. In each round, it starts a source server, loads
+// the orders into it, and calls measure. known lists the workloads that c.Only may name.
 func runETL(c *Config, subject string, s Server, known []string, measure func(*etlRound) error) ([]Result, error) {
 	if s.Bin == "" {
 		return nil, errors.New("give -bin of the program to start")
@@ -137,8 +143,9 @@ func (r *etlRound) measureRate(name string, work func() error) error {
 }
 
 // createTask creates a connection string with the JSON properties in connection, and an ETL task
-// that uses it. extraProperties is appended to the task's JSON properties, and starts with a comma
-// unless it is empty. createTask returns a function that deletes the task.
+// that uses it. kind is the protocol's name for the type of destination: "Raven" for another
+// Rookery database, or "Sql". extraProperties is appended to the task's JSON properties, and starts
+// with a comma unless it is empty. createTask returns a function that deletes the task.
 func (r *etlRound) createTask(kind, connection, script, extraProperties string) (remove func() error, _ error) {
 	r.taskCount++
 	name := fmt.Sprint("task-", r.taskCount)
@@ -184,6 +191,8 @@ func (r *etlRound) waitUntil(what string, cond func() bool) error {
 	return err
 }
 
+// measureRookeryETL starts a second server as the destination. It measures the rate of ETL to that
+// server, and then the effect of a task on the clients of the source.
 func (r *etlRound) measureRookeryETL() error {
 	r.results.add(ETLBulk, "1/s", float64(r.count)/r.loadTime.Seconds())
 	destination, err := startHTTPDatabase(r.server, r.dir, nil)

@@ -12,6 +12,7 @@ type Warehouse interface {
 	ConnectionString() string
 	// Run executes statements, and returns the number of rows that the last one returned.
 	Run(statements string) (rows int, err error)
+	// Copy executes a COPY FROM STDIN statement, with lines as its input.
 	Copy(statement string, lines []byte) error
 	Close() error
 }
@@ -32,6 +33,9 @@ func RunETLToWarehouse(c *Config, subject string, s Server, open func(dir string
 	})
 }
 
+// measureWarehouseETL measures COPY and each kind of ETL task, every one on a recreated table.
+// Warehouse.Run returns only a number of rows, so the checks are queries that return one row if
+// their condition holds, and none otherwise.
 func (r *etlRound) measureWarehouseETL(w Warehouse) error {
 	lines, err := r.buildCopyInput()
 	if err != nil {

@@ -22,8 +22,8 @@ const FeedBatch = 4096
 type Feed interface {
 	// Load stores the orders 1 to count.
 	Load(count uint64) error
-	// Read reads count orders from the beginning, and calls each with the field No of every order.
-	// If decode is set, it first decodes the order into an Order.
+	// Read reads count orders from the beginning, and passes the field No (the order number) of
+	// every order to the function each. If decode is set, it first decodes the order into an Order.
 	Read(count uint64, decode bool, each func(no string)) error
 	Close() error
 }

@@ -18,6 +18,7 @@ func (f listFeed) Read(_ uint64, _ bool, each func(string)) error {
 	return nil
 }
 
+// The three invalid feeds lack the last order, swap the last two, and have one order too many.
 func TestReadTenths_RequiresEachOrderOnceInSequence(t *testing.T) {
 	if marks, err := readTenths(listFeed{1, 2, 3, 4, 5, 6, 7, 8, 9, 10}, 10, false); err != nil || marks[10].Before(marks[0]) {
 		t.Errorf("readTenths(1 to 10) = %v, %v, want ascending times and no error", marks, err)

@@ -23,7 +23,8 @@ func (g Growth) sizes() (sizes []uint64) {
 // growthBatchOrders is the maximum number of orders in one bulk insert of RunGrowth.
 const growthBatchOrders = 1_000_000
 
-// growthWorkloads lists the workloads that are measured at each size.
+// growthWorkloads lists the workloads that are measured at each size. The method grow lists their
+// steps in the same order.
 var growthWorkloads = []string{HTTPPut32, HTTPGet32, HTTPFind32}
 
 // RunGrowth measures puts, reads and queries by 32 clients as a database grows. It also reports how

@@ -70,7 +70,7 @@ func (s Server) open(dir string, orders OrderGenerator) (Database, error) {
 // httpDatabase is a database on a running server.
 type httpDatabase struct {
 	host       string // host:port
-	base       string // URL path of the database
+	base       string // URL path of the database; empty in a value that is used for server-wide routes
 	name       string
 	orders     OrderGenerator
 	tls        *tls.Config  // nil for plain HTTP
@@ -96,6 +96,7 @@ func createHTTPDatabaseWithTLS(address string, credentials *tls.Config, orders O
 	return d, d.doOnNewConn("PUT", "/admin/databases?name="+name+"&replicationFactor=1", fmt.Appendf(nil, `{"DatabaseName":%q}`, name))
 }
 
+// Close deletes the database and its files.
 func (d *httpDatabase) Close() error {
 	return d.doOnNewConn("DELETE", "/admin/databases", fmt.Appendf(nil, `{"DatabaseNames":[%q],"HardDelete":true}`, d.name))
 }
@@ -117,8 +118,9 @@ func (d *httpDatabase) dial() (*client, error) {
 	return c, err
 }
 
-// doOnNewConn sends one request on a new connection. It returns an error unless the response status
-// is 2xx.
+// doOnNewConn sends one request on a new connection. target is the full path and query: unlike
+// doJSON, doOnNewConn does not prepend d.base. It returns an error unless the response status is
+// 2xx.
 func (d *httpDatabase) doOnNewConn(method, target string, body []byte) error {
 	c, err := d.dial()
 	if err != nil {
@@ -136,7 +138,9 @@ func (d *httpDatabase) Connect() (Conn, error) {
 	return &httpConn{client: c, db: d, etags: map[uint64]string{}}, nil
 }
 
-// CreateIndex runs a query that makes the server create an auto-index on field.
+// CreateIndex runs a query that makes the server create an auto-index on field, and waits until the
+// index is up to date. The query looks for a value that no order has, because its results are not
+// needed.
 func (d *httpDatabase) CreateIndex(field string) error {
 	return d.queryNonStale("from Orders where " + field + " = 'nobody' limit 1")
 }
@@ -170,7 +174,8 @@ func (d *httpDatabase) PatchAll() error {
 	return d.runOperation("PATCH", "/queries", `{"Query":{"Query":"from Orders update { this.Freight += 1 }"}}`)
 }
 
-// runOperation starts an operation, and polls its state until it has finished.
+// runOperation starts an operation with a request to d.base+path, and polls its state until it has
+// finished.
 func (d *httpDatabase) runOperation(method, path, body string) error {
 	var started struct{ OperationId int64 } //nolint:revive // as the protocol has it
 	if err := d.doJSON(method, path, body, &started); err != nil {
@@ -195,8 +200,8 @@ func (d *httpDatabase) runOperation(method, path, body string) error {
 	}
 }
 
-// doJSON sends a request and decodes the response into result. It is for requests whose latency is
-// not measured.
+// doJSON sends a request to d.base+path, and decodes the response into result. It is for requests
+// whose latency is not measured.
 func (d *httpDatabase) doJSON(method, path, body string, result any) error {
 	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
@@ -223,6 +228,8 @@ func (d *httpDatabase) doJSON(method, path, body string, result any) error {
 	return json.NewDecoder(response.Body).Decode(result)
 }
 
+// WaitForIndexes waits for the user-defined indexes, and for the two auto-indexes that serve Find
+// and Group.
 func (d *httpDatabase) WaitForIndexes() error {
 	for _, query := range append(d.indexQueries, "from Orders where Company = 'nobody' limit 1", groupQuery+" limit 1") {
 		if err := d.queryNonStale(query); err != nil {

@@ -81,7 +81,7 @@ func (c *httpConn) Group() error {
 	return c.doExpectSuccess("POST", c.db.base+"/queries", []byte(`{"Query":"`+groupQuery+`","WaitForNonStaleResults":true}`))
 }
 
-// Load sends one bulk insert, after which the server closes the connection.
+// Load sends one bulk insert, after which the server may close the connection.
 func (c *httpConn) Load(first, count uint64) error {
 	const chunkBytes = 256 << 10
 	i := first

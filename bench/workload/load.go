@@ -8,7 +8,8 @@ import (
 
 const bulkBatchSize = 1000
 
-// bulkCount returns the number of documents that the workload bulk stores.
+// bulkCount returns the number of documents that the engine workload Bulk stores. Other workloads
+// derive their sizes from this number.
 func (c *Config) bulkCount() uint64 {
 	if c.Short {
 		return 100_000

@@ -73,7 +73,8 @@ func MemoryOf(pid int) (bytes int64, ok bool) {
 }
 
 // AllocatedBytes returns the disk space that the files under dir occupy, including preallocated
-// blocks. Files may be created and deleted during the call.
+// blocks, which stat(2) counts in units of 512 bytes. dir may also name a single file. Files may be
+// created and deleted during the call.
 func AllocatedBytes(dir string) (total int64, err error) {
 	err = filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) && path != dir {

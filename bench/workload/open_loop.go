@@ -32,11 +32,11 @@ func (r *databaseRound) measureLatencyAtHalfLoad() error {
 	})
 }
 
-// runOpenLoop runs rate steps per second for the given duration, and returns their latencies. Each
-// step is due at a fixed time, however long earlier steps take, like the requests of independent
-// users. If no goroutine is free when a step is due, its latency still counts from that time. This
-// avoids coordinated omission: a stall shows in every request that would have arrived during it,
-// not in just one.
+// runOpenLoop runs steps at the given rate per second for the given duration, and returns their
+// latencies. Each step is due at a fixed time, however long earlier steps take, like the requests
+// of independent users. If no goroutine is free when a step is due, the step's latency still counts
+// from the time at which it was due. This avoids coordinated omission: a stall shows in every
+// request that would have arrived during it, not in just one.
 func runOpenLoop(duration time.Duration, rate float64, goroutines int, newStep func(g int) func() error) (*latencies, error) {
 	var wg sync.WaitGroup
 	var count atomic.Int64

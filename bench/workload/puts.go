@@ -60,7 +60,8 @@ func (r *engineRound) measurePutsAndWrittenBytes(next *atomic.Uint64) error {
 }
 
 // putRate returns the puts per second of the given number of writers. Each writer gets a commit
-// function from newCommitFunc, and calls it with one row at a time.
+// function from newCommitFunc, and calls it with one row at a time. The writers take the numbers of
+// their new documents from nextDocument. If times is not nil, it receives the latencies.
 func (r *engineRound) putRate(next *atomic.Uint64, writers int, newCommitFunc func() func([]Row) error, times *latencies) (float64, error) {
 	return measure(r.config, writers, func(int) (func() error, int) {
 		row, commit := make([]Row, 1), newCommitFunc()

@@ -18,8 +18,9 @@ var regressWorkloads = []string{HTTPBulk1, HTTPGet32, HTTPPut1, HTTPPut32, HTTPP
 
 const (
 	pairsMin = 4 // fewer pairs give no useful estimate of the noise
-	// slowdownMin is the smallest slowdown that is reported, however significant it is. Two builds
-	// of the same source can differ by this much, because of code layout.
+	// slowdownMin is the threshold for reporting a change: a smaller one is not reported, even if
+	// it is statistically significant. Two builds of the same source can differ by this much,
+	// because of code layout.
 	slowdownMin = 0.03
 )
 
@@ -34,9 +35,9 @@ type Change struct {
 // Slower reports whether the rate has dropped by more than the noise.
 func (c Change) Slower() bool { return c.High < 1 && c.Ratio < 1-slowdownMin }
 
-// RunRegress measures the new build s and the base build alternately, for a total time of about
-// budget. A pair is one measurement of each build; the build that goes first changes from one pair
-// to the next.
+// RunRegress measures the new build (candidate) and the base build alternately, for a total time of
+// about budget. A pair is one measurement of each build; the build that goes first changes from one
+// pair to the next.
 func RunRegress(c *Config, s, base Server, budget time.Duration) ([]Change, error) {
 	singleRound := *c
 	singleRound.Rounds, singleRound.quiet = 1, true
@@ -93,7 +94,9 @@ func estimateChange(name string, ratios []float64) Change {
 	for _, r := range ratios {
 		sumOfSquares += (math.Log(r) - mean) * (math.Log(r) - mean)
 	}
-	// 0.995 quantiles of Student's t, for 3 to 12 degrees of freedom
+	// These are the 0.995 quantiles of Student's t, for 3 to 12 degrees of freedom, that is, for
+	// pairsMin to 13 pairs. More pairs use the last value, which makes the interval a little too
+	// wide.
 	quantiles := [...]float64{5.84, 4.60, 4.03, 3.71, 3.50, 3.36, 3.25, 3.17, 3.11, 3.05}
 	margin := quantiles[min(len(ratios)-pairsMin, len(quantiles)-1)] * math.Sqrt(sumOfSquares/(n-1)/n)
 	return Change{Name: name, Ratio: math.Exp(mean), Low: math.Exp(mean - margin), High: math.Exp(mean + margin), Pairs: len(ratios)}

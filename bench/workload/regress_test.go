@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// The simulated machine doubles its speed during the run, and each result has 10% of noise. Of the
-// workloads "same", "slower" and "faster", only "slower" may be reported as a regression.
+// The simulated machine doubles its speed during the run, and each result has up to 10% of noise.
+// Of the workloads "same", "slower" and "faster", only "slower" may be reported as a regression.
+// The confidence interval of "faster" must be above 1, and the interval of "same" must not.
 func TestComparePairs_DistinguishesSlowdownFromNoiseAndDrift(t *testing.T) {
 	rng, clock, runs := rand.New(rand.NewPCG(seed, 1)), time.Unix(0, 0), 0
 	changes, err := comparePairs(5*time.Minute, func() time.Time { return clock }, func(isBase bool) ([]Result, error) {

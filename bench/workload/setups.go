@@ -46,7 +46,7 @@ func startWithFollowers(s Server, dir string, orders OrderGenerator) (Database, 
 }
 
 // settlePause keeps the polling of Settle below 20 requests per second. At that rate or above, a
-// mentor assumes that it is serving clients, and throttles the catch-up of a follower that is far
+// mentor takes the polls for client traffic, and throttles the catch-up of a follower that is far
 // behind. Any of the polled nodes may be the mentor.
 const settlePause = 90 * time.Millisecond
 
@@ -66,9 +66,10 @@ func (d *replicatedDatabase) Settle() error {
 	})
 }
 
-// fetchLastEtag returns the etag in the first entry of a node's database change vector. Only node A
-// accepts writes, so this is the etag on A of the last write that the node has. All nodes reach the
-// same value, because no order is written twice between two calls of Settle.
+// fetchLastEtag returns the etag in the first entry of a node's database change vector, such as "7"
+// for "A:7-<database ID>". Only node A accepts writes, so this is the etag on A of the last write
+// that the node has. All nodes reach the same value, because no order is written twice between two
+// calls of Settle.
 func fetchLastEtag(d *httpDatabase) (string, error) {
 	var stats struct{ DatabaseChangeVector string }
 	err := d.doJSON("GET", "/stats", "", &stats)

@@ -14,7 +14,8 @@ const (
 	steadyPutEvery = 5
 )
 
-// steadyClients reads and overwrites orders at a fixed rate.
+// steadyClients reads and overwrites orders at a fixed rate, steadyRequestRate in total over all
+// connections. It picks them at random from the orders 1 to orderCount, which must exist.
 type steadyClients struct {
 	conns      []Conn
 	orderCount uint64

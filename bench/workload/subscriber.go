@@ -14,8 +14,8 @@ import (
 	goclient "github.com/rookerydb/rookery/client"
 )
 
-// subscriber is the setup on which the subscription workloads run: a server with one database, and
-// a Go client store for the workers. It implements Feed.
+// subscriptionFixture is the setup on which the subscription workloads run: a server with one
+// database, and a Go client store for the workers. It implements Feed.
 type subscriber struct {
 	config            *Config
 	results           *results
@@ -68,7 +68,7 @@ func (s *subscriber) Load(count uint64) error {
 }
 
 // subscribe creates a subscription that delivers the orders from the beginning, and returns its
-// name. where is appended to its query.
+// name. whereClause is appended to the query "from Orders"; it is empty or starts with a space.
 func (s *subscriber) subscribe(where string) (string, error) {
 	ctx, cancel := newTimeoutContext()
 	defer cancel()
@@ -141,7 +141,8 @@ func (s *subscriber) startWorkers(names []string, handle func([]rawOrder)) (*wor
 	return w, nil
 }
 
-// await waits until count has reached want.
+// await waits until count has reached want. It returns an error if a worker fails, or after
+// requestTimeout.
 func (w *workers) await(count *atomic.Uint64, want uint64) error {
 	tick, timeout := time.NewTicker(pollInterval), time.After(requestTimeout)
 	defer tick.Stop()

@@ -164,8 +164,8 @@ func (s *subscriber) measureConcurrentWorkers() error {
 	return nil
 }
 
-// drain starts one worker for each name, waits until they have handled count orders in total, and
-// returns the rate in orders per second.
+// measureDeliveryRate starts one worker for each name, waits until they have handled count orders
+// in total, and returns the rate in orders per second.
 func (s *subscriber) drain(names []string, count uint64, handle func([]rawOrder)) (float64, error) {
 	var received atomic.Uint64
 	var took atomic.Int64

@@ -17,11 +17,13 @@ const (
 	// milliseconds from the last of these puts until the workers have received all their orders
 	LagMany = "behind/200"
 
-	MemoryBaseline     = "memory/0" // server memory in megabytes before the puts
+	MemoryBaseline = "memory/0" // server memory in megabytes before the puts of put/0
+	// MemoryMany and MemoryManyWorkers are the same before the puts of put/200 and put/200-workers.
 	MemoryMany         = "memory/200"
 	MemoryManyWorkers  = "memory/200-workers"
-	MemoryBaselineBusy = "memory/0-busy" // server memory in megabytes at the end of the puts
-	MemoryManyBusy     = "memory/200-busy"
+	MemoryBaselineBusy = "memory/0-busy" // server memory in megabytes at the end of put/0
+	// MemoryManyBusy is the same at the end of put/200-workers.
+	MemoryManyBusy = "memory/200-busy"
 
 	FanOut = "fan-out/200" // total orders per second of 200 workers that each receive every order
 )
@@ -84,6 +86,8 @@ func (s *subscriber) measureFanOut() error {
 	return err
 }
 
+// employeeFilter returns the where clause of subscription i. Each employee is selected by
+// manySubscriptions/employeeCount subscriptions, so each order is delivered that many times.
 func employeeFilter(i int) string {
 	return fmt.Sprintf(" where Employee = 'employees/%d-A'", i%employeeCount)
 }

@@ -63,6 +63,8 @@ func RunTLS(c *Config, subject string, s Server) (list []Result, err error) {
 	return r.results.list, err
 }
 
+// tlsBenchmark holds the state of RunTLS. All rounds use the same server and database. requestCount
+// provides the order numbers: reads hash it to pick a loaded order, and puts use it for a new one.
 type tlsRound struct {
 	config       *Config
 	results      results
@@ -113,6 +115,8 @@ func (r *tlsRound) comparePorts(name string, round int, step func(Conn) error) (
 	return nil
 }
 
+// measureRate returns the steps per second of tlsClients clients. Each connection first reads one
+// order, so that the TLS handshake is not measured.
 func (r *tlsRound) measureRate(connect func() (Conn, error), step func(Conn) error) (float64, error) {
 	conns := make([]Conn, tlsClients)
 	for i := range conns {
@@ -128,6 +132,8 @@ func (r *tlsRound) measureRate(connect func() (Conn, error), step func(Conn) err
 	return measure(r.config, tlsClients, func(g int) (func() error, int) { return func() error { return step(conns[g]) }, 1 }, nil)
 }
 
+// measureHandshakes measures clients that open a new TLS connection for each read. If sessions is
+// nil, no TLS session is resumed, so every handshake is a full one.
 func (r *tlsRound) measureHandshakes(name string, sessions tls.ClientSessionCache) error {
 	if !r.config.wants(name) {
 		return nil

@@ -33,7 +33,8 @@ func NewSecret() []byte {
 // ring. It deliberately gives no details, which could help an attacker.
 var ErrInvalid = errors.New("this is no masked id")
 
-// A KeyError reports that the keys passed to [NewRing] are invalid.
+// A KeyError reports that the keys passed to [NewRing] are invalid. Version identifies the invalid
+// key, and is 0 if the number of keys is wrong. Want describes the problem.
 type KeyError struct {
 	Version uint32
 	Want    string
@@ -134,6 +135,7 @@ func (r *Ring) Unmask(text string) (id string, version uint32, err error) {
 // associatedData returns the associated data that is authenticated with the ID: the key version.
 func (k ringKey) associatedData() []byte { return binary.BigEndian.AppendUint32(nil, k.version) }
 
+// pad returns id followed by padMarker, and by zeros up to a multiple of padBlockBytes.
 func pad(id string) []byte {
 	padded := make([]byte, (len(id)/padBlockBytes+1)*padBlockBytes)
 	copy(padded, id)

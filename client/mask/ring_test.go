@@ -137,7 +137,8 @@ func TestMask_HidesOrder(t *testing.T) {
 }
 
 // Masked IDs of different collections have the same length, and no prefix that reveals the
-// collection.
+// collection. The test samples the character at index 3, because the leading digits are not
+// uniformly distributed.
 func TestMask_HidesCollection(t *testing.T) {
 	r := newTestRing(t, 1)
 	for _, idFormat := range []string{"users/%d-A", "companies/%d-A", "o/%d", "Carts/%d-BC"} {
@@ -199,7 +200,8 @@ func TestRing_RefusesBadKeysAndIDs(t *testing.T) {
 	}
 }
 
-// Unmask accepts only the exact string that Mask produces for an ID.
+// Unmask accepts only the exact string that Mask produces for an ID. Such a string has version 2,
+// because the ring masks with its newest key, and the fuzzer cannot forge a string for key 1.
 func FuzzUnmask(f *testing.F) {
 	r := newTestRing(f, 1, 2)
 	f.Add(mustMask(f, r, "users/1-A"))

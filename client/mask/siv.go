@@ -55,7 +55,8 @@ func (s *siv) crypt(dst, src []byte, iv [aes.BlockSize]byte) {
 	cipher.NewCTR(s.ctrCipher, iv[:]).XORKeyStream(dst, src)
 }
 
-// s2v is the pseudorandom function over a vector of strings (section 2.4).
+// s2v computes the synthetic IV from the associated strings and the plaintext. It is the function
+// S2V of section 2.4, and d and t are the variables D and T there.
 func (s *siv) s2v(plaintext []byte, associated [][]byte) [aes.BlockSize]byte {
 	d := s.mac.sum(make([]byte, aes.BlockSize))
 	for _, a := range associated {

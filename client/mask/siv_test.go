@@ -69,7 +69,8 @@ func TestSIV_RefusesEveryFlippedBit(t *testing.T) {
 	}
 }
 
-// The test vectors are from RFC 4493, section 4.
+// The test vectors are from RFC 4493, section 4. The test gets its CMAC from newSIV, which uses the
+// first half of its key for it. The map gives the expected sum for each length of the message.
 func TestCMAC_RFC4493Vectors(t *testing.T) {
 	s, err := newSIV(append(unhex(t, "2b7e151628aed2a6abf7158809cf4f3c"), make([]byte, 16)...))
 	if err != nil {
@@ -87,6 +88,8 @@ func TestCMAC_RFC4493Vectors(t *testing.T) {
 	}
 }
 
+// Each number of bytes has its own encoded length. The smallest and the largest value of a size
+// survive a round trip, and a larger number is rejected.
 func TestBase58_EncodedLenDeterminesByteCount(t *testing.T) {
 	seen := map[int]bool{}
 	for n := range maskedBytesMax + 1 {
@@ -95,7 +98,7 @@ func TestBase58_EncodedLenDeterminesByteCount(t *testing.T) {
 		}
 		seen[encodedLen(n)] = true
 		if n > 64 && n%idOffset > 0 {
-			continue // no masked ID has this length, and the cost is quadratic
+			continue // skip the slow round trips for large sizes that no masked ID has
 		}
 		data := bytes.Repeat([]byte{0xff}, n)
 		text := encodeBase58(data)

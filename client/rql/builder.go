@@ -41,7 +41,7 @@ func (b Builder) GroupBy(paths ...string) Builder {
 	return b
 }
 
-// Where restricts the results to those that satisfy all of the conditions.
+// Where makes the query return only results that satisfy all of the conditions.
 func (b Builder) Where(conditions ...Condition) Builder {
 	b.where = slices.Concat(b.where, conditions)
 	return b

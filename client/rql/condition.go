@@ -22,6 +22,7 @@ func And(conditions ...Condition) Condition { return combine("and", "true", cond
 // holds.
 func Or(conditions ...Condition) Condition { return combine("or", "false", conditions) }
 
+// combine joins terms with operator. If there are no terms, it returns the RQL literal ifEmpty.
 func combine(operator, ifEmpty string, terms []Condition) Condition {
 	switch len(terms) {
 	case 0:
@@ -97,6 +98,8 @@ func (e Expression) In(values ...any) Condition { return e.membership(" in (", v
 // that is a slice is expanded to its elements.
 func (e Expression) AllIn(values ...any) Condition { return e.membership(" all in (", values) }
 
+// membership returns the condition for In or AllIn. operator includes the opening parenthesis of
+// the list. A slice is sent as one parameter, which the server expands.
 func (e Expression) membership(operator string, values []any) Condition {
 	values = slices.Clone(values)
 	return Condition{predicate: func(w *writer) {

@@ -25,8 +25,9 @@ func Stream[T any](ctx context.Context, s *client.Session, b Builder, options ..
 	return client.Stream[T](ctx, s, rql, options...)
 }
 
-// Arguments returns the text of the query, and options followed by the query's parameters. Use it
-// to pass the query to functions such as [client.Count] and [client.LazyQuery].
+// Arguments returns the text of the query, and a list with the given options followed by one
+// [client.Param] for each parameter of the query. Use it to pass the query to functions such as
+// [client.Count] and [client.LazyQuery].
 func (b Builder) Arguments(options ...client.QueryOption) (rql string, all []client.QueryOption, err error) {
 	rql, parameters, err := b.Build()
 	all = append(all, options...)

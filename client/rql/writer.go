@@ -12,6 +12,8 @@ import (
 type writer struct {
 	text       strings.Builder
 	parameters map[string]any
+	// needsAlias is set when a Property is written. Build then declares the alias in the from
+	// clause.
 	needsAlias bool
 	err        error
 }
@@ -20,6 +22,8 @@ type writer struct {
 // numbered by their position in the text.
 type fragment func(*writer)
 
+// write writes f. A nil fragment comes from a zero Builder, Condition or Expression, and fails the
+// query.
 func (w *writer) write(f fragment) {
 	if f == nil {
 		w.fail("an empty part of a query", "begin with From, and make conditions, orders and columns with Field")
@@ -28,6 +32,8 @@ func (w *writer) write(f fragment) {
 	f(w)
 }
 
+// fail records a *client.UsageError, unless there already is an error. what names the mistake, and
+// want says how to correct it.
 func (w *writer) fail(what, want string) {
 	if w.err == nil {
 		w.err = &client.UsageError{What: what, Want: want}

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// OpenRead opens a read transaction and closes it.
+// OpenRead opens a read transaction and closes it. Like the other methods in this file, it is not
+// part of workload.Engine, and enables an optional measurement.
 func (e *engine) OpenRead() error {
 	tx, err := e.env.Read()
 	if err != nil {
@@ -21,11 +22,11 @@ func (e *engine) OpenRead() error {
 	return nil
 }
 
-// DataFiles returns the path of the data file. It omits the journals, which are only kept for
-// reuse.
+// DataFiles returns the path of the data file. It omits the journals: once Settle has flushed their
+// content, the files are only kept for reuse.
 func (e *engine) DataFiles() []string { return []string{filepath.Join(e.dir, "data")} }
 
-// Check verifies every page, structure and row.
+// Check verifies every page, structure and row, and returns the size of the used pages in bytes.
 func (e *engine) Check() (int64, error) {
 	var problems error
 	err := e.env.View(func(tx *storage.ReadTx) error {
@@ -44,8 +45,11 @@ func (e *engine) Check() (int64, error) {
 const pageBytes = 8192
 
 // Recover fills an environment without flushing to its data file, copies its files as a power cut
-// would leave them, and opens the copy read-only. Opening it for writing would also flush and sync,
-// which would measure the speed of the disk.
+// would leave them, and opens the copy read-only. It returns the number of journal bytes that were
+// replayed, and how long opening took.
+//
+// Opening the copy for writing would also flush and sync, which would measure the speed of the
+// disk.
 func (e *engine) Recover(dir string, fill func(commit func([]workload.Row) error) error) (int64, time.Duration, error) {
 	originalDir, crashCopyDir := filepath.Join(dir, "before"), filepath.Join(dir, "after")
 	opts := storageOptions(originalDir)

@@ -98,9 +98,9 @@ func (e *engine) Commit(rows []workload.Row) error {
 // that waits for the commit.
 //
 // It keeps taking rows while the previous commit is being written, since this commit could not be
-// written yet anyway. Once the previous commit is done, it continues only until it has rowsMin rows
-// and at least half of the waiting puts, or until the queue is empty. Package database uses the
-// same policy.
+// written yet anyway. Once the previous commit is done, it stops when the queue is empty, or when
+// it has taken at least rowsMin rows and at least as many as remain in the queue, that is, half of
+// all waiting puts. Package database uses the same policy.
 func (e *engine) CommitPipelined(puts workload.PutQueue) (wait func() error, err error) {
 	const takeCount, rowsMin = 16, 32
 	tx, err := e.env.Write()

@@ -110,6 +110,8 @@ func runEngine(args []string) error {
 	return workload.Print(os.Stdout, results, config.JSON)
 }
 
+// runServerWorkload runs the subcommand name, which measures a server by calling measure. The
+// string that measure receives is the server's name in the results.
 func runServer(name string, measure func(*workload.Config, string, workload.Server) ([]workload.Result, error), args []string) error {
 	flags := flag.NewFlagSet("rookery-bench "+name, flag.ExitOnError)
 	config, server, subject := workload.Flags(flags), &workload.Server{}, ""
@@ -145,6 +147,8 @@ func runGrowth(args []string) error {
 	return workload.Print(os.Stdout, results, config.JSON)
 }
 
+// runRegress compares two builds of the server. workload.PrintChanges returns an error if the new
+// one is slower, so runRegress calls it even with -json, and discards its table.
 func runRegress(args []string) error {
 	flags := flag.NewFlagSet("rookery-bench regress", flag.ExitOnError)
 	config := workload.Flags(flags)
@@ -168,7 +172,8 @@ func runRegress(args []string) error {
 	return workload.PrintChanges(os.Stdout, changes)
 }
 
-// defineServerFlags defines the flags that select the server to measure.
+// defineServerFlags defines the flags that select the server to measure. subject receives the
+// server's name in the results.
 func defineServerFlags(flags *flag.FlagSet, server *workload.Server, subject *string) {
 	flags.StringVar(&server.URL, "url", "", "address of a running server")
 	flags.StringVar(&server.Bin, "bin", "", "server program to start for each round, with its data below -dir")

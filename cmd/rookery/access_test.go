@@ -13,6 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
+// Every command declares whether it calls the API, works on local files, or uses no data. A command
+// that calls the API must declare the permission that the server requires for its route, and must
+// accept credentials.
 func TestCommands_DeclareTheirAccess(t *testing.T) {
 	t.Parallel()
 	cfg, _, err := config.Parse([]string{"--RunInMemory", "--ServerUrl=http://127.0.0.1:0"}, nil, nil)

@@ -12,6 +12,9 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 )
 
+// This test takes a one-time backup, restores the database and a single document from it, and runs
+// the commands for schedules. The schedule "rare" is due only on February 29, so that it does not
+// start by itself. Finally, a restore from a damaged backup must name the damaged file.
 func TestBackup_CreatesAndRestores(t *testing.T) {
 	t.Parallel()
 	address, folder := clitest.StartSample(t), t.TempDir()
@@ -58,7 +61,7 @@ func TestBackup_CreatesAndRestores(t *testing.T) {
 }
 
 // corruptLargestFile changes one byte of the largest ".part" file under dir, and returns the base
-// name of that file.
+// name of that file. The ".part" files hold the data of a backup.
 func corruptLargestFile(t *testing.T, dir string) string {
 	t.Helper()
 	var name string

@@ -32,9 +32,13 @@ const canary = "CaNaRy-7f3a"
 
 // findCanary searches data for the canary in plain text, hex and base64, and also inside ZIP and
 // gzip content. It returns a quoted excerpt around the match, or "" if there is none.
+//
+// Base64 encodes groups of three bytes, so the encoding of the canary depends on its offset in the
+// encoded data. findCanary therefore tries three alignments, and searches for the first 12
+// characters of each, which do not depend on the bytes around the canary.
 func findCanary(data []byte) string {
 	encodings := []string{canary, hex.EncodeToString([]byte(canary))}
-	for shift := range 3 { // The base64 encoding depends on the offset modulo 3.
+	for shift := range 3 { // one search string for each alignment
 		encodings = append(encodings, base64.StdEncoding.EncodeToString([]byte(canary[shift:]))[:12])
 	}
 	for _, encoded := range encodings {
@@ -92,7 +96,7 @@ func (s *securedFixture) start() {
 	clitest.Must(s.t, err)
 }
 
-// run runs a command, and fails the test unless its output or error contains want.
+// run runs a command, and fails the test unless its output or error contains wantOutput.
 func (s *securedFixture) run(stdin, wantOutput string, args ...string) {
 	s.t.Helper()
 	var out bytes.Buffer
@@ -122,6 +126,10 @@ func (s *securedFixture) request(ctx context.Context, wantSuccess bool, method, 
 	s.assertNoCanary("the error of "+method+" "+path, fmt.Append(nil, err))
 }
 
+// The test gives a node secrets that contain the canary. It then searches the output of commands,
+// the responses of the API, the traffic watch (the live feed of requests) and all files of the
+// node. The request for "/?last" is a marker: the traffic watch is read until that request appears
+// in it.
 func TestSecrets_DoNotLeakToOutputResponsesOrFiles(t *testing.T) {
 	fixture := &securedFixture{t: t, dir: t.TempDir()}
 	fixture.adminCertFile = filepath.Join(fixture.dir, "certificates", "admin.pem")

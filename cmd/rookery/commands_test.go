@@ -11,6 +11,11 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 )
 
+// Destructive commands need --yes, and refuse to delete the last replica or a locked database. The
+// URL with an extra "p" names the database "shopp", for which commands must suggest "shop".
+//
+// In this file, the arguments of expect are the exit code, text that the output must contain, the
+// command, and its arguments after the URL.
 func TestDatabase_GuardsIrreversibleChanges(t *testing.T) {
 	t.Parallel()
 	url := clitest.StartSample(t)
@@ -31,6 +36,9 @@ func TestDatabase_GuardsIrreversibleChanges(t *testing.T) {
 	expect(0, "No databases", "database list")
 }
 
+// A command that changes one part of a configuration keeps the rest. Revisions are numbered from
+// the newest, so revision 1 of a deleted document is the deletion. The long patch first runs out of
+// steps, because the raised limit takes effect only when the database is reloaded.
 func TestConfiguration_ChangesOnlyGivenValues(t *testing.T) {
 	t.Parallel()
 	expect := program.ExpectAt(t, clitest.StartSample(t))
@@ -95,6 +103,9 @@ func TestOperation_CancelsAndKills(t *testing.T) {
 	<-done
 }
 
+// The map throws for herons/2, which gives the index an error to list. A delete that also names the
+// missing index "None" must delete nothing. The output of "index show" is valid input for "index
+// put".
 func TestIndex_PutsShowsAndRemoves(t *testing.T) {
 	t.Parallel()
 	address := clitest.StartSample(t)

@@ -23,7 +23,9 @@ func allCommands(root *cobra.Command) []*cobra.Command {
 
 var shellWord = regexp.MustCompile(`"[^"]*"|'[^']*'|[^\s"']+`)
 
-// parseInvocations returns the arguments of each invocation of rookery in a shell command line.
+// parseInvocations returns the arguments of each invocation of rookery in a shell command line,
+// with their quotes removed. An invocation ends at a pipe, at a redirection, or at the closing
+// parenthesis of $(rookery …). A flag named --rookery does not start an invocation.
 func parseInvocations(line string) (invocations [][]string) {
 	for _, rest := range strings.Split(strings.ReplaceAll(line, "--rookery ", "--rookery="), "rookery ")[1:] {
 		if strings.Contains(line, "$(rookery "+rest) {
@@ -62,7 +64,8 @@ func validateInvocation(args []string) (*cobra.Command, error) {
 	return cmd, cmd.ValidateArgs(cmd.Flags().Args())
 }
 
-// This test only validates the examples. TestExamples_AllHelpExamplesSucceed in test/e2e runs them.
+// Every command has an example that invokes it, and every example has valid flags and arguments.
+// This test does not run the examples; TestExamples_AllHelpExamplesSucceed in test/e2e does.
 func TestExamples_AreValidInvocations(t *testing.T) {
 	// commandsByLine maps each example line to the commands that it invokes. It avoids checking a
 	// line twice, since groups share example lines with their subcommands.

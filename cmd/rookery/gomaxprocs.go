@@ -16,9 +16,9 @@ const extraProcs = 4
 // A commit spends most of its time in a disk write. If all Ps are busy when the write returns, the
 // committing goroutine queues behind every runnable request, and its whole batch waits with it.
 //
-// The table shows requests per second from "rookery-bench http" on two CPUs, with GOMAXPROCS
-// alternating between 2 and 6. Each figure is the median of three rounds, and the measurement was
-// run twice.
+// The table shows requests per second from "rookery-bench http" on two CPUs, for puts and gets by
+// 32 clients, with GOMAXPROCS alternating between 2 and 6. The measurement was run twice, so there
+// are two figures for each setting. Each figure is the median of three rounds.
 //
 //	         GOMAXPROCS=2     GOMAXPROCS=6
 //	put/32   23,900  27,500   28,900  30,700

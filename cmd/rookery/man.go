@@ -45,7 +45,14 @@ func writeManPages(dir string, cmd *cobra.Command) error {
 
 func manName(cmd *cobra.Command) string { return strings.ReplaceAll(cmd.CommandPath(), " ", "-") }
 
-// manPage returns the help of cmd as a man page in roff format.
+// manPage returns the help of cmd as a man page in roff format; see man(7). This file uses these
+// requests and escapes:
+//
+//	.TH, .SH, .SS   title, section heading, subsection heading
+//	.PP, .IP, .TP   plain paragraph, indented paragraph, list item with a label
+//	.nh, .ad l      no hyphenation, no justification
+//	.in, .ti, .br   indentation, indentation of the next line only, line break
+//	\fB, \fI, \fR   bold, italic, regular
 func manPage(cmd *cobra.Command) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, ".TH \"%s\" 1 \"\" \"Rookery %s\" \"Rookery Manual\"\n.nh\n.ad l\n",
@@ -64,7 +71,7 @@ func manPage(cmd *cobra.Command) string {
 	writeManFlags(&b, cmd)
 	if cmd.Example != "" {
 		b.WriteString(".SH EXAMPLES\n")
-		// Let roff wrap the examples, because most are wider than a page.
+		// Let roff wrap the examples with a hanging indent, because most are wider than a page.
 		for line := range strings.SplitSeq(cmd.Example, "\n") {
 			fmt.Fprintf(&b, ".in +4n\n.ti -4n\n%s\n.in\n", escapeRoff(strings.TrimSpace(line)))
 		}
@@ -141,7 +148,8 @@ func writeManFlags(b *strings.Builder, cmd *cobra.Command) {
 }
 
 // escapeRoff escapes a line of text so that roff renders it literally, which lets readers copy
-// examples from the page.
+// examples from the page. A leading dot would start a request, so it is preceded by the zero-width
+// \&.
 func escapeRoff(text string) string {
 	var b strings.Builder
 	if strings.HasPrefix(text, ".") {
@@ -160,6 +168,8 @@ func escapeRoff(text string) string {
 	return b.String()
 }
 
+// roffEscapes holds replacements for the characters that roff would interpret, or turn into
+// typographic hyphens, quotes and accents.
 var roffEscapes = map[rune]string{
 	'\\': `\e`, '-': `\-`, '\'': `\(aq`, '"': `\(dq`, '`': `\(ga`, '^': `\(ha`, '~': `\(ti`, '\n': " ", '…': `\&...`,
 }

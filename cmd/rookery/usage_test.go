@@ -11,6 +11,8 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/cli"
 )
 
+// Every command is run with each of these mistakes that its usage line allows: an unknown flag,
+// missing arguments, too many arguments (or an unknown subcommand), and a URL that is not HTTP.
 func TestUsage_ErrorsExitWithCode2(t *testing.T) {
 	root := newRootCommand()
 	root.SetOut(io.Discard)
@@ -62,6 +64,9 @@ func TestUsage_SuggestsCorrections(t *testing.T) {
 	wantUsageError("is for the whole server", "cluster", "remove", "127.0.0.1:1/databases/shop", "B")
 }
 
+// The URL leads to a server that is not Rookery, and that responds with a web page, a gateway error
+// or unknown JSON. The error message must not include that body. A real server behind a path prefix
+// must still be recognized.
 func TestFailure_NeverPrintsRawResponseBody(t *testing.T) {
 	t.Parallel()
 	foreignServer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -5,9 +5,9 @@ import "fmt"
 const (
 	// countMin is the number of payments that a profile needs before it is meaningful.
 	countMin = 20
-	// An amount is usual if it is at most this many standard deviations above the mean. The lower
-	// limit applies to a payment abroad if less than a fifth of the customer's payments were
-	// abroad.
+	// An amount is usual if it is at most this many standard deviations above the customer's mean.
+	// The stricter deviationsAbroad applies to a payment abroad if less than a fifth of the
+	// customer's payments were abroad; deviationsAtHome applies to all other payments.
 	deviationsAtHome, deviationsAbroad = 8, 4
 )
 

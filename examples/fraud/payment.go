@@ -22,8 +22,9 @@ type Payment struct {
 // countries lists where payments are made. The first four are home countries.
 var countries = []string{"DE", "FR", "PL", "IT", "US", "BR", "TH"}
 
-// Payments generates n payments, one second apart. Each customer has consistent habits, and about
-// one payment in a thousand is fraudulent.
+// Payments generates n payments, one second apart. Each customer has a home country and a usual
+// amount between 5 and 100, and pays 0.5 to 1.5 times that amount. About one payment in a thousand
+// is fraudulent: it is 8 to 28 times the usual amount, and made outside of the home countries.
 func Payments(seed uint64, n, customers int) iter.Seq[Payment] {
 	return func(yield func(Payment) bool) {
 		random := rand.New(rand.NewPCG(seed, 1))

@@ -36,7 +36,9 @@ var Profiles = client.Index{
 		}`,
 }
 
-// Profile is one result of the index.
+// Profile is one result of the index, and summarizes the payments of one customer. Count is their
+// number, and Abroad the number of payments outside of the home country. Total is the sum of the
+// amounts, and Squares the sum of their squares.
 type Profile struct {
 	Customer       string
 	Count, Abroad  int
@@ -50,7 +52,7 @@ func ProfileOf(ctx context.Context, store *client.Store, customer string) (p *Pr
 	return client.First(client.Query[Profile](ctx, store.Session(), query, client.Param("customer", customer)))
 }
 
-// Build creates the index, and waits up to atMost until it has processed all payments.
+// Build creates the index, and waits up to timeout until it has processed all payments.
 func Build(ctx context.Context, store *client.Store, atMost time.Duration) error {
 	if err := store.PutIndexes(ctx, Profiles); err != nil {
 		return err
@@ -63,7 +65,7 @@ func Build(ctx context.Context, store *client.Store, atMost time.Duration) error
 // Mean returns the average amount.
 func (p *Profile) Mean() float64 { return p.Total / float64(p.Count) }
 
-// Spread returns the standard deviation of the amounts.
+// StdDev returns the standard deviation of the amounts.
 func (p *Profile) Spread() float64 {
 	mean := p.Mean()
 	return math.Sqrt(max(p.Squares/float64(p.Count)-mean*mean, 0))

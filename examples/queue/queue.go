@@ -34,6 +34,10 @@ type Queue struct {
 }
 
 // Create creates the queue, or updates its definition.
+//
+// OrderBy makes the server deliver the payments of an account one after the other. A payment that
+// keeps failing becomes a dead letter after the given number of Retries. Delayed holds a payment
+// back until the time in its @refresh metadata, which Send sets.
 func (q Queue) Create(ctx context.Context) error {
 	return q.Store.Subscriptions().CreateOrUpdate(ctx, client.Subscription{
 		Name:              Name,
@@ -63,6 +67,9 @@ func (q Queue) Send(ctx context.Context, p *Payment, notBefore time.Time) error 
 }
 
 // Work books payments until ctx is done. Any number of processes may run it concurrently.
+//
+// When a payment fails, Work skips the later payments of the same account in that batch. The server
+// delivers them again after the failed one, which preserves their order.
 func (q Queue) Work(ctx context.Context) error {
 	options := client.WorkerOptions{Strategy: client.Concurrent, MaxDocs: 20}
 	return client.Consume(ctx, q.Store, Name, options, func(ctx context.Context, b *client.Batch[Payment]) error {
@@ -89,6 +96,10 @@ func (q Queue) Work(ctx context.Context) error {
 }
 
 // Book updates the account and deletes the payment in one transaction.
+//
+// A payment can be delivered more than once, but is booked only once: the deletion expects the
+// change vector that was delivered, so the transaction fails if another worker has deleted the
+// payment first. Book treats that case as a success.
 func (q Queue) Book(ctx context.Context, b *client.Batch[Payment], item *client.Item[Payment]) error {
 	s, err := b.SessionWith(q.Session, item)
 	if err != nil {

@@ -75,6 +75,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
+// runLocalAndClusterWide runs test with ordinary sessions and, unless -short is set, with
+// cluster-wide ones. Each run is in a synctest bubble, so all durations are virtual time.
 func runLocalAndClusterWide(t *testing.T, test func(*testing.T, client.SessionOptions)) {
 	t.Helper()
 	for _, clusterWide := range []bool{false, true} {
@@ -106,6 +108,9 @@ func loadAccount(t *testing.T, q queue.Queue, id string) *queue.Account {
 	return account
 }
 
+// Each worker is killed after a few saves, and then replaced by a new one. Payment i of each
+// producer has the amount i and goes to account i modulo the number of accounts, so the test can
+// compute the order and the balance that each account must have.
 func TestQueue_BooksOnceAndInOrderWhileWorkersAreKilled(t *testing.T) {
 	seed, err := strconv.ParseUint(os.Getenv("SEED"), 10, 64)
 	if err != nil {
@@ -211,6 +216,8 @@ func TestQueue_LateWorkerDoesNotBookTwice(t *testing.T) {
 	})
 }
 
+// The payment of 10 is due after 10 seconds. The balance must be 1 after a worker has run for 9
+// seconds, and 11 after 2 more.
 func TestQueue_DelaysAPayment(t *testing.T) {
 	runLocalAndClusterWide(t, func(t *testing.T, session client.SessionOptions) {
 		t.Helper()

@@ -16,8 +16,8 @@ import (
 
 const (
 	bodyBytesMax = 32 << 20
-	// tolerance is the maximum age of a request. It keeps a recorded request from being replayed
-	// later.
+	// tolerance is how far the timestamp of a request may be from the current time. It keeps a
+	// recorded request from being replayed later.
 	tolerance = 5 * time.Minute
 )
 
@@ -56,7 +56,8 @@ func Receiver(secret string, handle func(id string, document json.RawMessage) er
 }
 
 // verify reports whether the request is recent and one of its signatures is valid. A request has
-// two signatures while the secret is being rotated.
+// two signatures while the secret is being rotated. The headers and the signed text follow the
+// Standard Webhooks specification.
 func verify(key []byte, header http.Header, body []byte) bool {
 	timestamp := header.Get("webhook-timestamp")
 	seconds, err := strconv.ParseInt(timestamp, 10, 64)
@@ -81,6 +82,6 @@ func documentID(document json.RawMessage) string {
 			ID string `json:"@id"`
 		} `json:"@metadata"`
 	}
-	_ = json.Unmarshal(document, &d) // valid JSON, because the whole body has been parsed
+	_ = json.Unmarshal(document, &d) // The document is valid JSON, because the whole body has been parsed.
 	return d.Metadata.ID
 }

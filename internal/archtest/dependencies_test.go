@@ -8,13 +8,14 @@ import (
 	"testing"
 )
 
-// directRequire matches the direct requirements in go.mod, and captures the module path.
+// directRequire matches the direct requirements in go.mod, and captures the module path. An
+// indirect requirement does not match, because its line ends in a comment instead of the version.
 var directRequire = regexp.MustCompile(`(?m)^(?:require )?\s*([\w./-]+\.[\w./-]+) v\S+$`)
 
 // documentedModule matches the rows of docs/dependencies.md, and captures the module path.
 var documentedModule = regexp.MustCompile("(?m)^\\| `([\\w.-]+\\.[a-z]+/[\\w./-]+)`")
 
-// The dependencies page lists exactly the modules that the code imports.
+// The dependencies page lists exactly the modules that go.mod requires directly.
 func TestDependencies_AreDocumented(t *testing.T) {
 	read := func(name string) string {
 		t.Helper()

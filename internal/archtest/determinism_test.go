@@ -22,7 +22,8 @@ var deterministicPackages = []string{
 // they run scripts or wait for data.
 var determinismExempt = []string{"internal/query/index", "internal/query/patch", "internal/query/script"}
 
-// allowedModules lists the only third-party modules that the storage layers may use.
+// allowedModules lists the only third-party modules that the packages in internal/storage and
+// internal/base/sortkey may use.
 var allowedModules = []string{"golang.org/x/sys", "golang.org/x/crypto", "github.com/klauspost/compress", "github.com/zeebo/xxh3"}
 
 // isInPackageTree reports whether pkg is one of roots or a subpackage of one.
@@ -97,8 +98,8 @@ func isForbiddenModule(imported string) bool {
 	return strings.Contains(first, ".") && !inModule && !isInPackageTree(imported, allowedModules)
 }
 
-// suggestFix returns what a file of package from should use instead of pkg.name, or "" if pkg.name
-// is allowed.
+// fixIfForbidden checks a use of the identifier name from the package at importPath, in a file of
+// the package importer. It returns advice on what to use instead, or "" if the use is allowed.
 func suggestFix(from, pkg, name string) string {
 	timers := []string{"AfterFunc", "NewTicker", "NewTimer"}
 	switch {

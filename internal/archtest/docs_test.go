@@ -10,23 +10,30 @@ import (
 )
 
 var (
-	pageLink     = regexp.MustCompile(`\]\(([^)\s]+)\)`)
-	pageHeading  = regexp.MustCompile(`(?m)^#+ +(.+)$`)
+	// pageLink captures the target of a Markdown link.
+	pageLink    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	pageHeading = regexp.MustCompile(`(?m)^#+ +(.+)$`)
+	// citedTest and citedPath capture the name of a test, or a path in the repository, that is
+	// alone in a code span.
 	citedTest    = regexp.MustCompile("`(Test[A-Z]\\w*)`")
 	citedPath    = regexp.MustCompile("`((?:bench|client|cmd|docs|examples|internal|rookerytest|studio|test|tools)/[\\w./-]+)`")
 	codeBlock    = regexp.MustCompile("(?ms)^```.*?^```")
 	codeSpan     = regexp.MustCompile("`[^`\n]*`")
 	testFuncDecl = regexp.MustCompile(`(?m)^func (Test\w+)\(`)
-	notInAnchor  = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
+	// notInFragment matches the characters of a heading that its URL fragment omits.
+	notInAnchor = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
 )
 
-// anchor returns the URL fragment that links to a Markdown heading.
+// headingFragment returns the URL fragment that links to a Markdown heading.
 func anchor(heading string) string {
 	return strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(strings.TrimSpace(heading)), ""), " ", "-")
 }
 
 // brokenReferences returns a message for each file, heading or test that the pages refer to but
-// that does not exist. The exists function must report true for directories as well as files.
+// that does not exist. It ignores code blocks, links inside code spans, and links to other sites.
+//
+// pages maps the path of each page to its text, and tests is the set of all test names. The exists
+// function must report true for directories as well as files.
 func brokenReferences(pages map[string]string, exists func(name string) bool, tests map[string]bool) (problems []string) {
 	anchors := map[string]bool{}
 	for name, text := range pages {

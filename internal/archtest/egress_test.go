@@ -8,9 +8,12 @@ import (
 	"testing"
 )
 
+// directDial matches the standard library's ways of opening a connection or sending an HTTP request
+// directly.
 var directDial = regexp.MustCompile(`\b(net\.Dial|tls\.Dial|http\.(Default(Client|Transport)|Get\(|Head\(|Post(Form)?\(|Transport\{))`)
 
-// Tasks connect to addresses that users supply, so they must not bypass egress.Policy.
+// Tasks connect to addresses that users supply, so they must not bypass egress.Policy, which
+// decides which addresses the server may connect to.
 func TestTasks_DialThroughEgressPolicy(t *testing.T) {
 	for _, name := range repositoryFiles(t) {
 		if !strings.HasPrefix(name, "internal/tasks/") || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {

@@ -53,8 +53,8 @@ func packageDir(name string) string {
 }
 
 // upwardImports returns a message for each import from a layer above the importing package, and for
-// each package of internal that is in no layer. No line in layers.txt can allow these. The rule
-// also holds for xxxtest packages.
+// each package of internal that is in no layer. No line in layers.txt can allow these. Imports in
+// _test.go files are exempt, but those of test helper packages, such as storagetest, are not.
 func upwardImports(files []sourceFile) []string {
 	found := map[string]bool{}
 	for _, f := range files {
@@ -77,7 +77,8 @@ func upwardImports(files []sourceFile) []string {
 }
 
 // parseLayers parses the text of layers.txt. A line is either "package: allowed allowed ..." or
-// "package: !forbidden !forbidden ...", and # starts a comment.
+// "package: !forbidden !forbidden ...", and # starts a comment. An allowed name that ends in "/*"
+// stands for all packages below that directory.
 func parseLayers(text string) (importRules, forbiddenDeps, error) {
 	rules, forbidden := importRules{}, forbiddenDeps{}
 	for i, line := range strings.Split(text, "\n") {
@@ -132,8 +133,8 @@ func (d forbiddenDeps) violations(files []sourceFile) []string {
 	return found
 }
 
-// transitiveImports returns every package that from imports, directly or transitively, each with a
-// shortest import chain that leads to it.
+// transitiveImports returns every package that importer imports, directly or transitively, each
+// with a shortest import chain that leads to it. The result also has importer itself.
 func transitiveImports(imports map[string][]string, from string) map[string][]string {
 	chains := map[string][]string{from: {from}}
 	for queue := []string{from}; len(queue) > 0; queue = queue[1:] {
@@ -147,8 +148,8 @@ func transitiveImports(imports map[string][]string, from string) map[string][]st
 	return chains
 }
 
-// allows reports whether package from may import package to. If fromTestFile is set, the import is
-// in a test file, which may import more; see allowsTest.
+// allows reports whether the package importer may import the package imported. If fromTestFile is
+// set, the import is in a test file, which may import more; see allowedInTests.
 func (r importRules) allows(from, to string, fromTestFile bool) bool {
 	if slices.Contains(alwaysAllowed, to) || from == to || fromTestFile && allowsTest(from, to) {
 		return true
@@ -162,15 +163,17 @@ func (r importRules) allows(from, to string, fromTestFile bool) bool {
 	return false
 }
 
-// allowsTest reports whether a test file of from may import to even though layers.txt does not list
-// it. Tests may import xxxtest helpers, the in-memory file systems, the root package (a whole
-// node), and subpackages of their own package, so that one suite can run against all of them.
+// allowedInTests reports whether a test file of importer may import the package imported even
+// though layers.txt does not list it. Tests may import test helper packages (see isTestPackage),
+// internal/base/vfs with its simulated file systems, and the root package (a whole node). They may
+// also import the subpackages of their own package, so that one suite can run against all of them.
 func allowsTest(from, to string) bool {
 	return isTestPackage(to) || to == "." || isInPackageTree(to, []string{"internal/base/vfs", from})
 }
 
-// isTestPackage reports whether pkg contains only tests or is imported only by tests. Such packages
-// have no line in layers.txt.
+// isTestPackage reports whether pkg contains only tests or is imported only by tests. It goes by
+// the name: the package is in the directory test, or its name ends in "test". Such packages have no
+// line in layers.txt.
 func isTestPackage(pkg string) bool {
 	return strings.HasSuffix(path.Base(pkg), "test") || pkg == "test" || strings.HasPrefix(pkg, "test/")
 }
@@ -327,8 +330,8 @@ func TestLayers_DetectsViolations(t *testing.T) {
 		"internal/dtest/d.go":  "package dtest\nimport _ \"" + module + "/internal/d\"",
 		"internal/d/d.go":      "package d",
 	}, "internal/a must not reach internal/c, but does: internal/a -> internal/b -> internal/c")
-	// Subpackages matched by a wildcard, the always allowed packages, and nested modules are all
-	// accepted.
+	// Subpackages matched by a wildcard and the packages in alwaysAllowed are accepted, and a
+	// nested module is not checked at all.
 	wantViolations("internal/a: internal/a/*\ninternal/a/b:\ninternal/base/fault:", map[string]string{
 		"internal/a/a.go":          "package a\nimport (\n_ \"" + module + "/internal/a/b\"\n_ \"" + module + "/internal/base/fault\"\n)",
 		"internal/a/b/b.go":        "package b",

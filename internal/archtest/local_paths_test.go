@@ -12,8 +12,8 @@ import (
 )
 
 // machineSpecific matches paths and URLs that only make sense on the author's machine: home
-// directories, checkouts and registry hosts. The patterns are concatenated from pieces so that they
-// do not match this file.
+// directories, checkouts, temporary files, registry hosts and file URLs. The patterns are
+// concatenated from pieces so that they do not match this file.
 var machineSpecific = regexp.MustCompile(strings.Join([]string{
 	`(^|[\s"'=(:,` + "`" + `])/(` + `home|` + `root|` + `work)/[\w.]`,
 	`/tmp/` + `[a-z]`,

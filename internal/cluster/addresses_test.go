@@ -53,7 +53,8 @@ func TestHandshakeAddress_ReconnectsAfterAllAddressesChange(t *testing.T) {
 	})
 }
 
-// An operator can set a node's address, even while there is no leader without that node.
+// An operator can set a node's address while there is no leader. Here no node can reach another, so
+// A must use the new address of B to elect the leader that commits the command.
 func TestSetAddress_WorksWithoutALeader(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		t := tc.t

@@ -10,6 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
+// BenchmarkPropose measures a command that changes only the State, on a single node with a real
+// disk. The number of goroutines that propose is proposers times GOMAXPROCS.
 func BenchmarkPropose(b *testing.B) {
 	for _, proposers := range []int{1, 64} {
 		b.Run(fmt.Sprint("disk=os/proposers=", proposers), func(b *testing.B) {
@@ -28,8 +30,9 @@ func BenchmarkPropose(b *testing.B) {
 	}
 }
 
-// BenchmarkCompareExchange measures the cost of changing a value: two durable writes, which
-// concurrent proposers share.
+// BenchmarkCompareExchange measures the cost of changing a value: two durable writes, one to the
+// log and one to the value store, which concurrent proposers share. Each stored value has about 100
+// bytes, including its JSON wrapper.
 func BenchmarkCompareExchange(b *testing.B) {
 	for _, proposers := range []int{1, 64} {
 		b.Run(fmt.Sprint("disk=os/value=100B/proposers=", proposers), func(b *testing.B) {

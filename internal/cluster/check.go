@@ -14,8 +14,8 @@ const checkBatchBytes = 4 << 20
 
 // Check verifies the cluster data in an environment that no node is using: the Raft log, the
 // snapshot of the state, and the compare-exchange values, identities and cluster-wide transactions.
-// It yields every problem, and changes nothing. An environment that holds no cluster data has no
-// problems.
+// It yields every problem, and changes nothing. It does not decrypt the values of encrypted
+// databases, so it needs no keys. An environment that holds no cluster data has no problems.
 func Check(env *storage.Env) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		if err := checkLog(env); err != nil && !yield(err) {

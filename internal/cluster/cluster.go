@@ -45,7 +45,8 @@ type Options struct {
 	// cluster version that this node agrees to; 0 means no limit.
 	Build      string
 	VersionMax int
-	// Services lists the services that other nodes can Dial, in addition to the cluster's own.
+	// Services lists, by name, the services that other nodes can connect to with Cluster.Dial, in
+	// addition to the cluster's own.
 	Services map[string]transport.Service
 	// HeartbeatIdleTimeout is how long a heartbeat connection may be silent before this node
 	// reconnects; 0 means 15 s. A few election timeouts are a good value.
@@ -54,7 +55,8 @@ type Options struct {
 	// node with a stalled disk hands leadership to another node.
 	DiskStalled func() bool
 	// StallTimeout is how long a leader's Raft loop may be blocked before the node stops reporting
-	// itself as the leader; 0 means forever. It must span many ticks.
+	// itself as the leader; 0 means forever. The loop shows that it is running only once per tick,
+	// so the timeout must span many ticks.
 	StallTimeout time.Duration
 
 	// OnApplied, if not nil, is called for each command after this node has applied it. After a
@@ -65,7 +67,7 @@ type Options struct {
 	NodeTag string // tag of a node that has no log yet (default A); afterwards the stored tag is used
 	NodeURL string // URL of a node that has no log yet; may be empty until a SetNodeURL command
 
-	Encryption values.Encryption // seals the values of encrypted databases
+	Encryption values.Encryption // encrypts (seals) what the value store holds for encrypted databases
 
 	CommandBytesMax int // size limit of one command; 0 means 128 MiB
 	SnapshotEvery   int // entries applied between snapshots; 0 means 1,024
@@ -106,16 +108,18 @@ type Cluster struct {
 	log             *raft.Log     // owned by the Raft loop
 	// endEpoch makes the Raft loop stop running the current log and open the next one, when this
 	// node joins or leaves a cluster (see log_epoch.go). It is owned by the Raft loop.
-	endEpoch         context.CancelFunc
-	proposals        chan *raft.Proposal // to the Raft loop; if full, Propose blocks until its ctx ends
-	calls            chan func()         // functions for the Raft loop to run; see runOnLoop
-	received         chan []byte         // Raft messages from peers; if full, their connections block
-	endpoint         *transport.Endpoint // nil for a node without a network
-	gossip           gossipState
-	contacts         contactTracker
-	incarnations     incarnationTracker
-	refusals         refusalTracker
-	incomingSnapshot int64 // owned by the Raft loop; numbers the snapshot being received
+	endEpoch     context.CancelFunc
+	proposals    chan *raft.Proposal // to the Raft loop; if full, Propose blocks until its ctx ends
+	calls        chan func()         // functions for the Raft loop to run; see runOnLoop
+	received     chan []byte         // Raft messages from peers; if full, their connections block
+	endpoint     *transport.Endpoint // nil for a node without a network
+	gossip       gossipState
+	contacts     contactTracker
+	incarnations incarnationTracker
+	refusals     refusalTracker
+	// snapshotTransferID numbers the snapshots that this node receives, so that a transfer can
+	// detect that a later one has replaced it. It is owned by the Raft loop.
+	incomingSnapshot int64
 
 	randMu sync.Mutex
 	rand   *rand.Rand
@@ -325,17 +329,20 @@ func (c *Cluster) waitIndexInEpoch(ctx context.Context, epoch int, index uint64)
 // state machine rejects the command, Propose returns that error unwrapped.
 //
 // The command is forwarded to the current leader. While there is no leader, or while leadership is
-// changing, Propose waits and retries, as long as the command has not been decided.
+// changing, Propose waits and retries, as long as a retry cannot apply the command twice (see
+// proposeWithRetry).
 //
 // An *UncertainError means that the command may still take effect. If the caller repeats it with
 // the same RequestID, it takes effect only once. After any other error, the command has had no
-// effect and never will. Those errors are the error of ctx, *storage.DiskFullError, an error of
+// effect and never will. Such errors include the error of ctx, *storage.DiskFullError, an error of
 // kind fault.TooLarge, *ClosedError, *FailedError, and *raft.NoLeaderError if there was no leader
 // until ctx ended. A node that is partitioned from the majority does not wait for the deadline of
 // ctx, and wraps the error in a *NoMajorityError.
 //
-// An excluded node returns an *ExcludedError. Nodes that were left out of a recovery may still form
-// a majority, but whatever they commit is discarded when they rejoin.
+// An excluded node (see exclusion.go) rejects every command other than SetNodeURL with an
+// *ExcludedError. It cannot rely on the command failing by itself: nodes that were left out of a
+// recovery may still form a majority among themselves, but whatever they commit is discarded when
+// they rejoin.
 func (c *Cluster) Propose(ctx context.Context, p Proposal) (Result, error) {
 	if _, isSetNodeURL := p.Command.(state.SetNodeURL); !isSetNodeURL {
 		if err := c.Excluded(); err != nil {
@@ -389,7 +396,8 @@ func isNotAppended(err error) bool {
 	return full || closed || failed
 }
 
-// notQueuedError reports a proposal that the Raft loop never accepted, because its ctx ended first.
+// notQueuedError reports a proposal that the log never accepted, because the proposer stopped
+// waiting first, usually when its ctx ended. The proposal has had no effect.
 type notQueuedError struct{ error }
 
 func (e *notQueuedError) Unwrap() error { return e.error }
@@ -578,7 +586,8 @@ func (c *Cluster) withRandomIDs(cmd state.CreateDatabase) state.CreateDatabase {
 }
 
 // newTicket returns a nonzero random number that no other proposal in the log is likely to have,
-// including proposals from before a restart.
+// including proposals from before a restart. The package also uses it wherever else it needs such a
+// number, as for a new Raft ID or an incarnation.
 func (c *Cluster) newTicket() uint64 {
 	c.randMu.Lock()
 	defer c.randMu.Unlock()

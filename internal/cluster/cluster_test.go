@@ -23,6 +23,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
+// testOptions returns the options of a node without a network. Its clock is fixed at noon, and its
+// Raft loop gets no ticks.
 func testOptions(fs vfs.FS) cluster.Options {
 	return cluster.Options{
 		FS: fs, Dir: "System", Now: func() time.Time { return noon }, Rand: rand.New(rand.NewPCG(1, 2)),
@@ -92,6 +94,8 @@ func TestOpen_RejectsInvalidTag(t *testing.T) {
 	}
 }
 
+// When Propose returns, a new State with the command's effect is published, and the earlier State
+// is unchanged. Database names are case-insensitive, and a generated database ID has 22 characters.
 func TestPropose_ReturnsOnceApplied(t *testing.T) {
 	c := mustOpen(t, testOptions(memfs.New()))
 	before, changed := c.Changed()

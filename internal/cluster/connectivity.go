@@ -17,8 +17,9 @@ func (c *Cluster) UnreachableNodes() map[string]error {
 	return unreachable
 }
 
-// Refusals returns the recent connections that this node has refused, limited to those whose Number
-// is greater than after.
+// RefusedConnections returns the recent incoming connections that this node has refused, oldest
+// first. It omits each one whose Number is lastNumber or lower. For the opposite case, in which
+// other nodes refuse this one, see Excluded.
 func (c *Cluster) Refusals(after uint64) []transport.Refusal {
 	if c.endpoint == nil {
 		return nil

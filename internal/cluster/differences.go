@@ -9,9 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// Difference describes a setting whose value on one node differs from its value on most nodes.
+// SettingDifference describes a setting whose value on one node differs from its most common value
+// in the cluster.
 type Difference struct {
-	Key                   string
+	Key string
+	// Node is the tag of the node that deviates, and Value is the setting's value there.
 	Node, Value           string
 	OtherNode, OtherValue string // the first node with the most common value
 }
@@ -20,9 +22,9 @@ func (d Difference) String() string {
 	return fmt.Sprintf("%s is %.40s on node %s and %.40s on node %s", d.Key, d.Value, d.Node, d.OtherValue, d.OtherNode)
 }
 
-// Differences compares Options.Settings with the settings that the other nodes reported in their
-// last handshake. The result is sorted by key and tag. A node whose build does not report a setting
-// is ignored for that setting.
+// SettingDifferences compares Options.Settings with the settings that the other nodes reported in
+// their last handshake. The result is sorted by key and tag. A node whose build does not report a
+// setting is ignored for that setting.
 func (c *Cluster) Differences() (list []Difference) {
 	type nodeSettings struct {
 		tag      string

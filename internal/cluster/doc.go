@@ -1,5 +1,6 @@
-// Package cluster maintains the state that all nodes agree on: the nodes, the databases and their
-// records. It replicates that state with Raft, and is the entry point to three packages:
+// Package cluster maintains the state that all nodes agree on: the nodes, the databases, and the
+// record of each database, which holds its configuration and topology. It replicates that state
+// with Raft, and is the entry point to three packages:
 //
 //	raft    elections, the log and Raft messages; does not interpret commands
 //	state   the replicated state, and the pure function that applies a command to it
@@ -10,13 +11,18 @@
 //
 // Every change is a state.Command. Propose adds the time and the random IDs that the command needs,
 // and appends it to the Raft log. Once the entry is durable on a majority, the Raft loop passes it
-// to the state machine (machine.go), which applies it to the State or to the value store and
-// publishes the new State. A State is immutable: Cluster.State returns the latest one, and
-// Cluster.Changed signals when there is a newer one. The server reconciles its open databases with
-// the State; this package opens none.
+// to the state machine (machine.go), which applies it to the State or to the value store
+// (values.Store) and publishes the new State. A State is immutable: Cluster.State returns the
+// latest one, and Cluster.Changed signals when there is a newer one. The server reconciles its open
+// databases with the State; this package opens none.
 //
 // A single server is a cluster of one. The only voter elects itself in Open, so a command takes one
-// durable write. The identity of a node is stored next to its log (identity.go).
+// durable write. The identity of a node is stored next to its log (identity.go). It includes the
+// node's tag, the short name such as A that appears in change vectors and topologies, and its Raft
+// ID, the number by which the Raft library knows it.
+//
+// A recovery (recovery.go) turns one surviving node into a cluster of one after the majority was
+// lost for good. The other nodes are left out of it, and are refused until they rejoin.
 //
 // Status that needs no consensus, such as the load of a node, spreads by gossip (gossip.go and
 // package gossip).
@@ -29,8 +35,9 @@
 //
 // One goroutine, the Raft loop (Cluster.run), owns the log, the state machine and all writes to the
 // storage environment. Other goroutines send it proposals, or functions to run (Cluster.runOnLoop).
-// A node with a network also runs reconcileMembers, saveRefusals, one goroutine for each outgoing
-// snapshot, and the goroutines of its transport.Endpoint. Close stops all of them and waits for
+// If Options.Network is set, a node also runs reconcileMembers, which adds and promotes nodes;
+// saveRefusals, which stores which peers refuse this node; one goroutine for each outgoing
+// snapshot; and the goroutines of its transport.Endpoint. Close stops all of them and waits for
 // them.
 //
 // Each mutex guards one small structure. Only incarnationTracker.mu is held while waiting for the

@@ -22,8 +22,11 @@ type Leadership struct {
 	Leader string // tag of the leader; empty if this node knows of none
 	Term   uint64
 	Role   raft.Role // this node's role
-	Since  time.Time
-	Former string      // tag of the previous leader, which may equal Leader; empty if there was none
+	// Since is when any of the other fields last changed on this node.
+	Since time.Time
+	// Former is the tag of the previous leader, or empty if there was none. It equals Leader if
+	// that node was elected again, or if contact with it was lost and has returned.
+	Former string
 	Reason raft.Reason // why the previous leader lost leadership
 }
 
@@ -48,7 +51,7 @@ type LeaderChange struct {
 	At     time.Time
 	Term   uint64
 	Leader string      // tag of the new leader; empty if this node knows of none
-	Former string      // tag of the previous leader, which may equal Leader; empty if there was none
+	Former string      // as in Leadership
 	Reason raft.Reason // why the previous leader lost leadership
 }
 
@@ -82,8 +85,8 @@ func (c LeaderChange) String() string {
 	return text + ": " + fmt.Sprintf(format, "node "+c.Former)
 }
 
-// LeaderChanges returns the leader changes with a Seq greater than after, oldest first. The node
-// keeps the last 64 changes since it started. A single-node cluster records none.
+// LeaderChanges returns the leader changes whose Seq is greater than lastSeq, oldest first. The
+// node keeps the last 64 changes since it started. A single-node cluster records none.
 func (c *Cluster) LeaderChanges(after uint64) []LeaderChange {
 	t := &c.elections
 	t.mu.Lock()
@@ -173,8 +176,8 @@ func (t *electionTracker) stopStallTimer() {
 	}
 }
 
-// publishLeadershipLocked publishes status, and records a LeaderChange if the leader or its term
-// has changed. electionTracker.mu must be held.
+// publishLeadershipLocked publishes status. In a cluster of several nodes, it also records a
+// LeaderChange if the leader or its term has changed. electionTracker.mu must be held.
 func (c *Cluster) publishLeadershipLocked(status raft.Status) {
 	if c.leadership.Load().Status == status {
 		return

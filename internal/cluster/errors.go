@@ -79,8 +79,9 @@ func (e *JoinError) Error() string {
 // NoMajorityError reports a request that failed because too few voters respond.
 type NoMajorityError struct {
 	Silent []string // tags of the unreachable voters
+	// Voters is the number of all voters, including the unreachable ones.
 	Voters int
-	Cause  error // the underlying error, which indicates whether the request may still take effect
+	Cause  error // the underlying error; an *UncertainError if a command may still take effect
 }
 
 func (e *NoMajorityError) Kind() fault.Kind { return fault.Unavailable }

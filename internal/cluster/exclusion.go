@@ -16,12 +16,13 @@ import (
 
 // A node is excluded when its cluster refuses its connections. An excluded node accepts no writes
 // (ADR 0110), because they would reach no other node, and would be lost when the operator repairs
-// the node, which moves its files aside.
+// the node: the repair takes the files of its databases out of use.
 //
-// One member's refusal is enough if the member has proof: the node is a copy, was removed, was left
-// out of a recovery, or runs too old a build. Any other refusal, such as a rejected certificate,
-// may be the refusing member's own fault. Such refusals exclude the node only when they come from a
-// majority of the voters, so two nodes can never exclude each other.
+// One member's refusal is enough if the member has proof: the node's data directory is a copy (see
+// incarnations.go), the node was removed, it was left out of a recovery (see recovery.go), or it
+// runs too old a build. Any other refusal, such as a rejected certificate, may be the refusing
+// member's own fault. Such refusals exclude the node only when they come from a majority of the
+// voters, so two nodes can never exclude each other.
 
 // ExcludedError reports that the cluster refuses this node, which therefore accepts no writes.
 type ExcludedError struct {
@@ -54,11 +55,11 @@ func (c *Cluster) Excluded() error {
 	return nil
 }
 
-// decisiveRefusal returns the refusal that excludes the node with the Raft ID self, if there is
-// one. Refusals that were recorded under another Raft ID, or before the latest recovery, no longer
-// count. A notice of removal counts from any node, other refusals with proof count from any node
-// that is still in the cluster, and refusals without proof count only from a majority of the
-// voters.
+// decisiveRefusal returns the refusal that excludes this node, whose Raft ID is ownRaftID, if there
+// is one. Refusals that were recorded under another Raft ID, or before the latest recovery, no
+// longer count. A notice of removal counts from any node, other refusals with proof count from any
+// node that is still in the cluster, and refusals without proof (RefusedOther) count only from a
+// majority of the voters, which have the role state.Member.
 func decisiveRefusal(refusals *raftstore.Refusals, st *state.State, self uint64) (raftstore.Refusal, bool) {
 	if refusals.RaftID != self || refusals.Recoveries != len(st.Recoveries) {
 		return raftstore.Refusal{}, false
@@ -83,8 +84,8 @@ func decisiveRefusal(refusals *raftstore.Refusals, st *state.State, self uint64)
 
 // refusalTracker records which members refuse this node's handshakes.
 type refusalTracker struct {
-	current atomic.Pointer[raftstore.Refusals] // immutable, and never nil after load
-	changed chan struct{}                      // capacity 1
+	current atomic.Pointer[raftstore.Refusals] // immutable; never nil once refusalTracker.load has run
+	changed chan struct{}                      // wakes saveRefusals when current has changed; capacity 1
 
 	mu            sync.Mutex           // guards refusingSince, and serializes changes of current
 	refusingSince map[uint64]time.Time // when each member began to refuse without proof, by Raft ID
@@ -105,8 +106,13 @@ func (t *refusalTracker) load(stored raftstore.Refusals) {
 	t.current.Store(&stored)
 }
 
-// recordHandshake records that peer has refused this node, or has admitted it if refused is nil. It
-// is the callback for transport.Options.OnHandshakeResponse.
+// recordHandshake records that peer has refused this node, or has admitted it if refused is nil.
+// self is the Raft ID that this node used in the handshake. recordHandshake is the callback for
+// transport.Options.OnHandshakeResponse.
+//
+// It keeps at most one refusal for each peer. A refusal with proof is recorded immediately, and
+// replaces one with a different cause, other than a removal. A refusal without proof is recorded
+// only after it has lasted for refusalGrace, and never replaces an existing one.
 func (c *Cluster) recordHandshake(self, peer uint64, refused *transport.RefusedError) {
 	t := &c.refusals
 	t.mu.Lock()
@@ -176,7 +182,8 @@ func refusalCause(refused *transport.RefusedError) raftstore.RefusalCause {
 }
 
 // recordRemoval excludes this node if the leader notifies it of its removal after its Raft loop has
-// failed. Such a node cannot leave the cluster until it restarts.
+// failed. Such a node cannot leave the cluster until it restarts. The notice is recorded as a
+// refusal by the peer 0, since a removal counts no matter which node reports it.
 func (c *Cluster) recordRemoval(req joinRequest) {
 	if !req.Removed || c.Failed() == nil {
 		return
@@ -196,8 +203,9 @@ func removedRefusal(tag string) *transport.RefusedError {
 }
 
 // saveRefusals stores the refusals whenever they change, so that an excluded node is still excluded
-// after a restart, and logs when the exclusion begins and ends. saved holds the refusals that are
-// already stored. saveRefusals returns when ctx ends.
+// after a restart, and logs when the exclusion begins and ends. While the node is excluded, it also
+// watches the State, because a change there can end the exclusion (see decisiveRefusal). saved
+// holds the refusals that are already stored. saveRefusals returns when ctx ends.
 func (c *Cluster) saveRefusals(ctx context.Context, saved *raftstore.Refusals) {
 	wasExcluded := false
 	for {

@@ -33,7 +33,9 @@ func wantNotExcluded(t *testing.T, nodes ...*node) {
 	}
 }
 
-// Two nodes that a recovery has left out still elect a leader, but must not accept commands.
+// Two nodes that a recovery has left out still elect a leader, but must not accept commands. Their
+// exclusion ends with either remedy: they rejoin the recovered node, or they remove it from their
+// own cluster. Only a rejoin replaces their data, so only then does an earlier WriteGuard fail.
 func TestExcluded_NodesLeftOutOfARecovery(t *testing.T) {
 	for _, remedy := range []string{"rejoin", "discard the recovered node"} {
 		t.Run(remedy, func(t *testing.T) {
@@ -79,6 +81,8 @@ func TestExcluded_NodesLeftOutOfARecovery(t *testing.T) {
 	}
 }
 
+// B and C restart with empty disks, as unrelated servers at the old addresses. They refuse A, but
+// they are not members of its cluster, so their refusals must not exclude it.
 func TestExcluded_NotByAnotherServerAtAMembersAddress(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		for _, n := range tc.nodes[1:] {
@@ -91,13 +95,15 @@ func TestExcluded_NotByAnotherServerAtAMembersAddress(t *testing.T) {
 	})
 }
 
+// A node whose Raft loop has failed cannot leave its cluster when it is removed. It must be
+// excluded instead. The failure alone does not exclude it.
 func TestExcluded_RemovedAfterItsLogHasFailed(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		n := tc.nodes[2]
 		tc.mustPropose(n, state.CreateDatabase{Name: "db"})
 		n.FailLog(tc.t.Context())
 		<-n.portClosed
-		port := tc.network.Join(n.address) // a real server keeps listening
+		port := tc.network.Join(n.address) // testCluster has closed the port, but a real server keeps listening
 		defer func() { _ = port.Close() }()
 		go func() { _ = n.Serve(port) }()
 		sleepVirtual(time.Second)
@@ -110,6 +116,10 @@ func TestExcluded_RemovedAfterItsLogHasFailed(t *testing.T) {
 	})
 }
 
+// Refusals without proof, such as for an expired certificate, exclude a node only once they have
+// lasted for refusalGrace (5 s) and come from a majority. The exclusion survives a restart. A
+// single refusal with proof, such as for an outdated build, excludes the node at once.
+//
 // Node A is partitioned from the others, so the test supplies all handshake responses that it gets.
 func TestExcluded_DependsOnRefusalReason(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {

@@ -16,7 +16,8 @@ func (c *Cluster) Incarnation() uint32 {
 	return runs[len(runs)-1]
 }
 
-// HasDroppedValues reports whether values of deleted databases are waiting to be purged.
+// HasDroppedValues reports whether values of deleted databases are waiting to be purged. Package
+// values lists those databases in the tree "values-gone".
 func (c *Cluster) HasDroppedValues() (hasDropped bool) {
 	_ = c.env.View(func(tx *storage.ReadTx) error {
 		view, ok := tx.Tree("values-gone")
@@ -26,8 +27,8 @@ func (c *Cluster) HasDroppedValues() (hasDropped bool) {
 	return hasDropped
 }
 
-// CountCompareExchangeRows returns the number of compare-exchange values of all databases, including deleted
-// databases.
+// CountCompareExchangeRows returns the number of compare-exchange values of all databases,
+// including deleted databases. It opens the table with a copy of its schema in package values.
 func (c *Cluster) CountCompareExchangeRows() (n uint64) {
 	exchange := table.New(table.Schema{Name: "compare-exchange", Kind: 32, Fields: 5, Primary: table.Index{Name: "key", Fields: []int{0}}})
 	_ = c.env.View(func(tx *storage.ReadTx) error {

@@ -32,8 +32,8 @@ func hasDatabase(c *cluster.Cluster, name string) bool {
 }
 
 // A command that was rejected on a full disk does not take effect when space becomes available,
-// either in the running node or after a restart. The clock never ticks here, so nothing may depend
-// on it.
+// either in the running node or after a restart. The Raft loop gets no ticks here, so the node must
+// recover from the full disk without them. (SetSizeBytesMax(0) removes the disk's limit.)
 func TestPropose_CommandRejectedOnFullDiskNeverApplies(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk, random := memfs.New(memfs.WithoutCrashes()), rand.New(rand.NewPCG(3, 4))
@@ -92,7 +92,8 @@ func TestPropose_CommandRejectedOnFullDiskNeverApplies(t *testing.T) {
 }
 
 // A node that starts on a full disk has applied all committed commands, and accepts new ones once
-// there is space.
+// there is space. The test frees 16 KiB at a time until Open succeeds, so the disk is as full as
+// Open allows.
 func TestOpen_RestoresStateOnAFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -130,8 +131,8 @@ func TestPropose_SignalsUncertaintyWhenLeaderCannotSave(t *testing.T) {
 		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
 		leader := tc.waitForLeader(tc.nodes...)
 		leader.disk.SetSizeBytesMax(leader.disk.UsedBytes())
-		// Free the space soon. If Propose retried after that, it would fail because the database
-		// exists.
+		// Free the space soon, so that a wrong retry shows: the followers commit the first attempt,
+		// and a second one would fail because the database exists.
 		freeSpace := time.AfterFunc(time.Millisecond, func() { leader.disk.SetSizeBytesMax(0) })
 		defer freeSpace.Stop()
 		large := state.CreateDatabase{Name: "large", Record: []byte(`{"X":"` + randomLetters(rand.New(rand.NewPCG(3, 4)), 300_000) + `"}`)}
@@ -177,7 +178,8 @@ func TestPropose_SeparatesUncertainFromWithdrawn(t *testing.T) {
 }
 
 // If the first attempt may have reached other nodes, a second attempt that finds no leader must not
-// report that nothing was changed.
+// report that nothing was changed. The first attempt is uncertain because the leader's disk is
+// full; the leader is then partitioned. For the 7 ms in the timeout, see testCluster.changeMembers.
 func TestPropose_StaysUncertainWithoutALeader(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	runThreeNodes(t, func(tc *testCluster) {

@@ -9,7 +9,8 @@ import (
 )
 
 // statusAges lists the tags of the nodes whose status n knows, each followed by one dot for each
-// second of the status's age.
+// second of the status's age: "B.. " is a status of B that is 2 s old. It also checks the payloads:
+// in this test, each node publishes its own tag as Record.Version.
 func (n *node) statusAges(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
@@ -51,7 +52,7 @@ func TestPublishStatus_ReachesAllNodes(t *testing.T) {
 		wantStatusAges(a, "A. B. C...... ")
 		wantStatusAges(c, "A...... B...... C. ")
 		tc.network.Heal("c")
-		publishRounds(20, a, b, c) // an idle connection times out after 15 s
+		publishRounds(20, a, b, c) // long enough to reconnect, since a dead connection times out after 15 s
 		wantStatusAges(a, "A. B. C. ")
 		wantStatusAges(c, "A. B. C. ")
 	})

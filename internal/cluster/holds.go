@@ -8,22 +8,25 @@ type transactionHolds struct {
 	counts map[string]int
 }
 
-// HoldTransactions prevents the removal of the stored rows of a database's cluster-wide
-// transactions, for all transactions that this node's replica applies from now until release is
-// called. A backup takes a hold before it takes its snapshot of the documents, and releases it
-// after it has read the rows. Calling release again has no effect.
+// HoldTransactions keeps a database's cluster-wide transactions in the value store: all
+// transactions that this node's replica applies from now until release is called. A backup takes a
+// hold before it takes its snapshot of the documents, and releases it after it has read the stored
+// transactions. Calling release again has no effect.
 //
-// A row is removed only when every replica has confirmed it, so a hold works by delaying this
-// node's confirmation; see HoldsTransactions.
+// The value store removes a transaction only when every replica has confirmed that it has applied
+// it (values.ConfirmTransactions), so a hold works by delaying this node's confirmation; see
+// HasTransactionHold.
 func (c *Cluster) HoldTransactions(databaseID string) (release func()) {
 	c.holds.add(databaseID, 1)
 	return sync.OnceFunc(func() { c.holds.add(databaseID, -1) })
 }
 
-// HoldsTransactions reports whether a hold currently forbids this node to confirm the transactions
-// of a database. The caller must read the index that it wants to confirm before calling
-// HoldsTransactions. A hold that is taken after the call then protects only transactions after that
-// index.
+// HasTransactionHold reports whether a hold currently forbids this node to confirm the transactions
+// of a database.
+//
+// The caller must first read the index of the last transaction that the replica has applied, then
+// call HasTransactionHold, and confirm only that index. A hold that is taken after the call needs
+// only transactions that the replica applies later, so the confirmation cannot remove any of them.
 func (c *Cluster) HoldsTransactions(databaseID string) bool {
 	c.holds.mu.Lock()
 	defer c.holds.mu.Unlock()

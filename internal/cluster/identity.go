@@ -37,7 +37,8 @@ func (c *Cluster) openState() (*state.State, error) {
 }
 
 // joiningState returns the placeholder State of a node that knows only its own identity and the
-// cluster that it has joined.
+// cluster that it has joined. Its index is 0, which distinguishes it from the State of a
+// single-node cluster (see IsAlone).
 func joiningState(id raftstore.Identity, url string) (*state.State, error) {
 	initial, err := state.New(id.ClusterID, state.Node{
 		Tag: id.Tag, URL: url, RaftID: id.RaftID, Role: state.Promotable, Instance: id.Instance,
@@ -50,8 +51,9 @@ func joiningState(id raftstore.Identity, url string) (*state.State, error) {
 }
 
 // bootstrapBatch returns the initial contents of the log for a new cluster whose only node is this
-// one. A raftID of 0 means the ID that is derived from the tag. If the tag is invalid, saving the
-// batch fails with the error of state.New.
+// one. A raftID of 0 means the ID that is derived from the tag; a node that has been removed from a
+// cluster passes a new random one instead. If the tag is invalid, saving the batch fails with the
+// error of state.New.
 func (c *Cluster) bootstrapBatch(tag string, raftID uint64, url string) raftstore.Batch {
 	c.randMu.Lock()
 	defer c.randMu.Unlock()
@@ -77,8 +79,9 @@ func (c *Cluster) bootstrapBatch(tag string, raftID uint64, url string) raftstor
 	}
 }
 
-// ensureIdentity makes sure that the store contains this node's complete identity. Older versions
-// wrote single-node clusters without one; this node is then the only node in st.
+// ensureIdentity makes sure that the store contains this node's identity, including its GUID
+// (Identity.Instance). Older versions wrote identities without that GUID, and single-node clusters
+// without any identity; in the latter case, this node is the only node in st.
 func (c *Cluster) ensureIdentity(st *state.State) error {
 	id, ok := c.store.Identity()
 	if ok && id.Instance != "" {

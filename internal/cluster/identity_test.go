@@ -48,7 +48,9 @@ func deleteIdentity(t *testing.T, disk *memfs.FS) (deleted string) {
 	return deleted
 }
 
-// A single-node cluster that was written before identities were stored keeps its tag and Raft ID.
+// A single-node cluster that was written before identities were stored keeps its tag, and the Raft
+// ID that derives from the tag: state.RaftID("BC") is 55. The second round checks the identity that
+// Open has stored again after the first.
 func TestOpen_AddsIdentityToOldData(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New()
@@ -74,6 +76,8 @@ func TestOpen_AddsIdentityToOldData(t *testing.T) {
 }
 
 // A node that has joined a cluster may vote in an election and restart before it receives the log.
+// It then has an identity and a vote, but no snapshot. It must open as a node of that cluster, with
+// a State at index 0.
 func TestOpen_JoinedNodeWithoutLog(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New()

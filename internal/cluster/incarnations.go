@@ -37,7 +37,10 @@ func (c *Cluster) startIncarnation(truncated bool) error {
 		return nil
 	}
 	if truncated {
-		id.Runs = nil // votes may have been lost, so peers must not mistake this node for the one that cast them
+		// Votes may have been lost, so peers must not mistake this node for the one that cast them.
+		// Its list will hold only the new incarnation, so that the peers that knew it refuse it as
+		// a copy.
+		id.Runs = nil
 		c.options.Logger.Error("the end of the Raft log is lost, including entries and votes that this node has acknowledged",
 			"remedy", remedyForCopies(id.Tag))
 	}
@@ -46,7 +49,7 @@ func (c *Cluster) startIncarnation(truncated bool) error {
 	err := c.store.Save(raftstore.Batch{Identity: &id, InTx: func(tx *storage.WriteTx) error { tx.UseDeleteReserve(); return nil }})
 	if storage.IsDiskFull(err) {
 		c.options.Logger.Warn("failed to record this start of the node, because the disk is full", "err", err)
-		id.Runs = nil // peers do not check a node without incarnations
+		id.Runs = nil // a node that lists no incarnations at all is not checked by its peers
 	} else if err != nil {
 		return err
 	}
@@ -56,6 +59,7 @@ func (c *Cluster) startIncarnation(truncated bool) error {
 
 // incarnationTracker holds the last known incarnation of each peer. The store has a durable copy.
 type incarnationTracker struct {
+	// seen is an immutable map from the Raft ID of a peer to its last known incarnation.
 	seen atomic.Pointer[map[uint64]raftstore.Incarnation]
 
 	mu      sync.Mutex // serializes checks, and is held until a new incarnation is saved; guards overlap
@@ -79,9 +83,10 @@ func (c *Cluster) checkIncarnation(from transport.Identity) error {
 	case ok && last == current:
 		return nil
 	case ok && !descendsFrom(from, last):
-		// From DurabilityVersion on, the copy has made its database writes in an epoch of its own
-		// (ADR 0106), so it may still replicate them to the other nodes. That is not allowed while
-		// the original is connected, because the two would share one replication position.
+		// From cluster version state.DurabilityVersion on, the replicas on a copy write under new
+		// IDs in change vectors (a new replica epoch, ADR 0106), so the copy may still send those
+		// writes to the other nodes. That is not allowed while the original is connected, because
+		// the two would share one replication position.
 		refused := copyRefusal(from)
 		refused.MayHandOver = c.State().ClusterVersion() >= state.DurabilityVersion && !c.endpoint.IsConnected(from.RaftID, last.Number)
 		return refused
@@ -136,8 +141,9 @@ func copyRefusal(from transport.Identity) *transport.RefusedError {
 	}
 }
 
-// descendsFrom reports whether the history of node from contains the incarnation seen. If seen is
-// too old to be in the list that the node sends, the node is trusted.
+// descendsFrom reports whether the incarnations that peer lists include lastSeen, at the position
+// that the two sequence numbers imply. If the list is full and lastSeen is too old to be in it, the
+// peer is trusted.
 func descendsFrom(from transport.Identity, seen raftstore.Incarnation) bool {
 	if from.Starts < seen.Starts {
 		return false
@@ -147,7 +153,8 @@ func descendsFrom(from transport.Identity, seen raftstore.Incarnation) bool {
 		startsSince < uint64(len(from.Runs)) && from.Runs[len(from.Runs)-1-int(startsSince)] == seen.Number
 }
 
-// stopIfCopy fails the Raft loop if another node refuses this one as a copy.
+// stopIfCopy fails the Raft loop if another node refuses this one as a copy. It ignores errors
+// whose field By is empty, which mean that this node has refused the other.
 func (r *memberReconciler) stopIfCopy(ctx context.Context) {
 	for _, p := range r.c.endpoint.Peers() {
 		if refused, ok := errors.AsType[*transport.RefusedError](p.Err); ok && refused.Copied && refused.By != "" {

@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// wantStopped waits until n has detected that it is a copy, and has stopped its Raft loop.
+// wantStopped waits until n has stopped its Raft loop because its data cannot be trusted: it is a
+// copy, or has lost part of its log. incarnations.go explains how peers detect a copy.
 func wantStopped(t *testing.T, n *node) {
 	t.Helper()
 	select {
@@ -30,7 +31,8 @@ func wantStopped(t *testing.T, n *node) {
 // diskImage returns a copy of the synced contents of the node's disk.
 func (n *node) diskImage() *memfs.FS { return n.disk.AfterCrash(memfs.SyncedOnly, 1) }
 
-// A copy of a data directory never acts as the original node, whichever of the two starts first.
+// A copy of a data directory never acts as the original node, and does not disturb the original,
+// which keeps running. One copy is taken while the original is stopped, and one while it runs.
 func TestCluster_RefusesACopyOfANode(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	runThreeNodes(t, func(tc *testCluster) {

@@ -18,8 +18,8 @@ const (
 	// promotionLagMax is how many entries a learner may lag behind and still be promoted to voter.
 	// A learner can catch up on that many entries quickly.
 	promotionLagMax = 1000
-	// reconcileInterval is the interval between two checks of the membership. It is also the pause
-	// between retries.
+	// reconcileInterval is the interval at which reconcileMembers checks the membership. It is also
+	// the pause before a proposal, or a step of a membership change, is tried again.
 	reconcileInterval = 100 * time.Millisecond
 	// contactInterval is the interval between attempts to contact a node that does not respond, and
 	// the timeout of each attempt.
@@ -27,8 +27,8 @@ const (
 	// removalNoticesMax is how many times the leader tries to notify a removed node. A node that is
 	// down learns of its removal when it comes back and contacts the others.
 	removalNoticesMax = 5
-	// memberChangeTimeout limits a membership change that another node has forwarded, or that the
-	// reconciler makes.
+	// memberChangeTimeout limits a membership change that another node has forwarded, or that
+	// reconcileMembers makes.
 	memberChangeTimeout = 15 * time.Second
 	// majorityTimeout is how long a request waits on a node that is partitioned from the majority.
 	// It is long enough to reconnect when the other nodes have just come back.
@@ -46,12 +46,12 @@ const (
 	// the disk is stalled.
 	loopCallTimeout = time.Second
 	// stallRecoveryTicks is how many ticks a leader must run after a stall before it reports itself
-	// as the leader again. Within two election timeouts, a leader that was replaced has seen a
-	// newer term or has failed its quorum check.
+	// as the leader again. It is just over two election timeouts of 10 ticks. Within that time, a
+	// leader that was replaced has seen a newer term or has failed its quorum check.
 	stallRecoveryTicks = 21
 	// leaderChangesMax is how many leader changes are kept for callers of LeaderChanges.
 	leaderChangesMax = 64
 	// votersMax limits the number of voters. More voters make commits slower and hardly safer.
-	// Further nodes stay promotable until a voter leaves.
+	// Further nodes stay learners, with the role state.Promotable, until a voter leaves.
 	votersMax = 7
 )

@@ -14,8 +14,11 @@ import (
 )
 
 // A node starts as a single-node cluster. Its Raft log is replaced when it joins a cluster or is
-// removed from one; each replacement starts a new log epoch. Cluster.run switches from one log to
-// the next, so the rest of the code does not have to.
+// removed from one; each replacement starts a new log epoch. The new log belongs to a different
+// cluster, so its indexes cannot be compared with those of the old one. Cluster.run switches from
+// one log to the next, so the rest of the code does not have to.
+//
+// In this file, "epoch" always means a log epoch, which is unrelated to the epochs of replicas.
 
 // openLog loads this node's identity and latest snapshot, and applies the committed entries after
 // it. It runs at the start of each epoch. truncated reports whether a corrupt end of the log was
@@ -73,7 +76,8 @@ func (c *Cluster) openLog(ctx context.Context, truncated bool) (err error) {
 	return err
 }
 
-// openValueStore opens the value store, or reloads it at the start of a later epoch.
+// openValueStore opens the value store, or reloads it at the start of a later epoch. snapshotIndex
+// is the index of the State from which the epoch starts.
 func (c *Cluster) openValueStore(index uint64) (err error) {
 	if c.valueStore != nil {
 		return c.valueStore.Reload(index)

@@ -27,7 +27,7 @@ type stateMachine struct {
 type AppliedCommand struct {
 	ClusterID   string
 	Index, Term uint64
-	Ticket      uint64 // identifies the proposal, which takes effect once
+	Ticket      uint64 // Proposal.Ticket; no two log entries have the same nonzero ticket
 	Command     state.Command
 	Err         error // why the command was rejected; nil if it took effect
 }
@@ -74,8 +74,9 @@ type installedSnapshot struct {
 	term  uint64
 }
 
-// Install replaces the State and the value store. The contents of the value store have already
-// arrived in chunks.
+// Install replaces the State and the value store with those of another node. snapshot holds only
+// the State. The contents of the value store have arrived before it, in chunks (see
+// snapshot_transfer.go).
 func (m *stateMachine) Install(tx *storage.WriteTx, snapshot []byte, index, term uint64) error {
 	st, err := state.DecodeState(snapshot)
 	if err != nil {
@@ -142,8 +143,9 @@ func (m *stateMachine) deliver(applied ticketResult) {
 	m.pending = slices.Delete(m.pending, i, i+1)
 }
 
-// failSuperseded fails the pending proposals from before term, which is the term of the last
-// applied entry. Terms never decrease along the log, so these proposals can never be committed.
+// failSuperseded fails the pending proposals that were accepted in a term lower than appliedTerm,
+// the term of the last applied entry. Terms never decrease along the log, so these proposals can
+// never be committed.
 func (m *stateMachine) failSuperseded(term uint64) {
 	m.pending = slices.DeleteFunc(m.pending, func(p *pendingProposal) bool {
 		if p.term >= term {
@@ -164,7 +166,7 @@ type ticketResult struct {
 // if the whole batch succeeds. It changes the value store in one transaction, which begins with the
 // first entry that needs it.
 type applyBatch struct {
-	valueStore *values.Store // nil: compute only the State
+	valueStore *values.Store // nil to compute only the State, and skip the commands on values
 	state      *state.State
 	term       uint64 // term of the last entry
 	logOnly    bool   // a command has changed the State, and only the log makes that change durable
@@ -249,8 +251,8 @@ func (b *applyBatch) applyCommand(e state.Entry) (Result, error) {
 	return result, nil
 }
 
-// markDropped schedules the values of the named database for removal, if the database is in before
-// but not in next.
+// markDropped schedules the values of the named database for removal, if the database exists in
+// oldState but not in newState.
 func (b *applyBatch) markDropped(index uint64, before, next *state.State, name string) error {
 	id, existed := before.DatabaseID(name)
 	if _, exists := next.DatabaseID(name); !existed || exists {

@@ -55,8 +55,9 @@ func TestMachine_DeliversResultsInLogOrder(t *testing.T) {
 	}
 }
 
-// A membership change that a client retries has already taken effect. Raft must not apply it again,
-// or it would have a member that the State lacks.
+// A membership change that a client retries has already taken effect, so the State ignores the
+// second entry. Raft must not apply that entry either: each attempt to add a node draws a new Raft
+// ID, so Raft would have a member that the State lacks.
 func TestMachine_RejectsRetriedConfChange(t *testing.T) {
 	initial, err := state.New("c", state.Node{Tag: "A"})
 	if err != nil {

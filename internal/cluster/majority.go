@@ -33,7 +33,8 @@ func (c *Cluster) missingMajority() *NoMajorityError {
 
 // withMajorityCheck returns a context that is canceled early, with a *NoMajorityError as its cause,
 // if majorityTimeout has passed and this node has neither a leader nor connections to a majority.
-// If ctx has no deadline, it is returned unchanged, so that background work keeps waiting.
+// If ctx has no deadline, it is returned unchanged, so that background work keeps waiting. A
+// single-node cluster needs no check, and also gets ctx back.
 func (c *Cluster) withMajorityCheck(ctx context.Context) (_ context.Context, stop func()) {
 	if _, hasDeadline := ctx.Deadline(); !hasDeadline || c.endpoint == nil || c.IsAlone() {
 		return ctx, func() {}
@@ -49,8 +50,11 @@ func (c *Cluster) withMajorityCheck(ctx context.Context) (_ context.Context, sto
 	return child, func() { timer.Stop(); cancel(nil) }
 }
 
-// explainNoMajority wraps the error of a proposal or read in a *NoMajorityError, if
-// withMajorityCheck has canceled ctx. An uncertain outcome stays uncertain.
+// explainEarlyCancel turns err, the error of a proposal or read, into a *NoMajorityError if
+// withMajorityCheck has canceled ctx. Otherwise it returns err.
+//
+// The Cause of the result shows the caller whether the request may still take effect: it is an
+// *UncertainError if err was one, and a *raft.NoLeaderError if the request had no effect.
 func explainNoMajority(ctx context.Context, err error) error {
 	if err == nil {
 		return nil

@@ -13,8 +13,10 @@ import (
 
 // reconcileMembers maintains the membership until ctx ends. The leader adopts new nodes, which
 // means that it instructs them to join (see Cluster.adopt), and promotes them to voters. A node
-// that has no leader, or is missing from the State, tries to contact the other nodes. A node that
-// has always been alone has nothing to do.
+// that has no leader, or is missing from the State, tries to contact the other nodes.
+//
+// A node that has always been alone has nothing to do. A State with index 0 does not count as
+// alone: it belongs to a node that has joined a cluster and is still waiting for the log.
 func (c *Cluster) reconcileMembers(ctx context.Context) {
 	ticker := time.NewTicker(reconcileInterval)
 	defer ticker.Stop()
@@ -62,8 +64,12 @@ func (r *memberReconciler) probeLinks(ctx context.Context) {
 	}
 }
 
-// reconcileAsLeader adopts new nodes that have not been reached yet, promotes learners that have
-// caught up to voters, and notifies removed nodes of their removal.
+// reconcileAsLeader does the leader's part of reconcileMembers:
+//   - It repeats the adoption of each added learner that does not respond to Raft messages, because
+//     that node may never have learned that it was added.
+//   - It promotes each promotable node that responds and lags by at most promotionLagMax entries,
+//     as long as there are fewer than votersMax voters.
+//   - It notifies removed nodes of their removal.
 func (r *memberReconciler) reconcileAsLeader(ctx context.Context) {
 	c := r.c
 	type progress struct {

@@ -17,9 +17,13 @@ import (
 )
 
 // MemberChange is a request to change the cluster's membership. Any node accepts it, and forwards
-// it to the leader.
+// it to the leader. The caller sets one of Add, Role, Remove, Reelect and CheckRemoval.
+//
+// A member in this sense is any node of the cluster, including a learner. The role state.Member is
+// narrower, and means a voter.
 type MemberChange struct {
-	Add     *NewNode `json:",omitempty"`
+	Add *NewNode `json:",omitempty"`
+	// Role promotes a node to voter, or demotes it to learner.
 	Role    *state.ChangeRole
 	Remove  string `json:",omitempty"` // tag of the node to remove
 	Reelect bool   `json:",omitempty"` // transfer leadership to another voter
@@ -35,6 +39,7 @@ type NewNode struct {
 	Address string // host and port at which it listens for other nodes
 	URL     string // URL of its HTTP API; if empty, the URL that the node reports
 	Tag     string // if empty, the next unused tag
+	// Watcher makes the node a permanent learner, which is not promoted to voter automatically.
 	Watcher bool
 }
 
@@ -46,9 +51,11 @@ type MemberResult struct {
 }
 
 // ChangeMembers changes the membership, and returns once the leader has made the change and this
-// node has applied it. Errors: *JoinError, *UnsafeChangeError, the errors of the commands
-// state.AddNode, state.ChangeRole and state.RemoveNode, *RemoteError if another node is the leader,
-// and *NoMajorityError if too few nodes responded before ctx ended.
+// node has applied it.
+//
+// Errors: *JoinError, *UnsafeChangeError, the errors of the commands state.AddNode,
+// state.ChangeRole and state.RemoveNode, and *NoMajorityError if too few nodes responded before ctx
+// ended. If this node has forwarded the change, the leader's error arrives as a *RemoteError.
 func (c *Cluster) ChangeMembers(ctx context.Context, change MemberChange) (result MemberResult, err error) {
 	if c.endpoint == nil {
 		return result, &JoinError{Reason: "this node does not connect to others"}
@@ -207,8 +214,8 @@ func (c *Cluster) awaitFollower(ctx context.Context, node state.Node) error {
 	}
 }
 
-// proposeChange is Propose for a command that also changes the Raft configuration. Only one
-// configuration change can be in progress, so it waits for earlier ones.
+// proposeUncheckedConfChange is proposeConfChange without a quorum check. id is the Raft ID of the
+// node to change.
 func (c *Cluster) proposeChange(ctx context.Context, p Proposal, kind raft.ChangeType, id uint64) (Result, error) {
 	return c.proposeConfChange(ctx, p, confChange{kind: kind, id: id})
 }
@@ -220,7 +227,9 @@ type confChange struct {
 	quorum *quorumCheck // nil: the change is not checked
 }
 
-// proposeConfChange is proposeChange with an optional quorum check.
+// proposeConfChange is Propose for a command that also changes the Raft configuration. Only one
+// configuration change can be in progress, so it waits for earlier ones. If change has a quorum
+// check, the command is proposed only once the check passes.
 func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change confChange) (Result, error) {
 	for {
 		if err := change.quorum.wait(ctx); err != nil {
@@ -236,7 +245,8 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 		propose := func() {
 			// Another change may have been applied since the wait, so check again. On the Raft
 			// loop, nothing can be applied between the check and the proposal. This prevents two
-			// changes that are each safe alone, but not together, from both passing.
+			// changes that are each safe alone, but not together, from both passing. A failed check
+			// is reported as a pending change, so that the enclosing loop starts over.
 			if change.quorum.check() == nil {
 				c.log.ProposeConfChange(proposal, change.kind, change.id)
 			} else if proposal.Claim() {
@@ -256,6 +266,9 @@ func (c *Cluster) proposeConfChange(ctx context.Context, p Proposal, change conf
 
 // addNode adds a node as a learner, and returns once the node has accepted its membership (see
 // adopt). The node catches up and is promoted to voter in the background.
+//
+// Each membership gets a new random Raft ID. The mutation ReuseID is a deliberate bug for tests: it
+// derives the ID from the address, so that a node that rejoins gets its old ID again.
 func (c *Cluster) addNode(ctx context.Context, proposal Proposal, newNode NewNode) (MemberResult, error) {
 	peer, err := c.probeNode(ctx, newNode.Address)
 	if err != nil {
@@ -456,8 +469,8 @@ func (c *Cluster) join(req joinRequest) (bool, error) {
 	return true, c.replaceLog(raftstore.Batch{Identity: &identity})
 }
 
-// leave makes this node a new single-node cluster after its removal. The files of its databases
-// stay on disk, but the new State does not list them.
+// leave makes this node a new single-node cluster, with the default tag A, after its removal. The
+// files of its databases stay on disk, but the new State does not list them.
 func (c *Cluster) leave() error {
 	c.options.Logger.Warn("this node was removed from its cluster, and is alone now", "node", c.Tag())
 	previous := c.identity.Load()
@@ -478,8 +491,9 @@ func (c *Cluster) HandOver(ctx context.Context) error {
 		err := c.runOnLoop(ctx, func() {
 			var best raft.Progress
 			for _, follower := range c.log.Followers() {
-				// Active followers are preferred, not required: each quorum check marks all of them
-				// inactive until the next heartbeat.
+				// Active followers are preferred, not required: the Raft library's periodic
+				// CheckQuorum marks all followers inactive until they respond to the next
+				// heartbeat.
 				if follower.IsVoter &&
 					(follower.RecentActive && !best.RecentActive || follower.RecentActive == best.RecentActive && follower.Match >= best.Match) {
 					best = follower

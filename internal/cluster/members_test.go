@@ -26,8 +26,8 @@ func (tc *testCluster) changeMembers(n *node, change cluster.MemberChange) error
 	return err
 }
 
-// Six nodes that join concurrently, through different members, are all added. Seven of the nine
-// nodes become voters.
+// Six nodes that join concurrently, through different members, are all added. Only seven of the
+// nine nodes become voters, which is the limit (votersMax).
 func TestChangeMembers_SixJoinAtOnce(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	runThreeNodes(t, func(tc *testCluster) {
@@ -64,7 +64,7 @@ func TestChangeMembers_NamesUnreachableVoters(t *testing.T) {
 			t.Fatal(err)
 		}
 		tc.network.Cut(others[1].address)
-		for range 2 { // once while the node is still the leader, and once after
+		for range 2 { // once while leader is still the leader, and once after it has stepped down
 			err := tc.changeMembers(leader, cluster.MemberChange{Remove: tag})
 			noMajority, ok := errors.AsType[*cluster.NoMajorityError](err)
 			if !ok || !slices.Equal(noMajority.Silent, []string{tag}) || !strings.Contains(err.Error(), "rookery cluster recover") {
@@ -85,7 +85,8 @@ func TestChangeMembers_NamesUnreachableVoters(t *testing.T) {
 	})
 }
 
-// A node that has never responded to the current leader is not promoted to voter.
+// A node that has never responded to the current leader is not promoted to voter. The test stops
+// the node and then has another leader elected, which has received nothing from that node.
 func TestChangeMembers_PromotesOnlyReplicatingNodes(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		leader := tc.waitForLeader(tc.nodes...)
@@ -151,7 +152,8 @@ func TestHandOver_ElectsSuccessorWithoutTimeout(t *testing.T) {
 	}
 }
 
-// New nodes that are configured to join each other in a ring end up in one cluster.
+// New nodes that are configured to join each other in a ring end up in one cluster. The ring has
+// two nodes for even seeds, and three for odd seeds.
 func TestChangeMembers_RingOfJoinsFormsOneCluster(t *testing.T) {
 	for seed := range uint64(6) {
 		cryptotest.SetGlobalRandom(t, seed)

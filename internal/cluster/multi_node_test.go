@@ -73,13 +73,16 @@ func runThreeNodes(t *testing.T, test func(tc *testCluster)) {
 	}
 }
 
-// addNode adds a node that is not running.
+// newNode creates a node and appends it to tc.nodes. It neither starts the node nor adds it to the
+// membership of a cluster.
 func (tc *testCluster) addNode(address string, disk *memfs.FS) *node {
 	n := &node{address: address, disk: disk}
 	tc.nodes = append(tc.nodes, n)
 	return n
 }
 
+// start opens the node's Cluster on its disk, and serves it on a new port. The node takes a
+// snapshot every 5 entries, so that short tests involve snapshots too.
 func (tc *testCluster) start(n *node) {
 	tc.t.Helper()
 	o := testOptions(n.disk)
@@ -148,8 +151,8 @@ func (tc *testCluster) waitForLeader(nodes ...*node) *node {
 	return nil
 }
 
-// wantConverged waits a while, checks that all nodes have the same state and values, and returns
-// them as text.
+// wantConverged waits 5 s, checks that all nodes have the same State and the same values in the
+// database "db", and returns both as text.
 func (tc *testCluster) wantConverged() string {
 	tc.t.Helper()
 	time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
@@ -227,7 +230,8 @@ func TestPropose_RetriesSupersededEntry(t *testing.T) {
 	})
 }
 
-// Without a majority nothing is committed, and a proposer that waits long enough gets the reason.
+// Without a majority nothing is committed. Once the leader has stepped down, Propose fails with a
+// *raft.NoLeaderError, and the command never takes effect.
 func TestPropose_FailsWithoutMajority(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db"})
@@ -269,8 +273,9 @@ func TestBarrier_SeesWritesOfOtherNodes(t *testing.T) {
 	})
 }
 
-// A follower learns of a commit only after the entry is durable. Any State that it has published
-// must survive a power cut, even if no other node is reachable.
+// Any State that a node has published must survive a power cut, even if no other node is reachable
+// afterwards. That takes an extra write: a node learns that an entry is committed only after it has
+// saved the entry, so the commit index is not saved with it.
 func TestOpen_KeepsPublishedState(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	nextIdentity := values.NextIdentities{Name: "db", Takes: []values.IdentityRequest{{Identity: "users|", Count: 1}}}
@@ -300,7 +305,8 @@ func TestOpen_KeepsPublishedState(t *testing.T) {
 	}
 }
 
-// Independent nodes form one cluster, no matter which started first or how long it ran alone.
+// Six independent nodes form one cluster, in which all of them vote. A leader that is removed
+// becomes an empty single-node cluster, and cannot rejoin once it has a database of its own.
 func TestChangeMembers_JoinVoteAndLeave(t *testing.T) {
 	for seed := range uint64(3) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {

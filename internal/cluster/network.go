@@ -16,9 +16,10 @@ import (
 
 // Names of the services that the nodes of a cluster offer each other.
 const (
-	joinService     = "join"     // a cluster adopts a node, or notifies it of its removal
-	membersService  = "members"  // a membership change that is forwarded to the leader
-	snapshotService = "snapshot" // a snapshot for a node that needs compacted entries
+	joinService    = "join"    // a cluster adopts a node, or notifies it of its removal
+	membersService = "members" // a membership change that is forwarded to the leader
+	// the leader sends a snapshot to a node that lacks entries that were compacted away
+	snapshotService = "snapshot"
 )
 
 // openEndpoint creates this node's transport endpoint, unless it exists already or the node has no
@@ -81,8 +82,9 @@ func (c *Cluster) HandshakeAddress(ctx context.Context, address string) (transpo
 
 // SetAddress sets the addresses of the node with the given tag, for when that node cannot announce
 // them itself. url is the URL of its HTTP API, and address is where it listens for other nodes.
-// This node starts to use address before the command is committed, because there may be no leader
-// without that node. The errors are the same as for Propose.
+// This node starts to use address before the command is committed, because the cluster may need
+// that node's vote to elect a leader and commit the command. The errors are the same as for
+// Propose.
 func (c *Cluster) SetAddress(ctx context.Context, requestID, tag, url, address string) (Result, error) {
 	node, ok := c.State().Node(tag)
 	if !ok {
@@ -134,7 +136,8 @@ func (c *Cluster) nodeAddresses(id uint64) []string {
 }
 
 // admit decides whether a node of this cluster may connect. It refuses a node that has a different
-// history of recoveries, was removed, runs too old a build, or is a copy of a member.
+// history of recoveries (see Recover), was removed, runs too old a build, or runs on a copy of a
+// member's data directory (see incarnations.go).
 func (c *Cluster) admit(from transport.Identity) error {
 	st := c.State()
 	switch state.CompareRecoveries(from.Recoveries, st.Recoveries) {
@@ -167,8 +170,9 @@ func (c *Cluster) admit(from transport.Identity) error {
 	return c.checkIncarnation(from)
 }
 
-// raftTransport carries Raft messages over the endpoint. Urgent messages use the heartbeat lane,
-// and all others use the log lane.
+// raftTransport carries Raft messages over the endpoint. Urgent messages, such as heartbeats and
+// votes, have a queue and a connection of their own (a transport.Lane), so that they do not wait
+// behind log entries.
 type raftTransport struct{ c *Cluster }
 
 var _ raft.Transport = raftTransport{}
@@ -183,7 +187,10 @@ func (t raftTransport) Send(to uint64, message []byte, urgent bool) bool {
 
 func (t raftTransport) Received() <-chan []byte { return t.c.received }
 
-// Message kinds of the services in this package.
+// Message kinds of the services in this package. A JSON service receives one requestKind message.
+// The snapshot service receives a chunkKind message for each chunk of the value store, and then an
+// endKind message with Raft's snapshot message. Each service responds with responseKind or
+// errorKind.
 const (
 	requestKind = iota + 1
 	responseKind
@@ -283,7 +290,8 @@ func (c *Cluster) Peers(ctx context.Context) (list []Peer) {
 // none.
 func (c *Cluster) NodeAddress() string { return *c.address.Load() }
 
-// StepDown is the same as HandOver.
+// StepDown is HandOver under the name that the administrator's console uses (see package
+// clusterapi).
 func (c *Cluster) StepDown(ctx context.Context) error { return c.HandOver(ctx) }
 
 // Campaign starts an election.

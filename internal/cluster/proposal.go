@@ -23,8 +23,8 @@ type Proposal struct {
 	At        time.Time // when it was proposed, by the proposer's clock
 	// Ticket lets the proposer recognize its own entry. It does not affect the result.
 	Ticket uint64
-	// SealedFor is the ID of the encrypted database for which the command's names and values are
-	// sealed. Propose sets it.
+	// SealedFor is the ID of the encrypted database with whose key the names and values in the
+	// command are sealed, that is, encrypted. It is empty for a plaintext command. Propose sets it.
 	SealedFor string
 }
 
@@ -175,6 +175,7 @@ var decoders = map[string]func([]byte) (commandHeader, state.Command, error){
 // CommandTypes returns the sorted type names of all commands that can appear in the log.
 func CommandTypes() []string { return slices.Sorted(maps.Keys(decoders)) }
 
+// decodeEnvelope decodes data as an envelope that holds a command of type C.
 func decodeBody[C state.Command](data []byte) (commandHeader, state.Command, error) {
 	var e envelope[*C]
 	err := json.Unmarshal(data, &e)

@@ -24,8 +24,11 @@ const (
 	id3 = "AAAAAAAAAAAAAAAAAAAAAw"
 )
 
+// noon is the current time of all tests that use a fixed clock.
 var noon = time.Date(2030, 1, 2, 12, 0, 0, 0, time.UTC)
 
+// fullSubscription, and the three similar variables below, are parts of exampleCommands. They are
+// full in that their fields have nonzero values, so that a round trip shows a field that is lost.
 var fullSubscription = state.Subscription{ID: 7, Etag: 8, Name: "s", Query: "from Orders where a < 1", SubscriptionOptions: state.SubscriptionOptions{
 	Deletes: true, OrderBy: "Key", VisibilityTimeout: time.Second, Retries: 3, RetryAfter: time.Minute, RetryAfterMax: time.Hour, Delayed: true,
 	Webhook: &state.Webhook{URL: "https://example.com", SecretName: "new", PreviousSecretName: "old", MaxDocs: 2, Timeout: time.Second},
@@ -95,8 +98,9 @@ var exampleCommands = []state.Command{
 	values.ConfirmTransactions{Name: "a", DatabaseID: id1, Tag: "A", Index: 9},
 }
 
-// A build cannot decode the entry that raises the cluster to a version it does not know, so it
-// stops there. A build that knows the version can decode the entry.
+// From state.SubscriptionsVersion (3) on, the entry of a RaiseVersion has the new cluster version
+// as its format version, which makes an older build stop at the entry (see commandVersion). This
+// build knows all of these versions, and can decode the entries.
 func TestProposal_RaiseVersionStopsOlderBuilds(t *testing.T) {
 	for to, want := range map[int]string{
 		state.ObserverVersion: `"Version":1,`, state.SubscriptionsVersion: `"Version":3,`,
@@ -158,7 +162,8 @@ func TestDecodeProposal_RejectsCorruptAndNewerEntries(t *testing.T) {
 	}
 	wantErrorKind(``, fault.Corrupt)
 	wantErrorKind(`{"Version":1,"Command":{}}`, fault.Corrupt)
-	// An unknown type means that a newer version wrote the entry, so it is not reported as corrupt.
+	// An unknown type means that a newer build wrote the entry, so it is not reported as corrupt.
+	// The same holds for the format version 7 below, which is one above commandVersion.
 	wantErrorKind(`{"Type":"Unheard","Version":1,"Command":{}}`, fault.Unavailable)
 	wantErrorKind(`{"Type":"SetDisabled","Version":1,"Command":{"Names":7}}`, fault.Corrupt)
 	wantErrorKind(`{"Type":"SetDisabled","Version":1}`, fault.Corrupt)

@@ -13,8 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// UnsafeChangeError reports a membership change that was refused because too few nodes respond.
-// Without a majority the change could not be undone. MemberChange.Force overrides the refusal.
+// UnsafeChangeError reports a membership change that was refused because too few nodes respond. A
+// cluster that loses its majority through a change cannot commit the command that would undo it.
+// MemberChange.Force overrides the refusal.
 type UnsafeChangeError struct {
 	Action      string   // promote, demote or remove
 	Tag         string   // tag of the node to change
@@ -22,7 +23,8 @@ type UnsafeChangeError struct {
 	Unreachable []string // tags of the voters that do not respond
 }
 
-// Kind is fault.Conflict: another node would refuse the change too.
+// Kind is fault.Conflict and not fault.Unavailable, because failing over would not help: every node
+// forwards the change to the same leader.
 func (e *UnsafeChangeError) Kind() fault.Kind { return fault.Conflict }
 
 func (e *UnsafeChangeError) Error() string {
@@ -75,7 +77,8 @@ func (c *Cluster) newQuorumCheck(kind raft.ChangeType, tag string) *quorumCheck 
 }
 
 // check returns an *UnsafeChangeError unless a majority of the future voters has responded since
-// the check began. A node that is being promoted must have responded itself.
+// the check began. A node that is being promoted must have responded itself. A change that leaves
+// the set of voters as it is always passes.
 func (q *quorumCheck) check() error {
 	if q == nil {
 		return nil
@@ -83,7 +86,7 @@ func (q *quorumCheck) check() error {
 	st := q.c.State()
 	isPromotion := q.kind == raft.AddVoter
 	if node, ok := st.Node(q.tag); !ok || isPromotion == (node.Role == state.Member) {
-		return nil // the voters stay the same
+		return nil // the node is unknown, or the change does not alter whether it votes
 	}
 	actions := map[raft.ChangeType]string{raft.AddVoter: "promote", raft.AddLearner: "demote", raft.Remove: "remove"}
 	unsafeErr := &UnsafeChangeError{Action: actions[q.kind], Tag: q.tag}
@@ -111,8 +114,9 @@ func (q *quorumCheck) check() error {
 }
 
 // wait returns nil as soon as check does, which takes one heartbeat in a healthy cluster. It
-// returns the error of check if the nodes have not responded within several election timeouts, or
-// before ctx ends. It returns a *raft.NoLeaderError if this node loses leadership.
+// returns the error of check if the nodes have not responded before ctx ends, or within the longer
+// of pingTimeout and Options.HeartbeatIdleTimeout, which is several election timeouts. It returns a
+// *raft.NoLeaderError if this node loses leadership.
 func (q *quorumCheck) wait(ctx context.Context) error {
 	if q.check() == nil {
 		return nil

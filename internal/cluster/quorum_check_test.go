@@ -15,6 +15,9 @@ func changeRole(n *node, role state.Role) cluster.MemberChange {
 	return cluster.MemberChange{Role: &state.ChangeRole{Tag: n.Tag(), Role: role}}
 }
 
+// With one of three voters down, neither of the other two may be demoted or removed, but the node
+// that is down may. That node is then not promoted again while it does not respond, unless the
+// change is forced.
 func TestChangeMembers_KeepsAReachableMajority(t *testing.T) {
 	runThreeNodes(t, func(tc *testCluster) {
 		t := tc.t
@@ -37,7 +40,7 @@ func TestChangeMembers_KeepsAReachableMajority(t *testing.T) {
 		}
 
 		tc.network.Cut(down.address)
-		sleepVirtual(time.Millisecond) // its last messages arrive, and its connections still look healthy
+		sleepVirtual(time.Millisecond) // the last messages of down arrive, and its connections still look healthy
 		majorityLostText := "needs 2 of 2 voting nodes (not responding: " + down.Tag() + ")"
 		for _, n := range []*node{follower, leader} {
 			wantRefused(changeRole(n, state.Watcher), majorityLostText)

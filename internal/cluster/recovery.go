@@ -15,18 +15,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Recovery describes what a node keeps and loses when it continues as the only node, after its
+// RecoveryPlan describes what a node keeps and loses when it continues as the only node, after its
 // cluster has lost the majority.
 type Recovery struct {
 	Node state.Node
 	// Term and Index identify the last entry in the node's log. Of several surviving nodes, the one
 	// with the highest term, and then the highest index, is the most up to date.
 	Term, Index uint64
-	Unconfirmed uint64       // entries at the end of the log that are not known to be committed; they are kept
+	// number of entries at the end of the log that are not known to be committed; they are kept
+	Unconfirmed uint64
 	Lost        []state.Node // the other nodes
 	Gone        []string     // databases without a replica on this node
-	// databases that also had replicas on lost nodes, and may lack documents that only those
-	// replicas had
+	// databases that may be incomplete: they also had replicas on lost nodes, and lack any
+	// documents that only those replicas had
 	Shared []string
 }
 
@@ -74,6 +75,8 @@ type recoverer struct {
 	plan       Recovery
 }
 
+// open opens the log and the value store, and starts r.batch at the State of the latest snapshot.
+// In a dry run, when commit is false, the batch gets no value store and so writes nothing.
 func (r *recoverer) open(o Options, commit bool) (err error) {
 	if r.logStore, err = raftstore.Open(r.env); err != nil {
 		return err
@@ -113,7 +116,8 @@ func (r *recoverer) replayLog() error {
 }
 
 // forceNewCluster computes the plan. If commit is true, it also replaces the log with a snapshot in
-// which this node is the only voter.
+// which this node is the only voter. The snapshot has a new term, and an index far beyond any that
+// the lost nodes may have used (see state.IndexAfterRecovery).
 func (r *recoverer) forceNewCluster(commit bool) error {
 	before := r.batch.state
 	hardState, _, _ := r.logStore.InitialState() // never fails

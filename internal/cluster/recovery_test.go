@@ -17,7 +17,8 @@ import (
 )
 
 // stopWithUncommittedEntries stops all nodes while the leader has entries that no other node has,
-// and returns that leader.
+// and returns that leader. The database "db" is on all nodes, and "elsewhere" is only on a
+// follower. The two uncommitted entries create the database "unsure" and take an identity in "db".
 func stopWithUncommittedEntries(tc *testCluster) *node {
 	tc.t.Helper()
 	tc.mustPropose(tc.nodes[0], state.CreateDatabase{Name: "db", ReplicationFactor: 3})

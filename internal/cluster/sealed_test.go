@@ -21,8 +21,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// withKey returns o with one encryption key for all databases, which consists of the byte n
-// repeated.
+// withEncryptionKey returns o with one encryption key for all databases, which consists of the byte
+// n repeated.
 func withKey(t failer, o cluster.Options, n byte) cluster.Options {
 	t.Helper()
 	random := rand.NewChaCha8([32]byte{n})
@@ -41,8 +41,13 @@ func openWithEncryptedDatabase(t *testing.T, fs vfs.FS) *cluster.Cluster {
 	return c
 }
 
-// No command or result for an encrypted database leaves plaintext on the disk. With the key,
-// everything is readable, before and after a restart.
+// The names and values in commands for an encrypted database are sealed, that is, encrypted. No
+// command or result leaves plaintext on the disk. With the encryption key, everything is readable,
+// before and after a restart.
+//
+// All names and values contain marker, which the test searches for on the disk. Names recur in
+// another case, because sealed names must still match case-insensitively. The put of "/Second" is
+// the fifth command after the first transaction, and so has the index first.Index+5.
 func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	const marker = "superman"
 	disk := memfs.New()
@@ -122,6 +127,7 @@ func TestSealed_NoPlaintextOnDisk(t *testing.T) {
 	}
 }
 
+// wantNotOnDisk checks that no file on disk contains any of words, ignoring case.
 func wantNotOnDisk(t *testing.T, disk *memfs.FS, words ...string) {
 	t.Helper()
 	for _, name := range disk.Files() {
@@ -164,7 +170,9 @@ func TestSealed_RejectsCommandForAnotherDatabase(t *testing.T) {
 	}
 }
 
-// A listing that needs several sorting passes returns every name once, in order.
+// Sealed names are not stored in the order of their plaintext, so List sorts them,
+// values.SealedNamesMax names in each pass. A listing that needs several passes returns every name
+// once, in order.
 func TestSealed_ListsInOrderAcrossSortPasses(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	c := openWithEncryptedDatabase(t, memfs.New(memfs.WithoutCrashes()))
@@ -216,9 +224,9 @@ func TestSealed_AcceptsLongestNames(t *testing.T) {
 	}
 }
 
-// A sealed value can be opened only under the key that it was sealed for, and a sealed document
-// cannot be opened as a compare-exchange value. An attacker who can write the log's files therefore
-// cannot swap values.
+// A sealed value can be opened only as the value of the compare-exchange key that it was sealed
+// for, and a sealed document cannot be opened as a compare-exchange value. An attacker who can
+// write the log's files therefore cannot swap values.
 func TestSealed_ValueIsBoundToItsKey(t *testing.T) {
 	c := openWithEncryptedDatabase(t, memfs.New())
 	d := mustDatabase(t, c, "db")

@@ -28,11 +28,13 @@ func (s *snapshotSender) SendSnapshot(to uint64, message []byte) {
 		if err != nil && s.ctx.Err() == nil {
 			c.options.Logger.Warn("failed to send a Raft snapshot", "raft_id", to, "err", err)
 		}
-		// fails only on shutdown, when the report is not needed
+		// runOnLoop fails only on shutdown, when the report is not needed.
 		_ = c.runOnLoop(s.ctx, func() { c.log.ReportSnapshot(to, err == nil) })
 	})
 }
 
+// sendSnapshot sends the chunks of valueSnapshot and then message to the node with the Raft ID to,
+// and waits for its response. It closes valueSnapshot.
 func (c *Cluster) sendSnapshot(ctx context.Context, to uint64, valueSnapshot *values.Snapshot, message []byte) error {
 	defer valueSnapshot.Close()
 	conn, err := c.endpoint.Dial(ctx, to, snapshotService)
@@ -71,8 +73,9 @@ func (c *Cluster) receiveSnapshot(ctx context.Context, conn *transport.Conn) {
 	}
 }
 
-// readSnapshot stages the chunks from conn in the value store, and then passes the final Raft
-// message to the log. It fails if a newer transfer has started.
+// readSnapshot stages the chunks from conn, which means that the value store saves them without
+// using them yet. It then passes the final Raft message to the log, which installs the snapshot. It
+// fails if a newer transfer has started.
 func (c *Cluster) readSnapshot(ctx context.Context, conn *transport.Conn) error {
 	var transferID int64
 	err := c.runOnLoopErr(ctx, func() error {

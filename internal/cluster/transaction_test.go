@@ -15,11 +15,15 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
+// documentWrite returns a put of a small document. guard is the index that the document's atomic
+// guard must have (see values.GuardPrefix); 0 means that the guard must not exist.
 func documentWrite(id string, guard uint64) values.DocumentWrite {
 	return values.DocumentWrite{ID: id, Guard: guard, Document: json.RawMessage(`{"of":` + fmt.Sprintf("%q", id) + `}`)}
 }
 
-// formatPending formats the pending transactions of a database, one per line.
+// formatPending formats the pending transactions of a database whose index is greater than after,
+// one per line: the index, and then the ID and JSON of each document. A transaction is pending
+// until all replicas have confirmed it.
 func formatPending(t failer, c *cluster.Cluster, name string, after uint64) string {
 	t.Helper()
 	d, _ := c.State().Database(name)
@@ -43,6 +47,8 @@ func formatPending(t failer, c *cluster.Cluster, name string, after uint64) stri
 	return b.String()
 }
 
+// A transaction with one conflicting write changes nothing. A write without a Document or Value is
+// a deletion, and the keys that start with "rvn-atomic/" are the atomic guards of documents.
 func TestTransaction_AllOrNothing(t *testing.T) {
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	wantConflict := func(tx values.Transaction, wantName string) {
@@ -119,6 +125,7 @@ func TestTransaction_RepeatedRequestsGetTheFirstOutcome(t *testing.T) {
 	}
 }
 
+// A document ID of 502 bytes is too long, because the key of its atomic guard would have 513.
 func TestTransaction_RejectsInvalidCommands(t *testing.T) {
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	wantError := func(wantText string, tx values.Transaction) {
@@ -137,6 +144,8 @@ func TestTransaction_RejectsInvalidCommands(t *testing.T) {
 		values.Transaction{Exchanges: []values.ExchangeWrite{{Key: "rvn-atomic/users/2"}}})
 }
 
+// A transaction is purged once the only replica, on node A, has confirmed it. A confirmation from
+// node B, which has no replica, purges nothing.
 func TestTransaction_IsPurgedWhenConfirmed(t *testing.T) {
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	d := mustDatabase(t, c, "db")
@@ -169,7 +178,7 @@ func TestTransaction_IsPurgedWithItsDatabase(t *testing.T) {
 	propose(t, c, values.Transaction{Name: "db", Unguarded: true, Documents: []values.DocumentWrite{documentWrite("a", 0)}})
 	propose(t, c, state.DeleteDatabases{Names: []string{"db"}})
 	index := propose(t, c, state.ConfirmDeletion{Name: "db", DatabaseID: d.ID, Tag: "A"}).Index
-	for c.HasDroppedValues() { // the Raft loop purges them while it is idle
+	for c.HasDroppedValues() { // the Raft loop purges the values while it is idle; the proposals only pass the time
 		index = propose(t, c, state.SetNodeURL{Tag: "A", URL: fmt.Sprint("http://", index)}).Index
 	}
 	if oldest, err := c.DatabasesWithTransactions(); err != nil || len(oldest) != 0 {

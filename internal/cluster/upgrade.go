@@ -10,7 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Upgrade describes the progress of the nodes toward a newer cluster version.
+// Upgrade describes the progress of the nodes toward a newer cluster version. The cluster version
+// determines which commands may appear in the log (see state.FirstVersion), so it can be raised
+// only when the builds of all nodes know the new version.
 type Upgrade struct {
 	ClusterVersion int
 	NewestVersion  int // the highest version that any node supports
@@ -26,8 +28,9 @@ type UpgradeState string
 
 // The upgrade states.
 const (
-	UpgradeDone    UpgradeState = "Done"    // nothing to do
-	UpgradeReady   UpgradeState = "Ready"   // finish the upgrade
+	// nothing to do: the version is the newest, or a single server will raise it when needed
+	UpgradeDone    UpgradeState = "Done"
+	UpgradeReady   UpgradeState = "Ready"   // all nodes support a newer version: call FinishUpgrade
 	UpgradeWaiting UpgradeState = "Waiting" // fix the nodes that have an Obstacle
 )
 
@@ -50,6 +53,8 @@ func (c *Cluster) Upgrade() Upgrade {
 // seconds.
 func (c *Cluster) CheckUpgrade(ctx context.Context) Upgrade { return c.fetchBuilds(ctx, c.State()) }
 
+// fetchUpgradeState requests the build of each node in st concurrently, and evaluates the
+// responses. A node that does not respond within pingTimeout counts as not reached.
 func (c *Cluster) fetchBuilds(ctx context.Context, st *state.State) Upgrade {
 	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
 	defer cancel()
@@ -76,10 +81,11 @@ func (c *Cluster) fetchBuilds(ctx context.Context, st *state.State) Upgrade {
 // all of them respond. Errors: *state.UpgradeError, and the errors of Barrier and Propose.
 //
 // A node that is downgraded between its response and the commit stops at that log entry, and
-// continues once it is upgraded again. No protocol can prevent this, because an older build does
-// not honor the promises of a newer one.
+// continues once it is upgraded again. No protocol can prevent this: even if the newer build stored
+// a promise not to be downgraded, the older build would ignore it.
 func (c *Cluster) FinishUpgrade(ctx context.Context, requestID string) (Upgrade, error) {
-	// The barrier makes the list of nodes current, and ensures that the commit can follow soon.
+	// The barrier makes the list of nodes current. It also shows that a leader has a majority, so
+	// the commit can follow soon after the nodes have responded.
 	if err := c.Barrier(ctx); err != nil {
 		return Upgrade{}, err
 	}
@@ -146,6 +152,7 @@ func (b NodeBuild) describeObstacle(version int) string {
 	return ""
 }
 
+// obstaclesText returns the Obstacle sentences of all nodes as one text.
 func joinObstacles(builds []NodeBuild) string {
 	var list []string
 	for _, b := range builds {

@@ -8,8 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// ViewValues calls read with the values of the named database, as this node has applied them. They
-// may be stale. Errors: *state.DatabaseMissingError, storage errors, and the error of read.
+// ViewValues calls read with the compare-exchange values and identities of the named database, as
+// this node has applied them. They may be stale. Errors: *state.DatabaseMissingError, storage
+// errors, and the error of read.
 func (c *Cluster) ViewValues(name string, read func(*values.View) error) error {
 	d, err := c.State().Find(name)
 	if err != nil {
@@ -27,9 +28,10 @@ func (c *Cluster) ReadValues(ctx context.Context, name string, read func(*values
 	return c.ViewValues(name, read)
 }
 
-// ValuesChanged returns the index of the entry that last changed a compare-exchange value of the
-// database with the given ID, or a later index. A view that is opened now may not include that
-// entry yet.
+// LastValueChangeIndex returns the index of the entry that last changed a compare-exchange value of
+// the database with the given ID. It returns a later index if that entry is no longer known, as
+// after this node has installed a snapshot. A view that is opened now may not include the entry
+// yet.
 func (c *Cluster) ValuesChanged(id string) uint64 { return c.valueReader.LastChangeIndex(id) }
 
 // PendingTransactions calls read with the cluster-wide transactions of d whose index is greater
@@ -52,8 +54,8 @@ func (c *Cluster) HasRequestResult(id string) bool { return c.valueReader.HasReq
 // CheckValues verifies the values of all databases, and yields each inconsistency.
 func (c *Cluster) CheckValues() iter.Seq[error] { return c.valueReader.Check() }
 
-// RecordValues starts to record the changes of the database with the given ID, as this node applies
-// them. See values.Reader.Record.
+// RecordValues starts to record the changes of the values of the database with the given ID, as
+// this node applies them. The caller must close the result. See values.Reader.Record.
 func (c *Cluster) RecordValues(id string, commitPoint func() values.CommitPoint) *values.Recorder {
 	return c.valueReader.Record(id, commitPoint)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/values"
 )
 
-// ValuesChanged advances with each change of a database's compare-exchange values, and not with
-// changes in other databases.
+// LastValueChangeIndex advances with each change of a database's compare-exchange values, and not
+// with changes in other databases.
 func TestValuesChanged_AdvancesPerDatabase(t *testing.T) {
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	propose(t, c, state.CreateDatabase{Name: "other"})

@@ -26,7 +26,9 @@ type valueModel struct {
 	values     map[string]modelValue // by lower-case key
 	identities map[string]modelIdentity
 	results    map[string]string // by request ID
-	encrypted  bool              // if true, keys keep the case of their last put, and identities are in lower case
+	// In an encrypted database, keys have the case of their last put, and identities are in lower
+	// case. Otherwise both keep the case in which they were created.
+	encrypted bool
 }
 
 type modelValue struct {
@@ -58,7 +60,8 @@ func (m *valueModel) contents() string {
 	return b.String()
 }
 
-// apply applies a new command at index, and returns the expected result as text.
+// apply applies cmd, which must not be a retry, as the log entry with the given index and time. It
+// returns the expected result in the form of resultText.
 func (m *valueModel) apply(cmd state.Command, index uint64, at time.Time) string {
 	switch c := cmd.(type) {
 	case values.PutCompareExchange:
@@ -139,6 +142,8 @@ func drawValueCommand(t *rapid.T, m *valueModel) state.Command {
 	}
 }
 
+// resultText formats the success and index of a compare-exchange put or delete, and the numbers
+// that any other command returns.
 func resultText(r cluster.Result) string {
 	if r.Exchange != nil {
 		return fmt.Sprint(r.Exchange.Successful, r.Exchange.Index)
@@ -221,8 +226,8 @@ func TestValues_MatchMaps(t *testing.T) {
 	})
 }
 
-// After a power cut at any operation, every acknowledged change of a value has been applied exactly
-// once, and a client that retries its last request gets the original result.
+// After a power cut at any operation, every acknowledged change of a value has been applied, and a
+// client that retries its last requests does not get any of them applied twice.
 func TestValues_SurvivePowerCuts(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	command := func(i int) state.Command {

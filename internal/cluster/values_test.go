@@ -40,11 +40,15 @@ func checkValues(t testing.TB, c *cluster.Cluster) {
 	}
 }
 
+// put proposes the command of newPut, and returns its outcome.
 func put(t testing.TB, c *cluster.Cluster, key string, index uint64, object, metadata string) *values.ExchangeOutcome {
 	t.Helper()
 	return propose(t, c, newPut(t, key, index, object, metadata)).Exchange
 }
 
+// newPut returns a put of a compare-exchange value in the database "db". index is the index that
+// the current value must have; 0 means that the key must not exist. object and metadata are JSON,
+// and metadata may be empty.
 func newPut(t testing.TB, key string, index uint64, object, metadata string) values.PutCompareExchange {
 	t.Helper()
 	cmd, err := values.NewPutCompareExchange("db", key, index, json.RawMessage(object), json.RawMessage(metadata))
@@ -60,7 +64,8 @@ type failer interface {
 	Fatal(...any)
 }
 
-// formatValues formats the compare-exchange values and identities of a database, one per line.
+// formatValues formats the compare-exchange values of a database as "key index value", and then its
+// identities as "name latest-value", one per line.
 func formatValues(t failer, c *cluster.Cluster, name string) string {
 	t.Helper()
 	var b strings.Builder
@@ -85,6 +90,9 @@ func formatValues(t failer, c *cluster.Cluster, name string) string {
 	return b.String()
 }
 
+// A put or delete succeeds only if it has the index of the current value. A failure returns the
+// current index and value or, if the key does not exist, the index of the command and no value.
+// Keys are case-insensitive, and keep the case of their first put.
 func TestCompareExchange_PutAndDeleteNeedTheIndex(t *testing.T) {
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	first := put(t, c, "Emails/A", 0, `{"n":1.50}`, "")
@@ -185,7 +193,8 @@ func TestCompareExchange_RejectsInvalidCommands(t *testing.T) {
 }
 
 // A command that is rejected only when it is applied shares its storage transaction with other
-// commands, so it must not leave partial changes.
+// commands, so it must not leave partial changes. Here "users|" overflows, so "orders|", which
+// comes first in the same command, must not be advanced either.
 func TestIdentities_RejectOverflow(t *testing.T) {
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	propose(t, c, values.SeedIdentity{Name: "db", Identity: "users|", Value: math.MaxInt64})
@@ -200,6 +209,8 @@ func TestIdentities_RejectOverflow(t *testing.T) {
 	}
 }
 
+// Each command returns the latest value of each identity that it names. A seed only raises an
+// identity, unless it is forced. Names are case-insensitive.
 func TestIdentities_GiveEachNumberOnce(t *testing.T) {
 	c := openWithDatabase(t, testOptions(memfs.New()))
 	wantNumbers := func(cmd state.Command, want ...int64) {
@@ -314,7 +325,7 @@ func TestCompareExchange_DeletesExpiredValues(t *testing.T) {
 }
 
 // The values of a deleted database are purged, even if it is recreated at once and the purge takes
-// several steps.
+// several steps. One step deletes up to 1,024 rows.
 func TestValues_ArePurgedWithTheirDatabase(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	const rows = 2500

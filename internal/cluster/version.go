@@ -10,9 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/transport"
 )
 
-// checkVersion rejects a command that needs a higher cluster version, since nodes with older builds
-// would stop at it. A single-node cluster has no other nodes to wait for, so it raises the version
-// instead. It raises it only as far as needed, to keep a downgrade possible.
+// ensureVersionFor rejects a command that needs a higher cluster version, since nodes with older
+// builds would stop applying the log at that command. A single-node cluster has no other nodes to
+// wait for, so it raises the version instead. It raises it only as far as needed, to keep a
+// downgrade possible.
 //
 // For a command that starts replication, a single-node cluster also moves to
 // state.DurabilityVersion if its settings allow that. The command does not require that version.
@@ -25,8 +26,9 @@ func (c *Cluster) checkVersion(ctx context.Context, cmd state.Command) error {
 	return c.RequireVersion(ctx, cmd.Type(), state.RequiredVersion(cmd))
 }
 
-// RequireVersion is checkVersion for any feature that older builds cannot take part in. If the
-// cluster version is too low, it returns a *state.VersionError that names the feature.
+// RequireVersion ensures that the cluster version is at least required, for a feature that older
+// builds cannot take part in. A single-node cluster raises its version if necessary. If the version
+// remains too low, RequireVersion returns a *state.VersionError that names the feature.
 func (c *Cluster) RequireVersion(ctx context.Context, feature string, required int) error {
 	if required <= c.State().ClusterVersion() {
 		return nil
@@ -40,8 +42,9 @@ func (c *Cluster) RequireVersion(ctx context.Context, feature string, required i
 	return nil
 }
 
-// PreferVersion raises the version of a single-node cluster, as far as the node's settings allow. A
-// larger cluster keeps its version, which is not an error.
+// PreferVersion raises a single-node cluster to the given version, or as close to it as the node's
+// settings allow. A larger cluster keeps its version. Unlike for RequireVersion, a version that
+// remains lower is not an error.
 func (c *Cluster) PreferVersion(ctx context.Context, version int) error {
 	return c.raiseIfAlone(ctx, version)
 }
@@ -103,6 +106,8 @@ type NodeBuild struct {
 	Obstacle       string // a sentence that explains why the node blocks an upgrade; empty if it does not
 }
 
+// newNodeBuild describes the node that presented id in a handshake. A build that reports no cluster
+// version counts as knowing only state.FirstVersion.
 func newNodeBuild(id transport.Identity) NodeBuild {
 	return NodeBuild{
 		Tag: id.Tag, Build: id.Build, NewestVersion: max(state.FirstVersion, id.NewestVersion), AllowedVersion: id.AllowedVersion,

@@ -110,7 +110,7 @@ func TestDo_FailedWriteFailsNextBatch(t *testing.T) {
 			if got := documentJSON(t, db, "a"); got != `{"v":0}` || documentJSON(t, db, "b") != "" || documentJSON(t, db, "c") != "" {
 				t.Errorf("got a=%s, want the acknowledged state", got)
 			}
-			_ = db.Close() // reports the failure
+			_ = db.Close() // Close returns the injected failure again
 			reopened := openSmall(t, inner)
 			if got := documentJSON(t, reopened, "a"); got != `{"v":0}` || documentJSON(t, reopened, "b") != "" {
 				t.Errorf("after reopening: a=%s, want the acknowledged state", got)
@@ -160,6 +160,8 @@ func TestDo_FullDiskFailsNextBatch(t *testing.T) {
 // force a rollback. The other commands in its batch must not run again.
 type failBaseCommand struct {
 	database.Command
+	// gateOpen releases the blocked file operation of the base commit, with the error that is sent
+	// on it.
 	open chan<- error
 }
 

@@ -6,10 +6,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// PutAttachment attaches a content that was read by Uploads to a document.
+// PutAttachment adds an attachment to a document. The attachment's content, In.Content, comes from
+// Uploads.
 type PutAttachment struct {
-	In          bundle.PutAttachment
-	DocumentPut *Put // if not nil, an earlier put in the same batch that supplies the document ID once it has run
+	In bundle.PutAttachment
+	// DocumentPut, if not nil, is an earlier Put in the same Batch whose document ID the server
+	// generates. Run takes In.DocumentID from its result.
+	DocumentPut *Put
 	Out         bundle.AttachResult
 }
 
@@ -22,7 +25,8 @@ func (c *PutAttachment) Run(tx *storage.WriteTx, store *bundle.Store) (err error
 	return err
 }
 
-// SizeBytes implements Command.
+// SizeBytes implements Command. It counts only the part of the content that was not written in
+// advance.
 func (c *PutAttachment) SizeBytes() int { return len(c.In.Content.Rest) }
 
 // DeleteAttachment removes an attachment. It succeeds for a missing attachment, unless Expected
@@ -30,7 +34,7 @@ func (c *PutAttachment) SizeBytes() int { return len(c.In.Content.Rest) }
 type DeleteAttachment struct {
 	DocumentID, Name string
 	Expected         docstore.Expected
-	DocumentVector   string // the document's new change vector; empty if there was nothing to delete
+	DocumentVector   string // result: the document's new change vector; empty if there was nothing to delete
 }
 
 // Run implements Command.

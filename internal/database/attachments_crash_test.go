@@ -19,7 +19,8 @@ import (
 )
 
 // After a power cut during an upload, the attachment is either complete or, once the cleaner has
-// run, leaves no data behind. An acknowledged attachment is always complete.
+// run, leaves no data behind. An acknowledged attachment is always complete. The content has 9
+// chunks, so that two parts are written in advance, and the rest with the attachment.
 func TestUpload_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())
@@ -55,6 +56,9 @@ func (s yieldingSource) Uint64() uint64 {
 	return s.Source.Uint64()
 }
 
+// wantCompleteOrAbsent opens the database on disk and waits for its cleaner. It checks that
+// attachment x of document a either has the given content, or is missing and has left no rows in
+// the table of chunks. If acked is true, the put was acknowledged, and the attachment must exist.
 func wantCompleteOrAbsent(t *testing.T, disk *memfs.FS, content string, acked bool) {
 	t.Helper()
 	o := smallOptions(disk)

@@ -102,6 +102,8 @@ func drawContent(t *rapid.T) string {
 	return string(b)
 }
 
+// putDocument puts a document whose metadata lists an attachment that does not exist. The store
+// must ignore that list, and keep the document's real attachments.
 func (m *attachmentMachine) putDocument(t *rapid.T) {
 	id := drawDocumentID(t)
 	mustRapid(t, m.db.Do(context.Background(), &database.Put{
@@ -171,6 +173,8 @@ func (m *attachmentMachine) delete(t *rapid.T) {
 	}
 }
 
+// transfer moves or copies an attachment. It expects an error if either document or the attachment
+// is missing, or if the target name is taken.
 func (m *attachmentMachine) transfer(t *rapid.T, isMove bool) {
 	in := bundle.AttachmentTransfer{DocumentID: drawDocumentID(t), Name: drawName(t), ToID: drawDocumentID(t), ToName: drawName(t)}
 	var err error
@@ -237,6 +241,8 @@ func (m *attachmentMachine) check(t *rapid.T) {
 	}))
 }
 
+// wantDocument compares the attachments of a document and of each of its revisions with the model.
+// To get the current attachments as a sorted list, it calls addRevision on a scratch copy.
 func (m *attachmentMachine) wantDocument(t *rapid.T, tx *storage.ReadTx, id string, modelDoc *modelDocument) {
 	doc, ok, err := m.db.Store().Get(tx, id)
 	mustRapid(t, err)
@@ -257,6 +263,7 @@ func (m *attachmentMachine) wantDocument(t *rapid.T, tx *storage.ReadTx, id stri
 	}
 }
 
+// wantList compares an encoded list of attachments with want, including the contents.
 func (m *attachmentMachine) wantList(t *rapid.T, list []byte, want []modelAttachment) {
 	t.Helper()
 	got, err := attachment.ParseList(list)
@@ -298,7 +305,8 @@ func (m *attachmentMachine) wantNothingLeft(t *rapid.T) {
 	}))
 }
 
-// The put action is listed three times, so that it is drawn more often than the others.
+// The action putAttachment is listed three times, so that it is drawn more often than the others.
+// rapid runs the action with the empty name after each step.
 func TestAttachments_MatchModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {

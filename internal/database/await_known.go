@@ -10,9 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// BatchPosition returns the position of a committed batch: any replica that has reached it has the
-// whole batch. For a retried batch, the position may belong to the replica that ran the first
-// attempt.
+// BatchPosition returns the position of a committed Batch: a change vector entry that names the
+// writing replica and its etag after the Batch. Any replica whose known vector
+// (docstore.Store.KnownVector) includes that entry has all writes of the Batch. For a retried
+// Batch, the position may belong to the replica that ran the first attempt.
 func (db *DB) BatchPosition(b *Batch) changevector.Entry {
 	if b.Idempotency != nil {
 		// the position in a receipt is a change vector with exactly one entry
@@ -23,8 +24,8 @@ func (db *DB) BatchPosition(b *Batch) changevector.Entry {
 	return changevector.Entry{Tag: tag, Etag: b.Etag, DatabaseID: id}
 }
 
-// AwaitKnown waits until this replica has all writes up to position. If ctx ends first, it returns
-// a *BehindError.
+// AwaitKnown waits until this replica has all writes up to position, that is, until its known
+// vector contains position. If ctx ends first, it returns a *BehindError.
 func (db *DB) AwaitKnown(ctx context.Context, position changevector.Vector) error {
 	for {
 		committed := db.commitSignal.next() // before reading the snapshot, so that no commit is missed

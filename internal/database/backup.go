@@ -21,7 +21,8 @@ func (db *DB) Env() *storage.Env { return db.env }
 // is closed when the index is deleted or replaced.
 func (e Environment) Env() *storage.Env { return e.env }
 
-// IndexDir returns the path of the directory of the named index, for the database in dir.
+// IndexDir returns the path of an index's directory, for the database in dir. name is the name of
+// that directory.
 func IndexDir(dir, name string) string { return path.Join(dir, IndexesDirName, name) }
 
 // OpenReadOnly opens the database in o.Dir for reading its documents. The result has no indexes,

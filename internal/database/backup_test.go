@@ -24,6 +24,7 @@ func newOptions(disk vfs.FS) database.Options {
 	}
 }
 
+// copyDirectory replaces dir in the file system to with a copy of dir in from.
 func copyDirectory(t *testing.T, from, to vfs.FS, dir string) {
 	t.Helper()
 	names, err := from.List(dir)
@@ -72,6 +73,10 @@ func runWithUsersIndex(t *testing.T, o database.Options, commands ...database.Co
 	return found.Total, db.Environments()[1].Env().Identity().ID
 }
 
+// The test saves the files of an index, and twice puts them back after later deletes whose
+// tombstones have been purged. After a delete in another collection, the index can catch up from
+// its old files. After a delete of a user, it must be rebuilt, or it would keep the entry of that
+// user.
 func TestIndex_OlderFilesAreRebuiltOnlyIfTheyMissedADelete(t *testing.T) {
 	disk, saved := memfs.New(), memfs.New()
 	o := newOptions(disk)

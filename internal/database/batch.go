@@ -10,19 +10,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// batch holds the commands that one committer commits together.
+// batch holds the commands of concurrent callers that one committer commits together (group
+// commit). It is unrelated to Batch, which is one such command.
 type batch struct {
 	db            *DB
 	commands      []*pending
 	sizeBytes     int // the total size of the commands' documents
 	queuedAtStart int // the length of the write queue when the batch started
-	// base is the commit that the batch started on. The outcomes are valid only if it becomes
-	// durable.
+	// base is the previous batch's commit, if that was still being written when this batch started,
+	// and nil otherwise. The commands see its changes, so their outcomes are valid only if it
+	// becomes durable.
 	base *storage.Pending
 
 	touched      []string         // the collections that the batch wrote to
-	events       []changes.Change // the change events of the commands, recorded only while there are subscribers
-	recorder     *recorder        // nil if no recording was active when the batch started
+	events       []changes.Change // the change events of the commands, collected only while there are subscribers
+	recorder     *recorder        // nil if no recording of commands (recorder.go) was active when the batch started
 	recordingSeq uint64           // the batch's sequence number in the recording
 
 	sessions []*compression.Session // the compression sessions of the committed transactions
@@ -30,7 +32,11 @@ type batch struct {
 
 // run runs the commands in one transaction, and returns the commit for the caller to wait on. If a
 // command fails after changing something, the transaction is rolled back; that command keeps its
-// error, and the other commands run again without it.
+// error, and the other commands run again without it. If the disk is full, the deletes run again
+// without the other commands (see failNonDeletes).
+//
+// After rollbackCountMax attempts, run commits each remaining command in its own transaction, and
+// returns a nil commit.
 func (b *batch) run() (*storage.Pending, error) {
 	for range rollbackCountMax {
 		commit, rolledBack, err := b.runOnce()
@@ -201,8 +207,9 @@ func isHousekeeping(cmd Command) bool {
 	case *writeUploadPart, *cleanContent, *expireReceipts:
 		return true
 	case *Batch:
-		// These batches are one that will be resubmitted, a retry that wrote nothing, and a flush
-		// of uploads.
+		// A Batch is not recorded if it was out of order and will be resubmitted (see Begin), if it
+		// was a retry that only returned the stored receipt, or if it consists of housekeeping
+		// commands, as when Uploads writes its buffered parts.
 		return c.outOfOrder || c.Idempotency != nil && c.Idempotency.Replayed || len(c.Commands) > 0 && isHousekeeping(c.Commands[0])
 	}
 	return false
@@ -237,6 +244,9 @@ func (b *batch) wrapError(err error) error {
 	return fmt.Errorf("commit %d commands: %w", len(b.commands), err)
 }
 
+// takeBatch starts a batch with the first few queued commands; grow adds more. If commands are
+// being recorded, it also gives the batch its place in the recording. The caller passes the batch
+// to returnBatch when it is done.
 func (db *DB) takeBatch() *batch {
 	b, ok := db.batchPool.Get().(*batch)
 	if !ok {
@@ -252,6 +262,7 @@ func (db *DB) takeBatch() *batch {
 	return b
 }
 
+// returnBatch resets b and puts it into the pool for reuse.
 func (db *DB) returnBatch(b *batch) {
 	clear(b.commands)
 	clear(b.events)
@@ -263,10 +274,10 @@ func (db *DB) returnBatch(b *batch) {
 	db.batchPool.Put(b)
 }
 
-// configureEventRecording turns the recording of change events on or off for the next command,
+// configureEventCollection turns the collection of change events on or off for the next command,
 // depending on whether there are subscribers. It returns the number of events so far. It runs
-// before each command, because a watch that was confirmed before a command arrived must see that
-// command, even if the batch had already started.
+// before each command, because a subscriber whose watch was confirmed before a command arrived must
+// see that command, even if the batch had already started.
 func (b *batch) configureEventRecording() int {
 	if b.db.changes.HasSubscribers() {
 		b.db.store.RecordChangesTo(&b.events)

@@ -33,7 +33,8 @@ func TestBatches_CountsMergedCommands(t *testing.T) {
 	}
 }
 
-// The most recent batches are listed in order, however many have run.
+// The most recent batches are listed in order, however many have run. listedMax equals
+// batchesKeptMax.
 func TestBatches_KeepsTheNewest(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
@@ -54,7 +55,8 @@ func TestBatches_KeepsTheNewest(t *testing.T) {
 	}
 }
 
-// The environment's I/O events reflect the database's commits.
+// The environment's I/O events reflect the database's commits. The test also checks that an idle
+// database has no open transactions, and that Close closes the channel of DB.Closing.
 func TestEnvironments_ReportIO(t *testing.T) {
 	db := openDB(t, memfs.New())
 	envs := db.Environments()

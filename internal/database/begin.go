@@ -8,8 +8,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A caller that writes a stream of batches and waits for each leaves the CPU idle while a batch is
-// written, and the disk idle while the next one runs. Begin lets the two overlap.
+// A caller that writes a stream of Batch commands and waits for each leaves the CPU idle while a
+// Batch is written, and the disk idle while the next one runs. Begin lets the two overlap.
+//
+// Each Batch is submitted by its own goroutine, so it may reach the queue before its predecessor,
+// or run after the predecessor has failed. Batch.Run detects both cases (isOutOfOrder), and fails
+// with errOutOfOrder without changing anything. The goroutine then waits for the predecessor, and
+// submits the Batch again if the predecessor has succeeded.
 
 // PendingBatch is a batch that Begin has submitted.
 type PendingBatch struct {
@@ -58,7 +63,8 @@ func (b *PendingBatch) Wait() error {
 	return b.err
 }
 
-// isOutOfOrder reports whether tx could become durable without the batch that b must follow.
+// isOutOfOrder reports whether tx could become durable without the Batch that b must follow. It
+// also stores the result in b.outOfOrder.
 func (b *Batch) isOutOfOrder(tx *storage.WriteTx) bool {
 	b.outOfOrder = b.after != nil && !tx.Includes(b.after.ranIn)
 	return b.outOfOrder

@@ -33,7 +33,9 @@ func TestBegin_RunsWhilePreviousBatchIsWritten(t *testing.T) {
 	}
 }
 
-// All batches are begun at once, so they reach the queue in any order.
+// All batches are begun at once, so they reach the queue in any order. The statistics count only
+// the 30 batches that are applied and the one that is rejected, not the attempts that were out of
+// order.
 func TestBegin_AppliesInOrderUntilFirstRejection(t *testing.T) {
 	const failAt = 30
 	db, errRejected := openDB(t, memfs.New(memfs.WithoutCrashes())), errors.New("injected command failure")

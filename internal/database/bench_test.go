@@ -22,8 +22,11 @@ import (
 )
 
 // BenchmarkDo measures durable puts of new 1 KB documents in the temporary directory, with varying
-// numbers of callers. A server runs with a GOMAXPROCS above its number of CPUs, so use -cpu 6 on
-// two cores.
+// numbers of callers. The IDs are scrambled by a multiplication, so that they arrive in no order.
+// The metric handovers/put counts goroutine switches, and ahead/commit is the fraction of commits
+// that were pipelined.
+//
+// A server runs with a GOMAXPROCS above its number of CPUs, so use -cpu 6 on two cores.
 func BenchmarkDo(b *testing.B) {
 	doc, err := jsondoc.Parse([]byte(`{"text":"` + strings.Repeat("rookery ", 125) + `"}`))
 	must(b, err)
@@ -71,7 +74,8 @@ func goroutineSwitches() (n uint64) {
 }
 
 // BenchmarkDo_Revisions measures the cost of revisions. 32 callers overwrite 10,000 documents of 1
-// KB that compress poorly, and either every version is kept or none.
+// KB that compress poorly, and either every version is kept or none. The primes 1009 and 7919
+// scatter the choice of the text and of the document.
 func BenchmarkDo_Revisions(b *testing.B) {
 	const writers, documents = 32, 10_000
 	text := randomText(1 << 20)

@@ -7,9 +7,12 @@ import (
 )
 
 // ApplyCensus deletes the documents that were deleted on other replicas while this replica was
-// disconnected. It compares the local documents with one part of a census, which is another
-// replica's list of its documents. After the last part, whose Upto is empty, it advances the
-// settled vector (the writes that every replica has).
+// disconnected, and whose tombstones have been purged since. It compares the local documents with
+// one part of a census, which is another replica's list of its documents.
+//
+// Settled is a settled vector: it covers the writes that every replica has. Only a document whose
+// writes it covers is deleted, because the other replica must once have had that document. After
+// the last part, whose Upto is empty, Settled is merged into this replica's settled vector.
 type ApplyCensus struct {
 	Part    bundle.Census
 	Settled changevector.Vector
@@ -28,7 +31,8 @@ func (c *ApplyCensus) Run(tx *storage.WriteTx, store *bundle.Store) (err error) 
 func (c *ApplyCensus) SizeBytes() int { return 0 }
 
 // RemoveMissing deletes the counters and time series entries that another replica has deleted while
-// this one was disconnected.
+// this one was disconnected. Missing is that replica's response to a bundle.Probe: the probed items
+// that it no longer has.
 type RemoveMissing struct{ Missing bundle.Probe }
 
 // Run implements Command.

@@ -28,8 +28,8 @@ func watchAll(t testing.TB, db *database.DB) *changes.Subscription {
 	return sub
 }
 
-// takeEvents returns the queued document events of sub in the form "Put id", followed by the etag
-// if withEtags is true.
+// takeEvents returns the queued document events of sub in the form "Put id". If withEtags is true,
+// each is followed by the node tag and the etag from its change vector, as in "Put id A:7".
 func takeEvents(t testing.TB, sub *changes.Subscription, withEtags bool) (out []string) {
 	t.Helper()
 	list, err := sub.Take(nil)

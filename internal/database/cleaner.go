@@ -12,7 +12,8 @@ import (
 )
 
 // cleaner removes unreferenced attachment contents, and uploads that were abandoned or interrupted
-// by a crash. It has a goroutine only while there is work, and Close waits for that goroutine.
+// by a crash. Package blob stores both as streams of chunks, each identified by a blob.Number. The
+// cleaner has a goroutine only while there is work, and DB.Close waits for that goroutine.
 //
 // The cleaner never removes a content that is being read. It first finds an unreferenced content in
 // a committed state, and then checks for readers. A reader first registers, and then checks that
@@ -20,8 +21,10 @@ import (
 type cleaner struct {
 	db *DB
 
-	mu      sync.Mutex // guards the fields below; never held while a command runs
+	mu sync.Mutex // guards the fields below; never held while a command runs
+	// uploads maps each stream of an upload that has not ended to its owner.
 	uploads map[blob.Number]*Uploads
+	// readers counts the open readers of each stream.
 	readers map[blob.Number]int
 	skipped bool // a content was skipped because it has a reader
 	running bool // the goroutine is running
@@ -29,7 +32,8 @@ type cleaner struct {
 	closed  bool
 	idle    sync.Cond // signaled when the goroutine exits; uses mu
 
-	published map[*Uploads][]blob.Blob // complete uploads that other replicas may read; guarded by mu
+	// complete uploads that other replicas may read (see Uploads.Stage); guarded by mu
+	published map[*Uploads][]blob.Blob
 }
 
 func (c *cleaner) init(db *DB) {
@@ -166,13 +170,16 @@ func (c *cleaner) endUploads(u *Uploads) {
 	c.wake()
 }
 
-// beginRead protects a content from removal until endRead, provided that it still exists.
+// beginRead protects the stream n from removal until endRead. The removal may have begun already,
+// so the caller must check afterwards that the content is still referenced.
 func (c *cleaner) beginRead(n blob.Number) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.readers[n]++
 }
 
+// endRead ends a beginRead. If a pass has skipped any content because of a reader, it schedules
+// another pass.
 func (c *cleaner) endRead(n blob.Number) {
 	c.mu.Lock()
 	if c.readers[n]--; c.readers[n] == 0 {
@@ -189,7 +196,8 @@ func (c *cleaner) endRead(n blob.Number) {
 // cleanContent is the command that removes some of the chunks of an unreferenced stream.
 type cleanContent struct {
 	number blob.Number
-	done   bool
+	// done is the result: no chunks of the stream are left.
+	done bool
 }
 
 // Run implements Command.

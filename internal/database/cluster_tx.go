@@ -18,7 +18,7 @@ type ApplyClusterTx struct {
 	Tx     docstore.ClusterTx // identifies the transaction; Run sets Nth for each document
 	Writes []ClusterTxWrite
 
-	written bool // false if the transaction had already been applied
+	written bool // false if the transaction had already been applied here, or had arrived entirely by replication
 }
 
 // ClusterTxWrite is the put or delete of one document in a cluster-wide transaction.
@@ -29,7 +29,9 @@ type ClusterTxWrite struct {
 	Base       *string     // as in docstore.ClusterTx
 }
 
-// Run implements Command.
+// Run implements Command. It does nothing if this replica has already applied the transaction. It
+// skips each document for which replication has already delivered the result of the transaction
+// from another replica.
 func (c *ApplyClusterTx) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	lastApplied, err := store.LastClusterTx(tx, c.Tx.ID)
 	c.written = lastApplied < c.Tx.Index || mutation.Is(mutation.ReapplyClusterTx)
@@ -93,7 +95,8 @@ func (c *ApplyClusterTx) SizeBytes() int {
 	return n
 }
 
-// eachCommand yields ordinary commands that reproduce the effect of c in another database.
+// eachCommand yields ordinary commands that reproduce the effect of c in another database, for a
+// recording (recorder.go). It returns false if yield has stopped it.
 func (c *ApplyClusterTx) eachCommand(yield func(Command) bool) bool {
 	if !c.written {
 		return true

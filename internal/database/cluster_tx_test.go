@@ -14,6 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
+// clusterTxID is the ID of cluster-wide transactions in change vectors. Any 22 characters of base64
+// will do.
 const clusterTxID = "decisionsdecisionsdeci"
 
 // newClusterTx returns the transaction with the given index. Each write is "id=document", or "id="
@@ -34,7 +36,9 @@ func newClusterTx(t testing.TB, index int64, writes ...string) *database.ApplyCl
 	return c
 }
 
-// describeDocuments returns the ID, flags, change vector and body of each document, in ID order.
+// describeDocuments returns a line for each document, in ID order: ID [flags] [change vector] body.
+// In change vectors, it abbreviates clusterTxID as "c" and databaseID as "db". It also runs the
+// store's consistency check.
 func describeDocuments(t testing.TB, db *database.DB) string {
 	t.Helper()
 	var b strings.Builder
@@ -54,6 +58,9 @@ func describeDocuments(t testing.TB, db *database.DB) string {
 	return b.String()
 }
 
+// In the expected change vectors, RAFT:7 is the log index of the transaction. Each document after
+// the first also has a TRXN entry, which is that index times 65,536 plus the document's position:
+// 458753 for the second document of transaction 7.
 func TestApplyClusterTx_IsIdempotentAndDeterministic(t *testing.T) {
 	db, err := database.Open(smallOptions(memfs.New()))
 	must(t, err)

@@ -18,7 +18,9 @@ func (db *DB) NextWrite(collection string) <-chan struct{} {
 type collectionSignals struct {
 	used atomic.Bool // set by the first waiter; until then, commits take no lock
 
-	mu       sync.Mutex // guards channels
+	mu sync.Mutex // guards channels
+	// channels is keyed by the collection's name in the form of docstore.Folded. The channel for ""
+	// is closed by a write to any collection.
 	channels map[string]chan struct{}
 }
 

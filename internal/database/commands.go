@@ -132,12 +132,16 @@ type Batch struct {
 	Reads       ReadSet // must be unchanged before the first command runs
 	Commands    []Command
 	Idempotency *Idempotency // if nil, the batch is applied each time it is submitted
-	Failed      int          // the index of the rejected command, if a command caused the batch to fail
-	Etag        int64        // the database's last etag after the commands have run
+	// Failed is set to the position in Commands of a command that fails. It is left unchanged
+	// otherwise, so a caller that reads it must initialize it to -1.
+	Failed int
+	Etag   int64 // the database's last etag after the commands have run
 
-	// These fields order the batches of Begin (begin.go). The committer owns them.
-	after      *Batch
-	ranIn      *storage.WriteTx // the transaction of the last run, if it succeeded
+	// These fields order the batches of Begin (begin.go). The committer owns them. after is the
+	// Batch that must be applied before this one, or nil.
+	after *Batch
+	ranIn *storage.WriteTx // the transaction of the last run, if it succeeded
+	// outOfOrder reports whether the last run failed with errOutOfOrder.
 	outOfOrder bool
 }
 
@@ -180,7 +184,8 @@ func (b *Batch) SizeBytes() int {
 	return n
 }
 
-// NextHiLo issues a HiLo range to a client.
+// NextHiLo issues a HiLo range to a client: a range of numbers from which the client generates
+// document IDs without further requests.
 type NextHiLo struct {
 	In  docstore.HiLoRequest
 	Out docstore.HiLoRange
@@ -195,7 +200,9 @@ func (c *NextHiLo) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 // SizeBytes implements Command.
 func (c *NextHiLo) SizeBytes() int { return len(c.In.Tag) }
 
-// ReturnHiLo gives the unused end of a HiLo range back to the database.
+// ReturnHiLo gives the unused end of a HiLo range back to the database. Tag is the ID prefix, such
+// as "users". Last is the last number that the client has used, and End is the highest number of
+// the range.
 type ReturnHiLo struct {
 	Tag       string
 	Last, End int64

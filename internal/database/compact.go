@@ -35,8 +35,8 @@ type CompactionProgress struct {
 // next open cleans up. Other errors come from storage.Compaction and storage.Copy. The database can
 // be opened after any of them, unless its files were already corrupt.
 //
-// If the disk is full, Compact tries once more after freeing the space of the database's unused
-// pages.
+// If the disk is full, Compact tries once more, with smaller journals and after freeing the space
+// of the database's unused pages. If that attempt fails too, it returns the error of the first one.
 func Compact(ctx context.Context, o Options, report func(CompactionProgress)) (storage.CompactionResult, error) {
 	result, err := compactEnvironment(ctx, o.storageOptions(), false, report)
 	if isDiskFull(err) {
@@ -52,6 +52,8 @@ func Compact(ctx context.Context, o Options, report func(CompactionProgress)) (s
 	return result, nil
 }
 
+// compactEnvironment makes one attempt to compact the environment, and cleans up after it. If
+// discardFreePages is true, it first frees the disk space of the original's unused pages.
 func compactEnvironment(
 	ctx context.Context, o storage.Options, discardFreePages bool, report func(CompactionProgress),
 ) (result storage.CompactionResult, err error) {
@@ -68,6 +70,7 @@ func compactEnvironment(
 	return result, errors.Join(err, c.Close())
 }
 
+// runCompaction takes c through the stages: it copies the data, checks the copy, and swaps it in.
 func runCompaction(ctx context.Context, c *storage.Compaction, report func(CompactionProgress)) (storage.CompactionResult, error) {
 	status := CompactionProgress{Stage: CompactionCopying, BytesBefore: c.BytesBefore()}
 	notify := func() {

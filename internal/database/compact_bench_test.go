@@ -12,7 +12,8 @@ import (
 )
 
 // BenchmarkCompact compacts an on-disk database of documents of about 1 KiB, a third of which were
-// deleted. The throughput refers to the size of the files after compaction.
+// deleted. The prime 7919 scatters the order in which they are written. The throughput refers to
+// the size of the files after compaction.
 func BenchmarkCompact(b *testing.B) {
 	const documents = 60_000
 	o := smallOptions(vfs.OS())

@@ -51,8 +51,9 @@ func (s *step) mustRun(t testing.TB, db *database.DB) {
 	}
 }
 
-// wantIntact opens the database, and checks that it matches want, is consistent, and accepts writes
-// that survive a power cut.
+// wantIntact opens the database, and checks that no files of the compaction remain, and that the
+// database matches want, is consistent, and accepts writes that survive a power cut. name
+// identifies the case in failure messages.
 func wantIntact(t *testing.T, name string, disk *memfs.FS, want *model) {
 	t.Helper()
 	db, err := database.Open(smallOptions(disk))
@@ -122,6 +123,8 @@ func wantProgress(t *testing.T, steps []database.CompactionProgress) {
 	}
 }
 
+// The test cancels the compaction at its first progress report, then at its second, and so on. It
+// ends with the run that reaches the swap, which is not canceled.
 func TestCompact_CancelLeavesTheOriginal(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	for stopAt := 1; ; stopAt++ {
@@ -257,7 +260,7 @@ func TestCompact_SurvivesAnySingleFailedOperation(t *testing.T) {
 				outcomes["left "+compactionState(inner)]++
 			}
 			// A power cut may lose what a failed operation left behind. The database must recover
-			// in both cases.
+			// both with and without such a power cut.
 			for i := range crashImages {
 				mode := memfs.CrashModes()[(uint64(n)+i)%4]
 				wantIntact(t, fmt.Sprintf("%s, then a power cut, %v %d", name, mode, i), inner.AfterCrash(mode, i), want)
@@ -323,6 +326,8 @@ func TestCompact_StaleMarkerIsDropped(t *testing.T) {
 	}
 }
 
+// Once the swap marker exists, the swap has to be completed, which a read-only open cannot do. The
+// test opens one crash image for each of the four results of compactionState.
 func TestCompact_ReadOnlyOpenReportsPendingSwap(t *testing.T) {
 	disk := memfs.New(memfs.Record())
 	fillDatabase(t, disk, 1, 20)

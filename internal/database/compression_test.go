@@ -21,7 +21,7 @@ type compressedDB struct {
 	orders *compressiontest.Orders
 	texts  map[string]string
 	next   int
-	states []map[string]string // the expected texts after each number of commands
+	states []map[string]string // states[n] has the expected texts after n calls of write
 }
 
 func openCompressed(t *testing.T, o database.Options) *compressedDB {
@@ -48,7 +48,7 @@ func (d *compressedDB) write(t *testing.T) {
 }
 
 // writeUntilTrained writes until background training has registered the given number of
-// dictionaries, and then a little longer.
+// dictionaries. It then writes 13 more times, which rewrites all 200 documents.
 func (d *compressedDB) writeUntilTrained(t *testing.T, dictionaries uint64) {
 	t.Helper()
 	for newest := uint64(0); newest < dictionaries; {
@@ -60,7 +60,8 @@ func (d *compressedDB) writeUntilTrained(t *testing.T, dictionaries uint64) {
 	}
 }
 
-// newestDictionary returns the ID of the newest registered dictionary, or 0 if there is none.
+// newestDictionary returns the ID of the newest registered dictionary, or 0 if there is none. It
+// reads the tree in which package compression keeps the reference count of each dictionary, by ID.
 func (d *compressedDB) newestDictionary(t *testing.T) (id uint64) {
 	t.Helper()
 	must(t, d.View(func(tx *storage.ReadTx) error {
@@ -93,6 +94,10 @@ func wantTexts(t *testing.T, name string, db *database.DB, texts map[string]stri
 
 // After a power cut at any point, all documents are readable and have the dictionaries that they
 // need, even if a dictionary was being trained, registered or replaced.
+//
+// Changing the Era of the orders changes their vocabulary, which causes the second dictionary to be
+// trained. Each call of write uses 16 etags, so the last etag of a crash image shows how many calls
+// it contains.
 func TestCompression_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	disk := memfs.New(memfs.Record())

@@ -13,9 +13,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Consumer is a running reader of a database's change feed (bundle.Store.Feed). Tombstones are kept
-// until the consumer has acknowledged them, even while it is not running. A Consumer is safe for
-// concurrent use.
+// Consumer is a running reader of a database's change feed (bundle.Store.Feed). Deletion markers
+// are kept until the consumer has acknowledged them, even while it is not running. These are the
+// tombstones of documents, the records of removed revisions, and the deleted ranges of time series.
+// A Consumer is safe for concurrent use.
 type Consumer struct {
 	db   *DB
 	name string
@@ -116,8 +117,9 @@ func (c *Consumer) advance(position int64) {
 	c.position = max(c.position, position)
 }
 
-// SetStallReason records why the consumer makes no progress, such as "disk full", for operators who
-// investigate retained tombstones. An empty reason means that it is making progress.
+// SetStallReason records why the consumer makes no progress, such as "disk full". DB.Consumers
+// shows it, so that an operator can see why tombstones are retained. An empty reason means that the
+// consumer is making progress.
 func (c *Consumer) SetStallReason(reason string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -134,8 +136,8 @@ func (c *Consumer) RetainedTombstones() (n int64, err error) {
 }
 
 // SetOverdue sets whether tombstones may be purged before the consumer has seen them. It is for a
-// consumer that has been disconnected for too long, and will learn of the deletes in another way.
-// Deleted ranges of time series are still kept.
+// consumer that has been disconnected for too long, and will learn of the deletes in another way,
+// as a replica does with ApplyCensus. The other deletion markers are still kept for it.
 func (c *Consumer) SetOverdue(overdue bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -196,7 +198,7 @@ func (l *runningConsumers) status(name string) (status string, overdue bool) {
 type ConsumerState struct {
 	Name     string // for an index, its name with the prefix "indexes/"
 	Position int64  // the etag up to which it needs no deletion markers
-	HeldBack int64  // the number of tombstones and other deletion markers after Position
+	HeldBack int64  // the number of tombstones and other deletion markers after Position; 0 if Overdue
 	Overdue  bool   // tombstones are not kept for it
 	Status   string // Running, Starting, Not running, Paused, Disabled, Error, or its stall reason
 }
@@ -260,7 +262,8 @@ func (db *DB) purgeLimits(tx *storage.ReadTx) (bundle.PurgeLimits, error) {
 	return limits, err
 }
 
-// registerConsumer is the command that registers a consumer.
+// registerConsumer is the command that registers a consumer. Its result is position, which is 0
+// unless the consumer was already registered.
 type registerConsumer struct {
 	name     string
 	position int64
@@ -275,7 +278,9 @@ func (c *registerConsumer) Run(tx *storage.WriteTx, store *bundle.Store) (err er
 // SizeBytes implements Command.
 func (c *registerConsumer) SizeBytes() int { return len(c.name) }
 
-// advanceConsumer is the command that advances a consumer's position.
+// advanceConsumer is the command that advances a consumer's position to etag. Its result is
+// position, which may differ from etag: it never decreases, and never exceeds the database's last
+// etag.
 type advanceConsumer struct {
 	name           string
 	etag, position int64

@@ -22,6 +22,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
+// openWithoutIndexes opens a database and applies an empty set of index definitions. Until
+// definitions are applied, the database lists a placeholder consumer named "indexes" at position 0,
+// which retains all tombstones.
 func openWithoutIndexes(t *testing.T) *databasetest.DB {
 	t.Helper()
 	db := databasetest.Open(t, time.Unix(1_700_000_000, 0))
@@ -51,7 +54,7 @@ func TestConsumer_RetainsTombstones(t *testing.T) {
 	}
 	c, err := db.OpenConsumer(t.Context(), "etl/a")
 	must(t, err)
-	for _, id := range []string{"users/1", "users/2", "users/3"} { // etags 1 to 6
+	for _, id := range []string{"users/1", "users/2", "users/3"} { // the tombstones get etags 2, 4 and 6
 		db.MustPut(id, `{}`)
 		db.MustDo(&database.Delete{ID: id})
 	}
@@ -87,7 +90,8 @@ func TestConsumer_RetainsTombstones(t *testing.T) {
 	db.MustView(func(*storage.ReadTx) error { return nil })
 }
 
-// Deleted ranges of time series are retained like tombstones.
+// Deleted ranges of time series are retained like tombstones. The loop cleans up twice: the range
+// must remain before the consumer has acknowledged it, and be purged afterwards.
 func TestConsumer_RetainsDeletedRanges(t *testing.T) {
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
@@ -132,7 +136,8 @@ func TestOpenConsumer_RejectsDuplicateAndInvalidNames(t *testing.T) {
 	}
 }
 
-// A consumer's commands are committed if and only if its position is.
+// The commands passed to Acknowledge are committed if and only if the new position is. Here the
+// counter command fails, because its document does not exist.
 func TestAcknowledge_CommitsWithCommands(t *testing.T) {
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
@@ -155,8 +160,8 @@ func TestCrash_KeepsPositions(t *testing.T) {
 	disk := memfs.New(memfs.Record())
 	db, err := database.Open(smallOptions(disk))
 	must(t, err)
-	// For each position, startedAt holds the number of disk operations before its write began, and
-	// acked the number when it was acknowledged.
+	// Step 0 registers the consumer at position 0, and step i acknowledges position i. startedAt
+	// and acked hold the number of disk operations before and after each step.
 	var startedAt, acked []int
 	step := func(fn func() error) {
 		t.Helper()
@@ -182,8 +187,8 @@ func TestCrash_KeepsPositions(t *testing.T) {
 		must(t, err)
 		list, err := db.Consumers()
 		must(t, err)
-		// -1 means that the consumer is not registered. Otherwise it is the second element of list,
-		// after the placeholder for the indexes.
+		// The position is -1 if the consumer is not registered. A registered consumer is the second
+		// element of list, after the placeholder for the indexes.
 		position := -1
 		if len(list) == 2 {
 			position = int(list[1].Position)
@@ -217,7 +222,8 @@ func TestCompact_KeepsPositions(t *testing.T) {
 	}
 }
 
-// A waiter is woken before Do returns. Without waiters, a commit leaves no channel behind.
+// A commit closes the channel that waiters block on before Do returns. That channel exists only
+// from the time a waiter asks for it until the next commit.
 func TestAwait_IsWokenByCommit(t *testing.T) {
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
@@ -260,7 +266,8 @@ func TestAwait_FailsWhenDatabaseCloses(t *testing.T) {
 }
 
 // TestConsumer_ConcurrentConsumersMissNothing runs consumers alongside writers, tombstone cleanup
-// and status queries. Each consumer must see the last version of every document, or its tombstone.
+// and status queries. The writers put each document and then delete it. A consumer that has seen a
+// document must also see its tombstone, and in the end all tombstones can be purged.
 func TestConsumer_ConcurrentConsumersMissNothing(t *testing.T) {
 	db := openWithoutIndexes(t)
 	defer db.MustClose()
@@ -319,7 +326,8 @@ func TestConsumer_ConcurrentConsumersMissNothing(t *testing.T) {
 	}
 }
 
-// consumeBatch waits for changes, reads up to limit of them, and acknowledges them.
+// consumeBatch waits for changes, reads up to limit of them, and acknowledges them. It adds the ID
+// of each document that it reads to existing, and removes the ID of each tombstone.
 func consumeBatch(db *database.DB, c *database.Consumer, existing map[string]bool, limit int) error {
 	if _, err := db.Await(context.Background(), c.Position()); err != nil {
 		return err

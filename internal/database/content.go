@@ -12,8 +12,9 @@ import (
 // content is kept until Close, even if its last attachment is deleted. A ContentReader is not safe
 // for concurrent use.
 type ContentReader struct {
-	db         *DB
-	view       func(func(tx *storage.ReadTx) error) error // opens the snapshot that chunks are copied from
+	db *DB
+	// opens the snapshot that chunks are copied from: DB.View, or the View of a LongRead
+	view       func(func(tx *storage.ReadTx) error) error
 	blob       blob.Blob
 	off        int64
 	chunk      []byte // a copy of the chunk at chunkIndex
@@ -24,8 +25,9 @@ type ContentReader struct {
 // OpenContent returns a reader for a content. The caller must close it. OpenContent returns a
 // *blob.MissingError if the content does not exist.
 func (db *DB) OpenContent(h blob.Hash) (*ContentReader, error) {
-	// Check the staged uploads before the stored blobs. An upload that is attached in the meantime
-	// becomes a stored blob before it stops being staged, so one of the two checks finds it.
+	// Check the staged uploads (see Uploads.Stage) before the stored blobs. An upload that is
+	// attached in the meantime becomes a stored blob before it stops being staged, so one of the
+	// two checks finds it.
 	if b, ok := db.cleaner.beginReadUpload(h); ok {
 		return &ContentReader{db: db, view: db.View, blob: b, chunkIndex: -1}, nil
 	}

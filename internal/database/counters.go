@@ -33,7 +33,8 @@ func (c *ChangeCounters) SizeBytes() int {
 
 // encodeCounters encodes c for a recording. The first field is the document ID. Each further field
 // is one operation: its kind (1 byte), its value (8 bytes) and the counter's name. A command with a
-// merge cannot be replayed, and is recorded as recording.Other.
+// counter.Merge operation, which carries another replica's data, cannot be replayed, and is
+// recorded as recording.Other.
 func encodeCounters(c *ChangeCounters) (recording.Kind, [][]byte) {
 	fields := make([][]byte, 1, 1+len(c.Ops))
 	fields[0] = []byte(c.ID)

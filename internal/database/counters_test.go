@@ -25,7 +25,8 @@ func counterCommand(id string, kind counter.OpKind, name string, value int64) *d
 	return &database.ChangeCounters{ID: id, Ops: []counter.Op{{Kind: kind, Name: name, Value: value}}}
 }
 
-// counterTotals reads the counters of all documents.
+// counterTotals returns the totals of the counters of all documents. A key is the document ID and
+// the counter name, separated by a space.
 func counterTotals(t *testing.T, db *database.DB) map[string]int64 {
 	t.Helper()
 	all := map[string]int64{}
@@ -46,8 +47,9 @@ func counterTotals(t *testing.T, db *database.DB) map[string]int64 {
 	return all
 }
 
-// After a power cut, every acknowledged change is present, and at most one more. The counters agree
-// with their documents.
+// After a power cut, every acknowledged command is present, and possibly the one that was in
+// progress. The counters are consistent with their documents. states[i] holds the expected totals
+// after i commands, and acked[i] is the number of disk operations at that time.
 func TestChangeCounters_SurvivesPowerCut(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	commands, images := 300, 300
@@ -131,7 +133,8 @@ func TestReplay_ReproducesCounters(t *testing.T) {
 
 // BenchmarkChangeCounters measures durable increments in the temporary directory, with varying
 // numbers of callers. It covers one counter, one counter in each of 10,000 documents, and 10,000
-// counters in one document.
+// counters in one document. Multiplying by the prime 7919 scatters successive increments over the
+// documents or counters.
 func BenchmarkChangeCounters(b *testing.B) {
 	const many = 10_000
 	for _, shape := range []struct {

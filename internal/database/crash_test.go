@@ -25,17 +25,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// history is one run of commands on a disk that records its operations.
+// history is one run of commands on a disk that records its operations. From it the test derives
+// crash images: copies of the disk as a power cut at a given operation would leave it.
 type history struct {
-	disk           *memfs.FS
-	states         []*model // the expected state after each number of commands
-	startedAt      []int    // the disk operation at which each command started
-	ackedAt        []int    // the disk operation before which each command was acknowledged
+	disk      *memfs.FS
+	states    []*model // states[i] is the expected state after i commands
+	startedAt []int    // for each command, the number of disk operations when it started
+	ackedAt   []int    // for each command, the number of disk operations when it was acknowledged
+	// stats holds the counters that addStats sums over all openings of the database.
 	stats          storage.Stats
 	mergedCommands int         // commands that shared a transaction with others
 	faults         *errorfs.FS // wraps disk, to block its journal writes
 }
 
+// smallOptions returns options with a fixed clock and seed, and with journals so small that a few
+// writes fill one. Nothing is flushed in the background.
 func smallOptions(fsys vfs.FS) database.Options {
 	return database.Options{
 		Name: "db1", Dir: "db1", FS: fsys, NodeTag: "A", DatabaseID: databaseID,
@@ -47,8 +51,8 @@ func smallOptions(fsys vfs.FS) database.Options {
 	}
 }
 
-// recordHistory runs commands, singly and in batches, with flushes, syncs and restarts between
-// them. The seed determines the whole run.
+// recordHistory runs at least commandCount commands, alone, merged or pipelined, with flushes,
+// syncs and restarts between them. The seed determines the whole run.
 func recordHistory(t *testing.T, seed uint64, commands int) *history {
 	t.Helper()
 	h := &history{disk: memfs.New(memfs.Record()), states: []*model{newModel()}}
@@ -85,6 +89,7 @@ func recordHistory(t *testing.T, seed uint64, commands int) *history {
 
 func (h *history) lastState() *model { return h.states[len(h.states)-1] }
 
+// runAlone runs one random command in a transaction of its own.
 func (h *history) runAlone(t *testing.T, db *database.DB, random *rand.Rand) {
 	t.Helper()
 	s := h.lastState().nextStep(random)
@@ -125,7 +130,8 @@ func (h *history) runMerged(t *testing.T, db *database.DB, random *rand.Rand, n 
 	h.mergedCommands += n
 }
 
-// runPipelined runs a put, and n commands on top of it while it is being written.
+// runPipelined starts a put and blocks its journal write. It then runs n random commands, which
+// build on the put before the put is durable.
 func (h *history) runPipelined(t *testing.T, db *database.DB, random *rand.Rand, n int) {
 	t.Helper()
 	steps := []step{h.lastState().nextPut(h.lastState().clone(), random)}
@@ -158,6 +164,8 @@ func (s *step) check(t *testing.T, err error) {
 	must(t, s.checkResult())
 }
 
+// addStats adds the storage counters of db to h.stats. Call it before db is closed, because the
+// counters start at zero with each opening.
 func (h *history) addStats(db *database.DB) {
 	s := db.Env().Stats()
 	h.stats.Journals.Recycled += s.Journals.Recycled
@@ -189,6 +197,8 @@ func ackedAndStarted(ackedAt, startedAt []int, op int) (ackedCount, startedCount
 }
 
 // crashCoverage counts the rare situations that a run of crash images must cover to be meaningful.
+// checkAllCovered has a description of each counter. A command is in flight if it had started but
+// was not acknowledged at the power cut; recovery may keep or lose it.
 type crashCoverage struct {
 	recycled, rotated, grown, headers, merged, pipelined                    int
 	inFlightKept, inFlightLost, replayed, secondCrashes, beforeFirstCommand int
@@ -246,8 +256,8 @@ func envNumber(variable string, fallback uint64) uint64 {
 	return fallback
 }
 
-// checkCrashImages recovers from the given number of images, spread evenly over the operations and
-// crash modes.
+// checkCrashImages checks the recovery from imageCount crash images, spread evenly over the disk
+// operations and crash modes.
 func (h *history) checkCrashImages(t *testing.T, seed uint64, images int, coverage *crashCoverage) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 2))
@@ -264,8 +274,9 @@ func (h *history) checkCrashImages(t *testing.T, seed uint64, images int, covera
 	}
 }
 
-// checkRecovery opens a crash image. The database must be in an allowed state, be consistent, and
-// accept new writes that survive a second power cut.
+// checkRecovery opens the crash image of a power cut at disk operation op. The database must be in
+// an allowed state, be consistent, and accept new writes that survive a restart or a second power
+// cut. readModel does not set model.hiLo, so that value is taken from the matching allowed state.
 func (h *history) checkRecovery(t *testing.T, name string, image *memfs.FS, op int, coverage *crashCoverage) {
 	t.Helper()
 	db, err := database.Open(smallOptions(image))
@@ -289,8 +300,9 @@ func (h *history) checkRecovery(t *testing.T, name string, image *memfs.FS, op i
 		s.check(t, db.Do(t.Context(), s.cmd))
 		found = s.after
 	}
-	// Every other image gets a second power cut, before Close can write anything. The database is
-	// still closed, or thousands of them would stay in memory.
+	// If op is even, continue with the image of a second power cut, taken before Close can write
+	// anything. The database must be closed even then, or thousands of databases would stay in
+	// memory.
 	if op%2 == 0 {
 		image = image.AfterCrash(memfs.SyncedOnly, 0)
 		coverage.secondCrashes++
@@ -307,6 +319,8 @@ func (h *history) checkRecovery(t *testing.T, name string, image *memfs.FS, op i
 	must(t, db.Close())
 }
 
+// add counts the situations that one recovery covered. db was recovered to the state
+// allowed[stateIndex], and allowed[0] is the state after the last acknowledged command.
 func (c *crashCoverage) add(db *database.DB, allowed []*model, stateIndex int) {
 	if db.Env().Stats().RecoveredRecords > 0 {
 		c.replayed++
@@ -375,6 +389,8 @@ func wantConsistent(t *testing.T, name string, db *database.DB, m *model) {
 	}))
 }
 
+// wantCounts checks that Get finds each document of m, and that the statistics of the database and
+// of its collections match m.
 func wantCounts(t *testing.T, name string, db *database.DB, tx storage.Tx, m *model) error {
 	t.Helper()
 	want := docstore.Stats{Documents: int64(len(m.documents)), Tombstones: int64(len(m.tombstones)), LastEtag: m.etag}

@@ -65,8 +65,8 @@ type StorageOptions struct {
 	SlowIOAfter        time.Duration // a write or sync that takes longer is reported as slow
 	NoMapping          bool          // read pages into memory instead of mapping the data file
 	FlushAboveBytes    int64         // the size of changed pages that triggers a flush
-	// MaxUnflushedBytes limits all page versions in memory. A compaction derives the size of its
-	// transactions from it.
+	// MaxUnflushedBytes limits the memory for the versions of changed pages, in total. A compaction
+	// derives the size of its transactions from it.
 	MaxUnflushedBytes    int64
 	PoolBytesMax         int64 // limits the released page buffers kept for later transactions
 	TxPageBytesMax       int64 // limits the pages that one transaction holds if the file is not mapped
@@ -240,8 +240,8 @@ func (db *DB) StorageStats() storage.Stats { return db.env.Stats() }
 // Store returns the store of documents and extensions, for reading within View.
 func (db *DB) Store() *bundle.Store { return db.store }
 
-// Changes returns the hub that publishes every write, in commit order. A change is published after
-// it is durable and readable, and before its Do returns.
+// Changes returns the changes.Hub through which subscribers are notified of every write, in commit
+// order. A change is published after it is durable and readable, and before its Do returns.
 func (db *DB) Changes() *changes.Hub { return &db.changes }
 
 // View runs fn on a snapshot. Data that fn reads points into pages, and is valid only until fn
@@ -254,7 +254,7 @@ type Stats struct {
 	Series       seriesstore.Stats
 	Attachments  attachment.Stats
 	Storage      storage.Stats
-	Counters     int64 // counter groups; a document with few counters has one
+	Counters     int64 // rows that hold counters, not single counters; a document with few counters has one row
 	WritesQueued int   // commands waiting in the write queue
 }
 

@@ -8,8 +8,8 @@ import (
 )
 
 // A full disk rejects writes that need space. Commands that only delete must still succeed, because
-// they are the way to free space. Storage reserves some pages for them, and they do not fail
-// because of other commands in their batch.
+// they are the way to free space. Storage reserves some pages for such commands, and other commands
+// in the same batch cannot make them fail (see failNonDeletes).
 
 // onlyDeletes reports whether cmd only deletes data.
 func onlyDeletes(cmd Command) bool {
@@ -52,9 +52,10 @@ func (b *batch) onlyDeletes() bool {
 	return true
 }
 
-// failNonDeletes handles a batch that failed because the disk is full. If the batch has both deletes
-// and other commands, it fails the others with err and returns true, so that the deletes run again
-// without them.
+// failNonDeletes handles a batch that failed because the disk is full. If the batch has both
+// deletes and other commands, it fails the others with err and returns true, so that the deletes
+// run again without them. It returns false if the batch's base commit has failed, because then all
+// commands fail.
 func (b *batch) failNonDeletes(err error) (retry bool) {
 	if !isDiskFull(err) || b.base.Wait() != nil {
 		return false

@@ -13,7 +13,8 @@ import (
 )
 
 // On a full disk, documents can be deleted, even in the same batch as writes that are refused. The
-// freed space is reused.
+// freed space is reused. The test uses DoOnce, because Do would retry a refused delete and so hide
+// that it failed together with the put.
 func TestDo_DeletesOnAFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -28,7 +29,8 @@ func TestDo_DeletesOnAFullDisk(t *testing.T) {
 		must(t, db.Env().Sync())
 	}
 	random := rand.New(rand.NewPCG(3, 4))
-	letters := make([]byte, 3000) // random, so that they do not compress to less than a tombstone
+	// random, so that a document does not compress to less than the size of its tombstone
+	letters := make([]byte, 3000)
 	for i := range letters {
 		letters[i] = 'a' + byte(random.IntN(26))
 	}
@@ -52,7 +54,7 @@ func TestDo_DeletesOnAFullDisk(t *testing.T) {
 		}
 		return stored
 	}
-	for range 30 { // until there are journals to recycle
+	for range 30 { // Write and sync until there are old journals that the database can recycle.
 		must(t, db.Do(t.Context(), newPut("warm", text)))
 		flushAndSync()
 	}

@@ -6,19 +6,22 @@
 // Writes use group commit, without a dedicated writer goroutine. A write is a Command, which Do
 // adds to the write queue. A caller that finds the queue without a committer becomes the committer,
 // also called the writer. It takes the waiting commands as a batch, runs them in one storage
-// transaction, passes the role to the first command that has arrived since, waits for one journal
-// record to be written, and wakes the callers of its batch. A single caller thus commits in its own
-// goroutine, and concurrent callers share one journal write.
+// transaction, passes the role to the caller of the first command that is still queued, waits for
+// one journal record to be written, and wakes the callers of its batch. A single caller thus
+// commits in its own goroutine, and concurrent callers share one journal write.
+//
+// Such a batch (batch.go) is distinct from a Batch (commands.go), which is a single Command that
+// runs several commands of one caller atomically.
 //
 // Commits are pipelined. The next batch runs while the previous one is being written, and accepts
 // new commands until that write ends. Its callers are woken only when both batches are durable, and
-// if the first fails, so does the second. A batch never waits just to fill up.
+// if the first fails, so does the second. A batch never waits just to fill up. Slow batches are
+// logged with their cause (stalls.go).
 //
 // A rejected command fails alone. If it has not changed anything, the batch continues. Otherwise
 // the transaction is rolled back, and the other commands run again without it.
 //
-// A caller that writes a stream of batches can keep two in flight with Begin (begin.go). Slow
-// batches are logged with their cause (stalls.go).
+// A caller that writes a stream of Batch commands can keep two in flight with Begin (begin.go).
 //
 // Requests and operations run inside WithWriteConcern or RunLoad (replicas.go), which track their
 // commands through the context, and wait for the other replicas before the caller acknowledges the
@@ -26,22 +29,22 @@
 //
 // Changes are published to subscribers (outbox.go, package changes) after they are durable and
 // readable, so a subscriber can always read what it is notified of. They are published before Do
-// returns, so a watch that starts after a response does not see that write, and a caller that has
-// its response knows that all subscribers were notified.
+// returns, so a subscriber that starts to watch after a response does not see that write, and a
+// caller that has its response knows that all subscribers were notified.
 //
 // A reader of all changes uses bundle.Store.Feed, and waits for more with Await (await.go). It
 // registers as a consumer (consumers.go), so that tombstones are not purged before it has seen them
 // (purge.go).
 //
-// A snapshot can be leased so that several requests read the same state (lease.go), and a batch can
-// require that the data read before it is unchanged (read_set.go).
+// A snapshot can be leased so that several requests read the same state (lease.go), and a Batch can
+// require that the data that its caller has read is unchanged (read_set.go).
 //
 // Commands can be recorded to a file (recorder.go, in the format of package recording) and replayed
 // (replay.go).
 //
-// An attachment can be larger than a transaction. uploads.go writes its content in advance,
-// content.go reads it without holding a snapshot for long, and cleaner.go removes unreferenced
-// contents.
+// An attachment's content (its bytes) can be larger than a transaction. uploads.go writes the
+// content in advance, content.go reads it without holding a snapshot for long, and cleaner.go
+// removes contents that no attachment references.
 //
 // The package starts one goroutine for the cleaner while it has work, and one for each Begin.
 // Locking:

@@ -13,7 +13,8 @@ func (e *ClosedError) Kind() fault.Kind { return fault.Unavailable }
 
 func (e *ClosedError) Error() string { return fmt.Sprintf("database %q is closed", e.Name) }
 
-// LeaseEndedError reports a token whose lease has ended or never existed.
+// LeaseEndedError reports that a request names a leased snapshot (lease.go) by a token whose lease
+// has ended or never existed.
 type LeaseEndedError struct{}
 
 func (*LeaseEndedError) Kind() fault.Kind { return fault.NotFound }

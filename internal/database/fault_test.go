@@ -37,7 +37,7 @@ func TestDo_JournalFailureStopsOnlyWrites(t *testing.T) {
 	for i, err := range runQueued(t, db, cmds) {
 		wantFailed(t, fmt.Sprint("queued command ", i), err)
 	}
-	failing.Fail(nil) // too late: the database does not retry
+	failing.Fail(nil) // the disk works again, but the database must keep refusing writes
 	wantFailed(t, "a later put", db.Do(t.Context(), newPut("c", `{}`)))
 	wantFailed(t, "Failed", db.Failed())
 	if got := documentJSON(t, db, "a"); got != `{"v":1}` || documentJSON(t, db, "b") != "" {
@@ -46,7 +46,7 @@ func TestDo_JournalFailureStopsOnlyWrites(t *testing.T) {
 	if s, err := db.Stats(); err != nil || s.Documents.LastEtag != 1 || s.WritesQueued != 0 {
 		t.Errorf("Stats() = %+v, %v, want last etag 1 and no queued writes", s.Documents, err)
 	}
-	_ = db.Close() // reports the failure
+	_ = db.Close() // the error is expected: Close reports the journal failure
 
 	reopened, err := database.Open(smallOptions(disk))
 	must(t, err)
@@ -57,6 +57,7 @@ func TestDo_JournalFailureStopsOnlyWrites(t *testing.T) {
 	must(t, reopened.Close())
 }
 
+// wantFailed checks that err reports that storage has stopped accepting commits because of errDisk.
 func wantFailed(t *testing.T, label string, err error) {
 	t.Helper()
 	if _, ok := errors.AsType[*storage.FailedError](err); !ok || !errors.Is(err, errDisk) {

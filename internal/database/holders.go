@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// SnapshotHolder describes a reader that holds an old snapshot. The journals of all later commits
-// must be retained until it ends.
+// SnapshotHolder describes a reader that holds an old snapshot, for monitoring; see DB.Holders. The
+// journals of all later commits must be retained until the reader ends.
 type SnapshotHolder struct {
 	What      string       // such as "GET /databases/shop/streams/docs"
 	Since     time.Time    // when the reader started
@@ -57,9 +57,9 @@ func (db *DB) beginRead(token string) (*storage.ReadTx, error) {
 	return db.leases.read(token, db.options.Now())
 }
 
-// Register lists the reader in Holders until its ViewHeld returns. abort is called if the reader
-// retains too many journals. It must not block, and must make the reader return soon, whatever it
-// is waiting for. Err then returns the reason.
+// Register lists the reader in DB.Holders until its ViewHeld returns. abort is called if the reader
+// retains too many journals. abort must not block, and must make the reader return soon, whatever
+// the reader is waiting for. h.Err then returns the reason.
 func (h *SnapshotHold) Register(description string, since time.Time, abort func()) {
 	if h.tx == nil || h.registered { // no snapshot is held, or it is already registered
 		return

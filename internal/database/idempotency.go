@@ -84,8 +84,10 @@ type retryCheck struct {
 	known      changevector.Vector
 }
 
-// hazard returns the reason why two runs of cmd on different replicas would not merge into one, or
-// "" if they would. cmd must have run.
+// hazard returns the reason why it is unsafe to run cmd both here and on one of the other nodes, or
+// "" if it is safe. It is safe if replication turns the two runs into the result of a single one,
+// as for two puts under the same ID. It is unsafe if the effects add up, as for generated IDs or
+// increments. cmd must have run, because hazard examines its results.
 func (r *retryCheck) hazard(cmd Command) string {
 	switch c := cmd.(type) {
 	case *Batch:
@@ -127,9 +129,10 @@ func isOwnDocument(w *patch.Write, id string) bool {
 	return w.IsDocument() && strings.EqualFold(w.ID, id)
 }
 
-// overtakenHazard returns a reason if the document's change vector includes a change by one of the
-// other nodes that arrived through a third node, and "" otherwise. That change may be the first
-// attempt of this very write, which has then arrived here before its receipt.
+// overtakenHazard returns a reason if vector, the document's change vector, includes a change by
+// one of the other nodes that this replica's known vector lacks, and "" otherwise. Such a change
+// did not arrive in that node's own order, but overtook it through a third node. It may be the
+// first attempt of this very write, which has then arrived here before its receipt.
 func (r *retryCheck) overtakenHazard(vector string) string {
 	v, err := changevector.Parse(vector)
 	if err != nil || slices.ContainsFunc(v, r.isUnknownChange) {
@@ -154,6 +157,7 @@ func (r *retryCheck) isUnknownChange(e changevector.Entry) bool {
 }
 
 // UnsafeRetryError reports a retry that could be applied twice. Nothing was written on this node.
+// Nodes has the tags of the other nodes that may have applied the write.
 type UnsafeRetryError struct {
 	ID     receipt.ID
 	Nodes  []string

@@ -58,6 +58,7 @@ func (w reduceOutputWriter) WriteOutput(ctx context.Context, outputs []index.Out
 	return nil
 }
 
+// outputCommand returns the command that puts d, or that deletes it if d.Data is nil.
 func outputCommand(d *index.OutputDocument) Command {
 	if d.Data == nil {
 		return &Delete{ID: d.ID, output: d}

@@ -19,16 +19,19 @@ import (
 
 // fakeValues holds compare-exchange values without a cluster.
 type fakeValues struct {
-	mu        sync.Mutex
-	byKey     map[string]exchangeValue // copy-on-write
+	mu    sync.Mutex
+	byKey map[string]exchangeValue // never modified, only replaced, so that snapshots can share it
+	// lastIndex counts the changes. It takes the place of the Raft index of the last change.
 	lastIndex uint64
 }
 
+// exchangeValue is a compare-exchange value, with the fakeValues.lastIndex at which it was set.
 type exchangeValue struct {
 	object jsondoc.Doc
 	index  uint64
 }
 
+// set stores object under key, or deletes the key if object is nil.
 func (v *fakeValues) set(key string, object jsondoc.Doc) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -61,13 +64,15 @@ func (v *fakeValues) Get(key string) (jsondoc.Doc, uint64, bool, error) {
 	return x.object, x.index, ok, nil
 }
 
-// After any history, index entries that load compare-exchange values reflect the current values.
+// After any sequence of document writes, value changes and restarts, the index entries that load
+// compare-exchange values reflect the current values.
 func TestIndexes_FollowCompareExchange(t *testing.T) {
 	seed := envNumber("ROOKERY_SEED", 1)
 	random := rand.New(rand.NewPCG(seed, 2))
 	values := &fakeValues{}
 	o := smallOptions(memfs.New(memfs.WithoutCrashes()))
-	o.Values, o.BatchBytesMax = values, 1<<9 // the documents that refer to a value are mapped over several batches
+	// small batches, so that the documents that refer to one value are mapped over several batches
+	o.Values, o.BatchBytesMax = values, 1<<9
 	const record = `{"X":{"Name":"X","Fields":{"row":{"Storage":"Yes"}},
 		"Maps":["from u in docs.Users let v = LoadCompareExchangeValue(u.key) select new { row = Id(u) + \" \" + (v == null ? \"none\" : v.city) }"]}}`
 	var db *database.DB

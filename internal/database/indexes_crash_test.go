@@ -23,8 +23,10 @@ import (
 )
 
 // definitionSteps returns three functions that apply successive sets of index definitions. The
-// first has one auto-index. The second adds a wider auto-index, a grouping one, and a static index
-// that loads other documents. The third drops the first auto-index and changes the static index.
+// first set has one auto-index. The second adds an auto-index with more fields, a grouping
+// auto-index, and a static index that loads other documents. The third drops the first auto-index
+// and changes the static index. The auto-index definitions are those that Find proposes for a
+// database without indexes.
 func definitionSteps(t testing.TB) []func(*index.Set) error {
 	t.Helper()
 	empty := openDB(t, memfs.New()).Indexes()
@@ -80,12 +82,13 @@ func randomWrite(random *rand.Rand) database.Command {
 }
 
 // isCollectionMismatch reports whether a write was rejected because the document is in another
-// collection.
+// collection. It only looks for the word "collection" in the error message.
 func isCollectionMismatch(err error) bool {
 	return err != nil && strings.Contains(err.Error(), "collection")
 }
 
-// wantIndexed waits for each index, and compares it with the documents.
+// wantIndexed waits for each index, and compares it with the documents. label starts each failure
+// message.
 func wantIndexed(t testing.TB, name string, db *database.DB) {
 	t.Helper()
 	for _, idx := range db.Indexes().All() {
@@ -94,7 +97,8 @@ func wantIndexed(t testing.TB, name string, db *database.DB) {
 		if err == nil {
 			snapshot, err = idx.OpenSnapshot()
 		}
-		if _, removed := errors.AsType[*index.RemovedError](err); removed { // the index has been replaced
+		// The index has been replaced, so start over with the current indexes.
+		if _, removed := errors.AsType[*index.RemovedError](err); removed {
 			wantIndexed(t, name, db)
 			return
 		}
@@ -123,8 +127,8 @@ func wantIndexed(t testing.TB, name string, db *database.DB) {
 	}
 }
 
-// wantGrouped compares the reduce results of an index with the number of documents that have each
-// name.
+// wantGrouped compares the reduce results of an index with the number of users that have each value
+// of the field "name".
 func wantGrouped(t testing.TB, name string, db *database.DB, snapshot *index.Snapshot) {
 	t.Helper()
 	got, want := map[string]int64{}, map[string]int64{}
@@ -159,6 +163,7 @@ func wantGrouped(t testing.TB, name string, db *database.DB, snapshot *index.Sna
 	}
 }
 
+// searchIDs returns the sorted IDs of the documents whose field equals the string text.
 func searchIDs(t testing.TB, snapshot *index.Snapshot, field, text string) (ids []string) {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(`"` + text + `"`))
@@ -174,7 +179,8 @@ func searchIDs(t testing.TB, snapshot *index.Snapshot, field, text string) (ids 
 }
 
 // expectedTerms returns the expected terms of a field with their document IDs, by scanning the
-// documents. If loadCities is true, the terms are the names of the referenced cities.
+// users. If loadCities is true, the field holds the ID of a city document, and the term is the name
+// of that city.
 func expectedTerms(t testing.TB, db *database.DB, field string, loadCities bool) map[string][]string {
 	t.Helper()
 	want := map[string][]string{}
@@ -203,8 +209,10 @@ func expectedTerms(t testing.TB, db *database.DB, field string, loadCities bool)
 	return want
 }
 
-// After a power cut at any operation, the indexes agree with the documents, no matter how much of
-// each survived.
+// After a power cut at any operation, the indexes agree with the documents, whether the cut lost
+// more of the indexes or of the documents. An index counts as a survivor if it reports mapped
+// documents right after it is opened. ROOKERY_CRASH_IMAGES and ROOKERY_CRASH_SEED work as in
+// TestDo_SurvivesPowerCut, but this test uses a fiftieth of the number of images.
 func TestIndexes_SurvivePowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	images := 60

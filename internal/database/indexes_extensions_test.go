@@ -23,8 +23,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// extensionIndexes defines indexes over counters and time series: for all names or a single one,
-// with loaded documents, and with a reduce.
+// extensionIndexes defines three indexes over counters and three over time series. Each index
+// without a reduce describes its input in one string, the field "row".
+//   - Likes and HR map the counter or series of that name.
+//   - Counters and All map the counters or series of any name, and load the document cities/1.
+//   - Counted and Sums reduce the counters or series to one sum per name.
 const extensionIndexes = `{
 	"Likes": {"Name":"Likes","Maps":["from c in counters.Users.Likes select new { row = c.DocumentId + \" \" + c.Name + \" \" + c.Value }"]},
 	"Counters": {"Name":"Counters","Maps":["from c in counters select new { row = c.DocumentId + \" \" + c.Name + \" \" + c.Value + \" \" + LoadDocument(\"cities/1\", \"Cities\").name }"]},
@@ -36,8 +39,9 @@ const extensionIndexes = `{
 		"Reduce":"from r in results group r by r.Name into g select new { Name = g.Key, Value = g.Sum(x => x.Value), Count = g.Sum(x => x.Count) }"}
 }`
 
-// nextExtensionCommand returns a write to counters, time series, their documents, or the document
-// that the maps load.
+// nextExtensionCommand returns a random write to counters, time series, their documents, or the
+// document that the maps load. n is the number of the write, which makes document bodies and the
+// change vectors of conflicts differ.
 func nextExtensionCommand(t *testing.T, random *rand.Rand, n int) database.Command {
 	t.Helper()
 	id := fmt.Sprintf("users/%d", random.IntN(3))
@@ -71,7 +75,7 @@ func nextExtensionCommand(t *testing.T, random *rand.Rand, n int) database.Comma
 	case 8:
 		in := database.ChangeSeries{}
 		in.In.ID, in.In.Name = id, "HR"
-		for i := range 400 { // several segments
+		for i := range 400 { // enough entries to fill several segments
 			in.In.Appends = append(in.In.Appends, timeseries.Entry{
 				At: timeseries.Instant(random.IntN(5000)*60_000 + i), Values: []float64{float64(random.IntN(1000)) / 8},
 			})
@@ -81,7 +85,9 @@ func nextExtensionCommand(t *testing.T, random *rand.Rand, n int) database.Comma
 	return nextSeriesCommand(t, random)
 }
 
-// After any history, indexes over counters and time series match entries computed from scratch.
+// After any sequence of random writes, indexes over counters and time series match entries computed
+// from scratch. Writes that are rejected because their document is missing, in conflict or in
+// another collection, or cannot have counters, are ignored.
 func TestIndexes_OverExtensionsMatchDocuments(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	seeds := uint64(4)
@@ -164,7 +170,8 @@ func wantExtensionEntries(t *testing.T, name string, db *database.DB) {
 	}
 }
 
-// expectedEntries returns the entries that the indexes in extensionIndexes must have.
+// expectedEntries returns the sorted entries that the indexes in extensionIndexes must have, by
+// index name. An entry is the value of the field "row", or the JSON of a reduce result.
 func expectedEntries(t *testing.T, db *database.DB) map[string][]string {
 	t.Helper()
 	rows := map[string][]string{}

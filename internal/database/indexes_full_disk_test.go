@@ -16,7 +16,8 @@ import (
 )
 
 // An index that hit a full disk or the limit of open files resumes without a reset once the
-// condition ends, whether it was being created or writing.
+// condition ends, whether it was being created or writing. The sleeps, in virtual time, let the
+// index retry.
 func TestIndexes_ResumeAfterFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	for _, cause := range []error{vfs.ErrNoSpace, vfs.ErrExhausted} {
@@ -56,7 +57,8 @@ func TestIndexes_ResumeAfterFullDisk(t *testing.T) {
 			time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 			wantFound("after the delayed creation")
 			failIndexFiles()
-			for i := range 40 { // more documents than the index's journal holds
+			// more documents than the index's journal holds, so that the index needs new disk space
+			for i := range 40 {
 				id := fmt.Sprintf("users/1%03d", i)
 				want = append(want, id)
 				putUser(id)

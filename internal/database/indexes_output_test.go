@@ -10,7 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Reduce results become documents, which other indexes can index. These documents get no revisions.
+// Reduce results become documents, which other indexes can index: index A sums the collection Sales
+// into Days, and index B sums Days into Months. The output documents get no revisions although
+// revisions are enabled, so the expected flags do not include HasRevisions.
 func TestIndexes_OutputReduceToCollection(t *testing.T) {
 	db := openDB(t, memfs.New())
 	policies, err := docstore.ParseRevisionPolicies([]byte(`{"Default":{}}`))

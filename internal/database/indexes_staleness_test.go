@@ -16,7 +16,8 @@ import (
 )
 
 // An index that is not stale reflects every write that was acknowledged earlier. After Wait, the
-// index always reflects these writes.
+// index always reflects these writes. A round calls Wait only while upToDateCount is even, so that
+// staleness is checked both with and without a preceding Wait.
 func TestIndexes_NonStaleIndexHasAcknowledgedWrites(t *testing.T) {
 	rounds := 300
 	if !testing.Short() {
@@ -25,8 +26,8 @@ func TestIndexes_NonStaleIndexHasAcknowledgedWrites(t *testing.T) {
 	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
 	idx, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
 	const writers = 4
-	// The last acknowledged step of each writer. Odd steps put the writer's document with the value
-	// step*writers+w, and even steps delete it.
+	// acked[w] is the last acknowledged step of writer w. Odd steps put the writer's document with
+	// the value step*writers+w, and even steps delete it.
 	var acked [writers]atomic.Int64
 	var done atomic.Bool
 	var running sync.WaitGroup
@@ -34,7 +35,7 @@ func TestIndexes_NonStaleIndexHasAcknowledgedWrites(t *testing.T) {
 		running.Go(func() {
 			for v := int64(1); !done.Load(); v++ {
 				id := fmt.Sprint("users/", w)
-				if v%2 == 0 { // deletes alone must make it stale, too
+				if v%2 == 0 { // a delete without any put must also make the index stale
 					if err := db.Do(t.Context(), &database.Delete{ID: id}); err != nil {
 						t.Error(err)
 					}
@@ -86,7 +87,8 @@ func TestIndexes_WaitSeesOwnWrite(t *testing.T) {
 			must(t, db.Do(t.Context(), newPut("users/1", fmt.Sprintf(`{"v":%d,"@metadata":{"@collection":"Users"}}`, v))))
 		}
 		if v%2 == 0 {
-			must(t, db.Do(t.Context(), newPut("others/1", `{}`))) // does not wake the index
+			// a write to another collection, which does not wake the index
+			must(t, db.Do(t.Context(), newPut("others/1", `{}`)))
 		}
 		must(t, idx.Wait(t.Context()))
 		if !checkIfUpToDate(t, db, idx) {
@@ -95,7 +97,9 @@ func TestIndexes_WaitSeesOwnWrite(t *testing.T) {
 	}
 }
 
-// Every change in its collection makes a paused index stale, and nothing else does.
+// A paused index becomes stale with every change in its collection, but not with changes in other
+// collections. wantStale lets the index catch up, pauses it, runs the commands, and then checks
+// whether the index is stale.
 func TestIndexes_StaleAfterEachChange(t *testing.T) {
 	db := openDB(t, memfs.New(memfs.WithoutCrashes()))
 	idx, _ := ensureAutoIndex(t, db, index.Requirements{Collection: "Users", Fields: []index.RequiredField{{Path: "v"}}})
@@ -117,7 +121,8 @@ func TestIndexes_StaleAfterEachChange(t *testing.T) {
 	wantStale(true, &database.Delete{ID: "users/1"})
 	wantStale(true, user, &database.Delete{ID: "users/1"})
 	wantStale(true, user)
-	wantStale(true, &database.Delete{ID: "users/1"}, newPut("users/1", `{"v":1}`)) // in another collection
+	// the ID is reused in another collection
+	wantStale(true, &database.Delete{ID: "users/1"}, newPut("users/1", `{"v":1}`))
 	wantStale(false)
 }
 
@@ -138,8 +143,8 @@ func indexedValues(t testing.TB, idx *index.Index, writers int64) []int64 {
 	return values
 }
 
-// checkIfUpToDate reports whether the index is up to date, and if so compares it with the
-// documents.
+// checkIfUpToDate reports whether the index is up to date. If it is, checkIfUpToDate also fails the
+// test unless the terms of the field "v" match the documents.
 func checkIfUpToDate(t testing.TB, db *database.DB, idx *index.Index) (upToDate bool) {
 	t.Helper()
 	snapshot, err := idx.OpenSnapshot()

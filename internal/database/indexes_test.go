@@ -34,8 +34,10 @@ func autoIndexesJSON(t testing.TB, list ...*index.AutoDefinition) []byte {
 	return text
 }
 
-// ensureAutoIndex returns the auto-index that satisfies n, and creates it as a server would if
-// there is none.
+// ensureAutoIndex returns the auto-index that satisfies requirements, and creates it as a server
+// would if there is none. The second result is the definition of the new index, or nil if the index
+// existed. Applying definitions removes all indexes that are not listed, so the caller passes the
+// auto-indexes to keep in others.
 func ensureAutoIndex(t testing.TB, db *database.DB, n index.Requirements, others ...*index.AutoDefinition) (*index.Index, *index.AutoDefinition) {
 	t.Helper()
 	idx, missing := db.Indexes().Find(n)
@@ -50,8 +52,8 @@ func ensureAutoIndex(t testing.TB, db *database.DB, n index.Requirements, others
 	return idx, missing
 }
 
-// queryIndex returns the IDs of the documents that have a value in a field, and whether the result is
-// stale.
+// queryIndex returns the sorted IDs of the documents whose field equals value, which is JSON text,
+// and reports whether the result is stale.
 func queryIndex(t testing.TB, db *database.DB, idx *index.Index, field, value string) (ids []string, stale bool) {
 	t.Helper()
 	snapshot, err := idx.OpenSnapshot()
@@ -109,7 +111,7 @@ func TestIndexes_ReflectWrites(t *testing.T) {
 	mustDo(&database.Delete{ID: "users/1"})
 	wantIDs("name", `"ada"`, "users/2")
 	mustDo(&database.Delete{ID: "users/2"})
-	mustDo(newPut("users/2", `{"name":"ADA"}`)) // in another collection
+	mustDo(newPut("users/2", `{"name":"ADA"}`)) // the ID is reused in another collection
 	wantIDs("name", `"ada"`)
 
 	mustDo(newPut("users/3", `{"name":"Ada",`+users+`}`))
@@ -143,8 +145,10 @@ func TestIndexes_WaitEndsWithContextAndRemoval(t *testing.T) {
 	}
 }
 
-// An auto-index becomes idle if it is not queried while others are, and obsolete after three days
-// of that. A database without any queries keeps its indexes.
+// An auto-index becomes idle if other indexes are queried for 30 minutes while it is not, and
+// obsolete after three days. A database without any queries keeps its indexes. The index under test
+// is byName; queryOtherAndWantState queries byTotal, and then checks the state of byName and the
+// list of obsolete indexes.
 func TestIndexes_UnusedAutoIndexBecomesIdleThenObsolete(t *testing.T) {
 	var minutes atomic.Int64 // the indexing goroutines read the clock too
 	o := smallOptions(memfs.New(memfs.WithoutCrashes()))

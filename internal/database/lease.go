@@ -36,6 +36,7 @@ type leases struct {
 	byToken map[string]*lease
 }
 
+// lease is the database's own record of a Lease, with the transaction that keeps the snapshot open.
 type lease struct {
 	Lease
 
@@ -44,10 +45,10 @@ type lease struct {
 	tx          *storage.ReadTx // pins the state; each reader uses its own clone of this transaction
 }
 
-// BeginLease leases the newest committed state for the given duration, capped at LeaseMax.
+// BeginLease leases the newest committed state for the given duration, capped at LeaseDurationMax.
 //
-// It returns a *TooManyLeasesError if there are too many leases, a *ClosedError, or an error from reading
-// the state.
+// It returns a *TooManyLeasesError if there are too many leases, a *ClosedError, or an error from
+// reading the state.
 func (db *DB) BeginLease(duration time.Duration) (Lease, error) {
 	return db.beginLease("snapshot of a client", min(duration, LeaseMax))
 }
@@ -69,8 +70,9 @@ func (db *DB) beginLease(description string, duration time.Duration) (Lease, err
 	return l.Lease, nil
 }
 
-// readState returns the state that tx sees. It reads in a separate transaction, so that tx holds
-// neither pages nor keys.
+// readState returns the state that tx sees. It reads through a clone of tx, because a transaction
+// that has read nothing pins no pages and holds no encryption keys, and tx stays open for the whole
+// lease.
 func (db *DB) readState(tx *storage.ReadTx) (State, error) {
 	reader := tx.Clone()
 	defer reader.Close()
@@ -95,8 +97,8 @@ func (ls *leases) add(name string, l *lease, now time.Time) error {
 	return nil
 }
 
-// RenewLease makes a lease expire the given duration from now, but no later than LeaseMax after it
-// began. It returns a *LeaseEndedError if the lease has ended.
+// RenewLease makes a lease expire the given duration from now, but no later than LeaseDurationMax
+// after it began. It returns a *LeaseEndedError if the lease has ended.
 func (db *DB) RenewLease(token string, duration time.Duration) (Lease, error) {
 	now := db.options.Now()
 	db.leases.mu.Lock()
@@ -127,6 +129,7 @@ func (db *DB) ViewLease(token string, fn func(tx *storage.ReadTx) error) error {
 	return db.ViewHeld(new(SnapshotHold), token, fn)
 }
 
+// read opens a new transaction on the leased snapshot. The caller must close it.
 func (ls *leases) read(token string, now time.Time) (*storage.ReadTx, error) {
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
@@ -157,8 +160,12 @@ func (ls *leases) dropLocked(shouldDrop func(*lease) bool) {
 }
 
 // ExpireSnapshots ends the leases that have expired or that retain too many journals, and aborts
-// other readers that retain too many. If the memory for page versions runs low, it ends all leases,
-// so that a slow reader never causes a write to be rejected. Every write batch calls it.
+// other readers that retain too many. Every write batch calls it.
+//
+// An old snapshot also keeps the old versions of changed pages in memory, and storage rejects
+// writes when that memory (StorageOptions.MaxUnflushedBytes) is used up. If it runs low,
+// ExpireSnapshots therefore ends all leases, so that a slow reader never causes a write to be
+// rejected.
 func (db *DB) ExpireSnapshots() {
 	db.abortHolders()
 	if db.leases.count.Load() == 0 {
@@ -172,8 +179,8 @@ func (db *DB) ExpireSnapshots() {
 	})
 }
 
-// MemoryIsTight reports whether old snapshots take up much of the memory for page versions. Slow
-// readers should then release their snapshots.
+// MemoryIsTight reports whether old snapshots take up much of the memory for page versions (see
+// ExpireSnapshots). Slow readers should then release their snapshots.
 func (db *DB) MemoryIsTight() bool { return db.env.UnderMemoryPressure() }
 
 // close ends all leases and rejects new ones, so that the environment can be closed.

@@ -15,7 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// readLeased returns a document's JSON from a leased snapshot, or "ended" if the lease has ended.
+// readLeased returns a document's JSON from a leased snapshot, "" if the document does not exist
+// there, or "ended" if the lease has ended.
 func readLeased(t testing.TB, db *database.DB, token, id string) (out string) {
 	t.Helper()
 	err := db.ViewLease(token, func(tx *storage.ReadTx) error {
@@ -32,7 +33,8 @@ func readLeased(t testing.TB, db *database.DB, token, id string) (out string) {
 	return out
 }
 
-// openWithClock opens a database whose clock reads *now.
+// openWithClock opens a database whose clock reads *now. configure, if not nil, adjusts the options
+// first.
 func openWithClock(t testing.TB, now *time.Time, configure func(*database.Options)) *database.DB {
 	t.Helper()
 	opts := smallOptions(memfs.New(memfs.WithoutCrashes()))
@@ -46,8 +48,8 @@ func openWithClock(t testing.TB, now *time.Time, configure func(*database.Option
 	return db
 }
 
-// A lease expires by the database's clock, after at most LeaseMax. Its snapshot is released by the
-// next write.
+// A lease expires by the database's clock, after at most LeaseMax. The read transaction of an
+// expired lease stays open until the next write.
 func TestLease_ExpiresByDatabaseClock(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	db := openWithClock(t, &now, nil)
@@ -76,6 +78,8 @@ func TestLease_ExpiresByDatabaseClock(t *testing.T) {
 	}
 }
 
+// A database grants at most 256 leases (LeasesMax), each with its own token. Expired leases do not
+// count toward that limit.
 func TestLease_CountIsBounded(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	db := openWithClock(t, &now, nil)
@@ -100,7 +104,8 @@ func TestLease_CountIsBounded(t *testing.T) {
 }
 
 // Writes have priority over leases: all leases end before a write would be refused for lack of
-// memory.
+// memory. The test writes about 12 MB with a limit of 4 MiB on unflushed data. The clock does not
+// advance, so the lease cannot end by expiring.
 func TestLease_EndsBeforeWritesAreRefused(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	now := time.Unix(1_700_000_000, 0)

@@ -14,7 +14,8 @@ const (
 	// writerScriptsTimeMax limits the total time for running scripts inside the write transaction,
 	// which blocks all other writes. It is enough for a thousand typical patches.
 	writerScriptsTimeMax = 50 * time.Millisecond
-	planAttemptsMax      = 4 // attempts to plan one command before a slow script is rejected
+	// how often doPlanned runs a command's scripts in advance before it returns a *SlowPatchError
+	planAttemptsMax = 4
 )
 
 // Limits of the write queue, which bound the memory and the latency of a batch. A write that would
@@ -23,13 +24,16 @@ const (
 	queueCountMax = 65536    // queued commands; more means that the disk is far behind the callers
 	batchCountMax = 8192     // commands in one transaction; a larger batch only adds latency
 	batchBytesMax = 16 << 20 // the default for Options.BatchBytesMax, which keeps journal records small
-	takeCountMax  = 16       // commands taken from the queue at once, so that a batch can end between takes
+	// commands that a batch takes from the queue at once; it then decides again whether to take
+	// more
+	takeCountMax = 16
 	// largeBatchCount is the number of commands that justify a journal write of their own, unless
 	// more commands than that remain queued.
 	largeBatchCount = 32
 	largeBatchBytes = 1 << 20 // bytes of documents that justify a journal write of their own
 	// mergeBytesMax is the size at which a batch takes no more commands, because a larger batch
-	// would save nothing, add latency, and outgrow the pooled buffers.
+	// would save nothing, add latency, and outgrow the pooled buffers. The last command that it
+	// takes may exceed this size, but not Options.BatchBytesMax, unless it is the only command.
 	mergeBytesMax    = 4 << 20
 	rollbackCountMax = 8 // rollbacks in one batch before its commands run one by one
 
@@ -63,8 +67,8 @@ const (
 	recordingNameMax     = 200       // in bytes, so that every file system accepts the name
 	recordingBufferBytes = 256 << 10 // a recording is written to its file in pieces of this size
 
-	// LeaseMax is the maximum lifetime of a leased snapshot, including renewals. Its page versions
-	// may stay in memory, and its journals on disk, for that long.
+	// LeaseDurationMax is the maximum lifetime of a leased snapshot, including renewals. Its page
+	// versions may stay in memory, and its journals on disk, for that long.
 	LeaseMax = 30 * time.Second
 	// longReadMax is how long a LongRead keeps one snapshot if memory allows. It is enough for an
 	// export of 100 GB.

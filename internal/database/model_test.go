@@ -21,12 +21,12 @@ type modelEntry struct {
 	etag                         int64
 }
 
-// model holds the expected contents of a database in plain maps. A model is never modified after it
-// has been returned.
+// model holds the expected contents of a database in plain maps. A model that describes a state of
+// a run is never modified: each step changes a clone.
 type model struct {
 	documents, tombstones map[string]modelEntry // by lower-case ID
 	etag                  int64
-	hiLo                  int64 // the highest number issued
+	hiLo                  int64 // the highest number issued in a HiLo range
 }
 
 func newModel() *model {
@@ -37,6 +37,8 @@ func (m *model) clone() *model {
 	return &model{documents: maps.Clone(m.documents), tombstones: maps.Clone(m.tombstones), etag: m.etag, hiLo: m.hiLo}
 }
 
+// equal reports whether two models have the same documents, tombstones and last etag. It ignores
+// hiLo, which readModel does not set.
 func (m *model) equal(o *model) bool {
 	return m.etag == o.etag && maps.Equal(m.documents, o.documents) && maps.Equal(m.tombstones, o.tombstones)
 }
@@ -45,7 +47,7 @@ func (m *model) equal(o *model) bool {
 // replica.
 func changeVectorAt(etag int64) string { return fmt.Sprintf("A:%d-%s", etag, databaseID) }
 
-// put applies a put to m.
+// put applies a put to m. An existing document keeps the casing of its ID.
 func (m *model) put(id, collection, text string) {
 	key := strings.ToLower(id)
 	m.etag++
@@ -65,6 +67,8 @@ func (m *model) delete(id string) {
 	m.tombstones[key] = modelEntry{id: old.id, vector: changeVectorAt(m.etag), collection: old.collection, etag: m.etag}
 }
 
+// deletePrefix deletes the documents whose IDs start with prefix, in ID order, and returns their
+// number.
 func (m *model) deletePrefix(prefix string) (n int) {
 	for _, key := range slices.Sorted(maps.Keys(m.documents)) {
 		if strings.HasPrefix(key, strings.ToLower(prefix)) {
@@ -75,7 +79,8 @@ func (m *model) deletePrefix(prefix string) (n int) {
 	return n
 }
 
-// counts returns how many documents and tombstones each collection has.
+// counts returns, for each collection, the number of its documents and the number of its
+// tombstones.
 func (m *model) counts() map[string][2]int64 {
 	out := map[string][2]int64{}
 	for _, d := range m.documents {
@@ -97,7 +102,8 @@ type step struct {
 	checkResult  func() error
 }
 
-// nextStep draws a command to run on the state m.
+// nextStep draws a command to run on the state m. Each of the methods that it calls receives a
+// clone of m as after, and applies the expected effect of its command to that clone.
 func (m *model) nextStep(random *rand.Rand) step {
 	after := m.clone()
 	switch n := random.IntN(100); {
@@ -115,8 +121,9 @@ func (m *model) nextStep(random *rand.Rand) step {
 	return m.nextRefused(after, random)
 }
 
-// drawID draws from a small set of IDs in two casings, so that they often repeat. The ID determines
-// the collection.
+// drawID draws one of 90 IDs, in one of two casings, so that IDs often repeat. The ID determines
+// the collection. An ID has the form "users/3/27"; its middle part, 0 to 4, forms the prefixes that
+// nextDeletePrefix deletes.
 func drawID(random *rand.Rand) (id, collection string) {
 	n := random.IntN(90)
 	collection = [...]string{"Users", "Orders", docstore.EmptyCollection}[n%3]
@@ -127,6 +134,9 @@ func drawID(random *rand.Rand) (id, collection string) {
 	return fmt.Sprint(name, n/9%5, "/", n), collection
 }
 
+// drawText draws the JSON of a document in collection. Most documents are small, and some span
+// several pages. The padding uses between 1 and 26 different letters, so that documents compress to
+// different degrees.
 func drawText(collection string, random *rand.Rand) string {
 	pad := random.IntN(200)
 	switch random.IntN(12) {
@@ -165,7 +175,9 @@ func (m *model) drawExpected(id string, random *rand.Rand) docstore.Expected {
 
 func (m *model) nextPut(after *model, random *rand.Rand) step {
 	id, collection := drawID(random)
-	if random.IntN(10) == 0 { // the server completes an ID that ends with a slash
+	// The server completes an ID that ends with a slash with the etag, in 19 digits, and the node
+	// tag.
+	if random.IntN(10) == 0 {
 		id, collection = "users/", "Users"
 	}
 	text := drawText(collection, random)
@@ -237,6 +249,8 @@ func (m *model) nextBatch(after *model, random *rand.Rand) step {
 	}}
 }
 
+// nextHiLo returns a step that requests a HiLo range. The request names no previous range, so the
+// range has the minimum size of 32.
 func (m *model) nextHiLo(after *model) step {
 	const size = 32
 	cmd := &database.NextHiLo{In: docstore.HiLoRequest{Tag: "users"}}
@@ -250,8 +264,8 @@ func (m *model) nextHiLo(after *model) step {
 	}}
 }
 
-// nextRefused draws a command whose precondition fails. Half of the time, it has already written
-// something by then.
+// nextRefused draws a put whose precondition fails. Half of the time that put follows a valid put
+// in a batch, so that the batch has already written something when it fails.
 func (m *model) nextRefused(after *model, random *rand.Rand) step {
 	id, collection := drawID(random)
 	conflicting := putCommand(id, drawText(collection, random), docstore.At(changeVectorAt(m.etag+100)))

@@ -16,8 +16,9 @@ import (
 // that are still queued, and then its own. So when Do returns, its changes have been published, and
 // no batch has to wait for a goroutine that has not been scheduled.
 type outbox struct {
-	// publishing serializes publishing, to preserve the order. It is acquired before mu, and never
-	// by the committer.
+	// publishing serializes publishing, to preserve the order. It is acquired before mu, and only
+	// after the goroutine has passed on the committer role, so waiting for it never delays the next
+	// batch.
 	publishing sync.Mutex
 
 	mu        sync.Mutex           // guards the fields below; held only briefly
@@ -31,8 +32,8 @@ type commitNotification struct {
 	events []changes.Change
 }
 
-// put queues the events of the transactions that end with commit, and returns their sequence
-// number. It returns 0 if there are no events.
+// put queues the events of a batch, and returns their sequence number for publish. commit is the
+// batch's commit, or nil if that is already durable. put returns 0 if there are no events.
 func (o *outbox) put(commit *storage.Pending, events []changes.Change) (seq uint64) {
 	if len(events) == 0 {
 		return 0

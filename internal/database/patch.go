@@ -13,8 +13,9 @@ import (
 )
 
 // Patch changes a document with a script; see package patch. Do runs the script in advance on a
-// snapshot, so the writer only has to check that the script's inputs are unchanged, and then apply
-// its writes.
+// snapshot, which yields a plan: the inputs that the script has read, and the writes that it wants
+// to make. The writer (the committer) then only has to check that the inputs are unchanged, and
+// apply the writes.
 type Patch struct {
 	In  patch.Request
 	Out patch.Outcome
@@ -64,6 +65,8 @@ func isSlowPatch(err error) bool {
 	return ok
 }
 
+// makePlan runs the script on the newest snapshot. It records the planned document writes in
+// planningBudget, so that later patches of the same Batch see them.
 func (c *Patch) makePlan(ctx context.Context, db *DB, planningBudget, writerBudget *patch.PlanState) error {
 	c.runner, c.writerBudget = &db.patches, writerBudget
 	c.plan = nil

@@ -22,7 +22,8 @@ type patchModelDoc struct {
 	Map   map[string]int `json:"map"`
 }
 
-// patchCase is a small patch script and its equivalent in Go, which can access all documents.
+// patchCase is a small patch script and its equivalent in Go. In apply, d is the script's "this", v
+// is its "args.v", and docs holds all documents by ID.
 type patchCase struct {
 	script string
 	apply  func(d *patchModelDoc, v int, docs map[string]*patchModelDoc)
@@ -62,7 +63,8 @@ var patchCases = []patchCase{
 }
 
 // Batches of patches, some of them on the same document, have the same effect as their Go
-// equivalents.
+// equivalents. If the document is missing, the script does not run, and the patch stores In.Create
+// if that is set.
 func TestPatch_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(rt *rapid.T) {

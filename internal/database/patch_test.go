@@ -54,8 +54,9 @@ func newPatch(id, source string, args ...string) *database.Patch {
 	return c
 }
 
-// Concurrent patches increment a document that the others are changing too: singly, twice in one
-// batch, and together with a second document. No increment may be lost.
+// Concurrent clients increment document "a" with patches, in one of three ways: with a single
+// patch, with two patches in one batch, or from the patch of document "b". No increment may be
+// lost.
 func TestPatch_LosesNoUpdate(t *testing.T) {
 	db := openScripted(t, memfs.New(memfs.WithoutCrashes()), script.Limits{})
 	for _, id := range []string{"a", "b"} {
@@ -100,8 +101,8 @@ func TestPatch_SlowScriptsDoNotBlockTheWriter(t *testing.T) {
 	if err := db.Do(t.Context(), newPut("a", `{"v":0}`)); err != nil {
 		t.Fatal(err)
 	}
-	// A script that runs during planning, outside the writer, is subject only to the time limit for
-	// scripts.
+	// Do first runs a script on a snapshot, outside the writer; this is called planning. During
+	// planning, only the time limit in script.Limits applies.
 	var limitErr *script.LimitError
 	if err := db.Do(t.Context(), newPatch("a", slowScript)); !errors.As(err, &limitErr) || limitErr.Limit != script.Time {
 		t.Errorf("alone: %v, want a *script.LimitError for the time limit", err)
@@ -156,6 +157,8 @@ func TestPatch_FailsOnlyOnTheStateInTheWriter(t *testing.T) {
 	}
 }
 
+// A recording holds the puts and deletes that a patch made, not its script. The replay therefore
+// reproduces even the result of Math.random, and the ID that put('x/') generated from etag 2.
 func TestPatch_IsRecordedAsItsWrites(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	db := openScripted(t, disk, script.Limits{})

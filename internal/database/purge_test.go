@@ -23,7 +23,7 @@ func TestCleanTombstones_WaitsForIndexes(t *testing.T) {
 	db.MustPut("users/1", `{"N":1,"@metadata":{"@collection":"Users"}}`)
 	db.MustPut("users/2", `{"N":1,"@metadata":{"@collection":"Users"}}`)
 	db.MustDo(&database.Delete{ID: "users/2"})
-	wantPurged(0) // the index definitions are not known yet
+	wantPurged(0) // nothing is purged until the index definitions are known
 	must(t, db.Indexes().ApplyDefinitions([]byte(`{"A":{"Name":"A","Maps":["from u in docs.Users select new { u.N }"]}}`), nil))
 	idx, err := db.Indexes().Index("A")
 	must(t, err)
@@ -70,7 +70,9 @@ func TestCleanTombstones_IgnoresIndexesOfOtherCollections(t *testing.T) {
 	idx, err := db.Indexes().Index("A")
 	must(t, err)
 	must(t, idx.Wait(t.Context()))
-	idx.Pause() // waits for any running batch, which would hold back all later tombstones
+	// Pause waits for any running indexing batch. While a batch runs, the index holds back all
+	// later tombstones.
+	idx.Pause()
 	putAndDelete("sessions/1")
 	wantPurged(1)
 	db.MustReopen()

@@ -26,7 +26,8 @@ type ReadSet struct {
 // AllDocuments is the collection name that means all collections.
 const AllDocuments = "@all_docs"
 
-// ReadDocument is a document that was read, or found to be missing.
+// ReadDocument is a document that was read, or found to be missing. Seen is the condition that
+// holds as long as the document is as it was read.
 type ReadDocument struct {
 	ID   string
 	Seen docstore.Expected
@@ -109,6 +110,8 @@ func (r *ReadSet) check(tx storage.Tx, store *docstore.Store) error {
 	return nil
 }
 
+// collectionChanged reports whether the named collection has changed since r.Since. For
+// AllDocuments, every ID matches the empty prefix, so it is enough to scan one change.
 func (r *ReadSet) collectionChanged(tx storage.Tx, store *docstore.Store, name string) (bool, error) {
 	if strings.EqualFold(name, AllDocuments) {
 		return store.ChangeFeed().PrefixChanged(tx, "", r.Since, 1)

@@ -8,8 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// CleanReceipts removes the receipts that no retry needs any more, and returns their number. It
-// stops early if ctx ends.
+// CleanReceipts removes the receipts that no retry needs any more (see Idempotency), and returns
+// their number. It first looks for a single expired receipt on a snapshot, so that it writes
+// nothing if there is none. It stops early if ctx ends.
 func (db *DB) CleanReceipts(ctx context.Context) (removed int, err error) {
 	cmd := expireReceipts{now: db.options.Now()}
 	for {
@@ -29,7 +30,8 @@ func (db *DB) CleanReceipts(ctx context.Context) (removed int, err error) {
 
 // expireReceipts is the command that removes up to purgeBatchMax expired receipts.
 type expireReceipts struct {
-	now   time.Time
+	now time.Time
+	// count is the result: the number of receipts removed.
 	count int
 }
 

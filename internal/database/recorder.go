@@ -24,7 +24,8 @@ import (
 const recordingsDirName = "recordings"
 
 // StartRecording writes every later command and its outcome to a new file, until StopRecording or
-// Close. name is a file name without directories, made of letters, digits, '.', '_' and '-'.
+// Close. name is a file name without directories, made of ASCII letters, digits, '.', '_' and '-'.
+// It must not start with '.'.
 //
 // It returns a *RecordingNameError for an invalid name. It returns a *RecordingStateError if a
 // recording is already active, if the file exists, or if the database is encrypted, because
@@ -50,6 +51,8 @@ func (db *DB) StartRecording(name string) error {
 	return nil
 }
 
+// isRecordingName reports whether StartRecording accepts name. c|0x20 converts an ASCII letter to
+// lower case.
 func isRecordingName(name string) bool {
 	const punctuation = "._-"
 	for _, c := range []byte(name) {
@@ -173,7 +176,8 @@ func (r *recorder) writeLocked() {
 	r.endLocked(err)
 }
 
-// endLocked ends the recording with err, unless err is nil.
+// failLocked logs err and makes the recording discard all later entries. It does nothing if err is
+// nil, or if the recording has already failed.
 func (r *recorder) endLocked(err error) {
 	if err == nil || r.err != nil {
 		return
@@ -261,13 +265,14 @@ func encodeCommand(cmd Command) (recording.Kind, [][]byte) {
 	return recording.Other, nil
 }
 
-// simpleCommands yields the simple commands that cmd consists of, expanding batches, cluster-wide
-// transactions and schedules. A patch expands to the writes of its script, because running the
-// script again would depend on the clock and on the cluster's state.
+// simpleCommands yields the simple commands that cmd consists of: it expands Batch, ApplyClusterTx,
+// ApplySchedule and Patch. A Patch expands to the writes of its script, because running the script
+// again would depend on the clock and on the cluster's state.
 func simpleCommands(cmd Command) iter.Seq[Command] {
 	return func(yield func(Command) bool) { eachSimpleCommand(cmd, yield) }
 }
 
+// eachSimpleCommand implements simpleCommands. It returns false if yield has stopped it.
 func eachSimpleCommand(cmd Command, yield func(Command) bool) bool {
 	switch c := cmd.(type) {
 	case *Batch:
@@ -319,6 +324,7 @@ func writeToCommand(w *patch.Write) Command {
 
 func encodeNumberField(n int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }
 
+// encodeTimeField encodes t as nanoseconds since 1970, or as an empty field if t is zero.
 func encodeTimeField(t time.Time) []byte {
 	if t.IsZero() {
 		return nil

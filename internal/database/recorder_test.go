@@ -112,8 +112,9 @@ func TestReplay_ReusesGeneratedIDs(t *testing.T) {
 }
 
 // A recording lists every command with its outcome, in transaction order. Each expected line has
-// the entry's Kind, Committed, Fault and Fields. A committed entry has the zero Fault, which prints
-// as "internal".
+// the entry's Kind, Committed, Fault and Fields. Kind 1 is recording.Put, 2 is recording.Delete and
+// 0 is recording.Other; those constants describe the fields. A committed entry has the zero Fault,
+// which prints as "internal".
 func TestRecording_ListsCommandsAndOutcomes(t *testing.T) {
 	disk := memfs.New()
 	db := openSmall(t, disk)
@@ -194,7 +195,9 @@ func TestRecording_AllowsOnlyOneAtATime(t *testing.T) {
 	}
 }
 
-// A recording stops on a full disk and logs one warning. Commands continue unaffected.
+// A recording stops on a full disk and logs one warning. Commands continue unaffected. The write of
+// the header, at offset 0, succeeds. The next write to the file fails after 100,000 bytes, in the
+// middle of an entry.
 func TestRecording_StopsOnAFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	inner := memfs.New(memfs.WithoutCrashes())
@@ -234,7 +237,8 @@ func TestRecording_StopsOnAFullDisk(t *testing.T) {
 // further writes.
 func TestRecording_IncludesAllAcknowledgedCommands(t *testing.T) {
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
-	// simulate a slow disk, so that batches overlap
+	// This hook fails nothing. It yields at each file operation to simulate a slow disk, so that
+	// batches overlap.
 	disk.Fail(func(errorfs.Op) error { runtime.Gosched(); return nil })
 	db := openDB(t, disk)
 	must(t, db.StartRecording("first.rec"))

@@ -11,14 +11,17 @@ import (
 // too. The time is limited, because a smaller write may still fit.
 const refusalValidFor = 10 * time.Second
 
-// refusal records that storage refused the last write.
+// refusal records that storage refused the last write, because the disk was full or because old
+// readers retained too much memory.
 type refusal struct {
 	err error
 	at  time.Time
 }
 
-// CanWrite returns the reason why writes are currently refused, or nil. After a refusal, it detects
-// by itself when writes are possible again.
+// CanWrite returns the reason why writes are currently refused, or nil. For refusalValidFor after a
+// refused write, it returns that write's error. After that it checks whether the cause is gone,
+// without needing another write: it tries to allocate the missing disk space, and checks whether
+// old readers still use much memory.
 func (db *DB) CanWrite() error {
 	if err := db.env.CanWrite(); err != nil {
 		return err

@@ -55,8 +55,9 @@ func (db *DB) Replay(ctx context.Context, from io.Reader) (ReplayResult, error) 
 
 // replayer collects the commands of one recorded transaction and runs them together.
 type replayer struct {
-	db     *DB
-	batch  Batch
+	db    *DB
+	batch Batch
+	// tx is the recorded transaction that the commands in batch belong to.
 	tx     uint64
 	result ReplayResult
 }
@@ -82,6 +83,7 @@ func (r *replayer) addEntry(ctx context.Context, e recording.Entry) error {
 	return nil
 }
 
+// flush runs the collected commands atomically, and counts them in the result.
 func (r *replayer) flush(ctx context.Context) error {
 	if len(r.batch.Commands) == 0 {
 		return nil
@@ -95,8 +97,9 @@ func (r *replayer) flush(ctx context.Context) error {
 	return nil
 }
 
-// decodeCommand reverses encodeCommand. at is the time when the command completed. The result does
-// not point into fields.
+// decodeCommand reverses encodeCommand; recording.Kind lists the fields of each kind. For a put it
+// uses the ID under which the document was stored, and skips the requested ID and the precondition.
+// at is the time when the command completed. The result does not point into fields.
 func (r *replayer) decodeCommand(kind recording.Kind, fields [][]byte, at time.Time) (Command, error) {
 	f := fieldReader{fields: fields}
 	var cmd Command

@@ -103,8 +103,11 @@ type trackerKey struct{}
 // writeTracker collects the writes of one request or operation. It travels in the context, so that
 // no code between the request and Do can write without being tracked.
 type writeTracker struct {
+	// replicaID is the DB.ID of the tracked database. Writes to other databases with the same
+	// context are not tracked.
 	replicaID string
-	isLoad    bool
+	// isLoad is set by RunLoad: each command is throttled.
+	isLoad bool
 
 	mu        sync.Mutex // guards the fields below
 	writes    Writes
@@ -145,7 +148,8 @@ func (db *DB) throttle(ctx context.Context) error {
 	return (*r).Throttle(ctx)
 }
 
-// describeWrites describes a committed command whose etags were recorded.
+// describeWrites returns the Writes of one committed command, from the etags that runPending has
+// recorded before and after it.
 func (db *DB) describeWrites(p *pending) Writes {
 	w := Writes{Etag: p.etagAfter, HasNoOp: p.etagAfter == p.etagBefore}
 	if b, ok := p.cmd.(*Batch); ok && b.Idempotency != nil && b.Idempotency.Replayed {

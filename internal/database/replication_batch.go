@@ -16,7 +16,7 @@ import (
 // It fails with a *blob.MissingError, and stores nothing, if a content is neither stored nor
 // uploaded. That happens if the content was removed after the receiver had checked for it.
 type ReplicationBatch struct {
-	Source   string          // the ID of the sending replica
+	Source   string          // the ID of the sending replica; the key under which the position is stored
 	From, To bundle.Position // positions in the sender's change feed; From is the To of the previous batch
 	Items    []bundle.Item
 	Contents bundle.ContentLookup // the attachment contents that were uploaded in advance
@@ -29,7 +29,9 @@ type ReplicationBatch struct {
 	// External replaces Items for a batch from a database outside the group. Such batches need not
 	// be consecutive, and carry no known or settled vector.
 	External *bundle.ExternalBatch
-	// FurthestKey, if not empty, is a second key for the position. Its value never decreases.
+	// FurthestKey, if not empty, is a second key besides Source under which To is stored, but only
+	// if To.Own is higher than the stored value. External replication uses it for the furthest
+	// position that any task of the sender has reached.
 	FurthestKey string
 
 	Out           changevector.Vector // the result: this replica's known vector after the batch
@@ -96,6 +98,9 @@ func (b *ReplicationBatch) advanceFurthest(tx *storage.WriteTx, store *bundle.St
 	return store.SetReplicaPosition(tx, b.FurthestKey, b.To)
 }
 
+// apply stores the items. It holds a reference to each attachment content meanwhile, so that no
+// item removes a content that a later item needs. An item that does not advance the last etag has
+// changed nothing, and counts as Repeated.
 func (b *ReplicationBatch) apply(tx *storage.WriteTx, store *bundle.Store, settled changevector.Vector) error {
 	retained, missing, err := store.RetainContents(tx, b.allItems(), b.Contents)
 	if err != nil {

@@ -20,8 +20,10 @@ import (
 type Restore struct {
 	In      bundle.RestoredDocument
 	Compare bool // compare the document with the existing one, and set Found
-	// KeepOthers applies if Compare is set. It prevents replacing a document in another collection
-	// (a *docstore.CollectionMismatchError), or one whose ID differs in case.
+	// KeepOthers, together with Compare, protects a stored document that has the same ID but is
+	// probably unrelated to the imported one. The command then fails with a
+	// *docstore.CollectionMismatchError if that document is in another collection, and with a
+	// *docstore.InvalidIDError if its ID differs in case.
 	KeepOthers bool
 
 	Missing []bundle.Attachment // the attachments that were omitted because their contents are unavailable
@@ -39,7 +41,9 @@ const (
 	FoundElsewhere                  // a document in another collection
 )
 
-// Run implements Command.
+// Run implements Command. bundle.Store.Restore writes nothing if the stored document is identical,
+// so an unchanged etag afterwards means FoundSame. A document in conflict has no etag to compare,
+// and stays FoundOther.
 func (c *Restore) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
 	if older, err := c.isOlderHiLo(tx, store); err != nil || older {
 		return err
@@ -127,7 +131,8 @@ type RestoreRevision struct {
 	In       docstore.RestoredRevision
 	Contents bundle.ContentLookup
 	Stored   bool // false if the revision already existed
-	Missing  []bundle.Attachment
+	// Missing is as in Restore.
+	Missing []bundle.Attachment
 }
 
 // Run implements Command.
@@ -180,8 +185,9 @@ func splitInConflict(err error) (bool, error) {
 // SizeBytes implements Command.
 func (c *RestoreCounters) SizeBytes() int { return (&ChangeCounters{ID: c.ID, Ops: c.Ops}).SizeBytes() }
 
-// RestoreSeries writes imported time series entries in their stored form. The document keeps its
-// last-modified time.
+// RestoreSeries writes imported time series entries. The entries are as the source of the import
+// stored them, so those of an incremental series are merged instead of being added as increments.
+// The document keeps its last-modified time.
 type RestoreSeries struct {
 	ID, Name   string
 	Entries    []timeseries.Entry

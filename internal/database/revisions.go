@@ -57,8 +57,9 @@ func (c *RevertTo) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *RevertTo) SizeBytes() int { return 0 }
 
-// RemoveRevisions removes up to Limit revisions of the given documents in one transaction: either
-// those that match Filter, or those that the configuration does not keep.
+// RemoveRevisions removes up to Limit revisions of the given documents in one transaction. It
+// removes the revisions that match Filter or, if Enforce is set, the revisions that the
+// configuration does not keep.
 type RemoveRevisions struct {
 	IDs     []string
 	Enforce *docstore.EnforceOptions // if not nil, enforce the configuration and ignore Filter

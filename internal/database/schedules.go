@@ -9,7 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ApplySchedule expires or refreshes the documents that are due on a schedule.
+// ApplySchedule processes the documents whose time has come at Now. Depending on Schedule, it
+// deletes the documents whose @expires has passed, or rewrites those whose @refresh has passed
+// without that property.
 type ApplySchedule struct {
 	Schedule docstore.Schedule
 	Now      time.Time
@@ -56,7 +58,8 @@ func (c *ApplySchedule) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes implements Command.
 func (c *ApplySchedule) SizeBytes() int { return 0 }
 
-// TrackDates adds documents that an older release has stored to the schedule indexes.
+// TrackDates backfills the trees that index documents by @expires and @refresh. These trees may
+// lack documents that an older release has stored.
 type TrackDates struct {
 	After int64 // the etag to start after
 	Limit int   // the maximum number of documents to examine

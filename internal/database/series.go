@@ -84,6 +84,8 @@ func appendEntries(dst []byte, entries []timeseries.Entry) []byte {
 	return dst
 }
 
+// decodeEntries reverses appendEntries. The header of an entry is its timestamp and, in byte 8, the
+// number of its values.
 func decodeEntries(src []byte) (entries []timeseries.Entry, err error) {
 	for len(src) > 0 {
 		var e timeseries.Entry

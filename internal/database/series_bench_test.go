@@ -19,8 +19,9 @@ import (
 )
 
 // BenchmarkSeries appends single-value entries, one second apart, to the series of 100 documents,
-// with 32 callers and various batch sizes. It also reads ranges of a thousand entries. The database
-// is in the temporary directory.
+// with 32 callers and 1 or 100 entries per command. It also reads ranges of a thousand entries
+// (999,000 ms), whose starts are scattered by multiplying with the prime 7919. The database is in
+// the temporary directory.
 func BenchmarkSeries(b *testing.B) {
 	for _, batchSize := range []int{1, 100} {
 		b.Run(fmt.Sprintf("append/entries=%d", batchSize), func(b *testing.B) { benchmarkAppends(b, batchSize) })
@@ -74,6 +75,8 @@ func openSeries(b *testing.B) *database.DB {
 	return db
 }
 
+// benchmarkAppends runs b.N commands that each append entriesPerCommand entries, to the 100
+// documents in turn.
 func benchmarkAppends(b *testing.B, batchSize int) {
 	b.Helper()
 	db := openSeries(b)

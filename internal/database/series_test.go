@@ -18,7 +18,8 @@ import (
 )
 
 // nextSeriesCommand returns a write to a document or, more often, to its time series: an append,
-// increment, delete, copy or policy run.
+// increment, delete, copy or policy run. Timestamps are whole minutes (60,000 ms). The prefix
+// "INC:" makes a series incremental.
 func nextSeriesCommand(t *testing.T, random *rand.Rand) database.Command {
 	t.Helper()
 	id := fmt.Sprintf("users/%d", random.IntN(3))
@@ -56,7 +57,8 @@ func nextSeriesCommand(t *testing.T, random *rand.Rand) database.Command {
 	return &database.ChangeSeries{In: in}
 }
 
-// dumpSeries returns all time series as text, and runs the store's consistency check.
+// dumpSeries returns all time series as text, and runs the store's consistency check. label starts
+// each failure message.
 func dumpSeries(t *testing.T, name string, db *database.DB) string {
 	t.Helper()
 	var text strings.Builder

@@ -7,9 +7,12 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/bundle"
 )
 
-// Stage copies a large content of these uploads to the other replicas, so that the writes after the
-// command that attaches it need not wait for its transfer. It does nothing for a small content.
-// OpenContent finds the content from now until Close. The errors are the same as for Do.
+// Stage copies a large content of these uploads to the other replicas before a command attaches it.
+// Otherwise replication would have to transfer the content with that command, and all later writes
+// would wait behind it. Stage does nothing for a small content.
+//
+// DB.OpenContent finds the content from now until u is closed, although nothing references it yet.
+// The errors are the same as for DB.Do.
 func (u *Uploads) Stage(ctx context.Context, c *bundle.Content) error {
 	replicas := u.db.replicas.Load()
 	if replicas == nil || c.Length < stagedBytesMin {
@@ -37,7 +40,8 @@ func (u *Uploads) Adopt(other *Uploads) {
 	other.numbers = nil
 }
 
-// publishUpload makes a complete upload readable until endUploads.
+// publishUpload makes the complete upload b readable by its hash, for Uploads.Stage, until
+// endUploads.
 func (c *cleaner) publishUpload(u *Uploads, b blob.Blob) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -47,7 +51,8 @@ func (c *cleaner) publishUpload(u *Uploads, b blob.Blob) {
 	c.published[u] = append(c.published[u], b)
 }
 
-// beginReadUpload is beginRead for a published upload; ok is false if none has the hash.
+// beginReadUpload is like beginRead, for the staged upload with the given hash (see publishUpload).
+// ok is false if there is none.
 func (c *cleaner) beginReadUpload(h blob.Hash) (b blob.Blob, ok bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -27,7 +27,8 @@ const (
 	CauseSync       Cause = "Sync"       // the data file was being synced
 	CauseNewJournal Cause = "NewJournal" // the next journal was being filled with zeros
 	CauseIndex      Cause = "Index"      // an index was writing
-	CauseDisk       Cause = "Disk"       // nothing else in this database was using the disk
+	// the journal write was slow, although little else in this database was using the disk
+	CauseDisk       Cause = "Disk"
 	CauseFileGrowth Cause = "FileGrowth"
 	// CauseBackpressure means that the batch had to flush first, because memory or journals were at
 	// their limit.
@@ -54,7 +55,8 @@ func (db *DB) Stalls() []Stall {
 }
 
 // recordStall records a batch if it is among the slowest. throttled reports whether storage applied
-// backpressure to it.
+// backpressure to it. To infer the cause, it compares the I/O of the documents' environment, which
+// is the first of DB.Environments, with the I/O of each index.
 func (db *DB) recordStall(run BatchRun, throttled bool) {
 	if run.Duration < stallMin || !db.stalls.isAmongLongest(run) {
 		return
@@ -75,7 +77,8 @@ func (db *DB) recordStall(run BatchRun, throttled bool) {
 	db.stalls.add(s)
 }
 
-// stallTrace holds the activity that was observed during a stall.
+// stallTrace holds the activity that was observed during a stall. throttled means that storage
+// applied backpressure, and gcEnded that a garbage collection ended.
 type stallTrace struct {
 	throttled, gcEnded bool
 	documentsIO        iometrics.BusyTime // the I/O time of the documents' environment
@@ -134,6 +137,8 @@ func gcEndedBetween(start, end time.Time) bool {
 	return slices.ContainsFunc(stats.PauseEnd, func(at time.Time) bool { return at.After(start) && at.Before(end) })
 }
 
+// isAmongLongest reports whether run would be one of the stallsMax longest stalls of the minute in
+// which it began. It also drops the expired stalls.
 func (l *stallLog) isAmongLongest(run BatchRun) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -12,9 +12,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// Each stall that wantStall causes is longer than the one before it, so it comes first in Stalls.
-// To keep a background flush or sync busy during the whole stall, its first access to the data file
-// is delayed by one second more than the stall.
+// A stall is a batch that takes at least 10 ms. Stalls lists the ten longest stalls of the last ten
+// minutes, each with its cause.
+//
+// wantStall runs cmd while background runs, and checks the resulting stall. Each stall that it
+// causes is longer than the one before, so it comes first in Stalls. To keep a background flush or
+// sync busy during the whole stall, wantStall delays the first access to the data file by one
+// second more than the stall. For the CPU stall, a writeThenFail command spends 50 ms in its
+// callback and succeeds.
 func TestStalls_ReportTheirCause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		// journalLatency delays every write or sync of a journal, and dataLatency only the next one

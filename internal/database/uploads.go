@@ -14,9 +14,12 @@ import (
 )
 
 // Uploads manages the attachment contents that one request uploads. A long content is written in
-// advance, in separate transactions before the command that attaches it, so it may be larger than
-// memory. Nothing is visible until that command has run. Afterwards the cleaner removes any content
-// that no command has attached.
+// advance, in parts of uploadPartBytes, each in its own transaction before the command that
+// attaches it. So it may be larger than memory. The last part, its tail, normally stays in memory
+// (bundle.Content.Rest), and is written by that command.
+//
+// Nothing is visible until that command has run. After Close, the cleaner removes any content that
+// no command has attached.
 //
 // An Uploads is not safe for concurrent use.
 type Uploads struct {
@@ -37,7 +40,8 @@ func (u *Uploads) Close() {
 	}
 }
 
-// Upload receives one content through Write calls, for callers that cannot block in Uploads.Read.
+// Upload receives one content through Write calls. It is for callers that get the content piece by
+// piece, and have no io.Reader to pass to Uploads.Read. Unlike Read, it does not stage the content.
 type Upload struct {
 	uploadState
 	part []byte // up to uploadPartBytes that are not written yet
@@ -70,8 +74,9 @@ func (u *Upload) Finish(ctx context.Context) (bundle.Content, error) {
 	return u.finish(ctx, u.part)
 }
 
-// Flush writes the buffered parts of the given contents in one transaction, so that many short
-// contents cost only one write. It updates the contents in place.
+// Flush writes the buffered tails of the given contents in one transaction, so that many short
+// contents cost only one write. It updates the contents in place. Afterwards each has a stream
+// number, even an empty one.
 func (u *Uploads) Flush(ctx context.Context, contents []*bundle.Content) error {
 	var batch Batch
 	for _, c := range contents {
@@ -177,9 +182,10 @@ func (s *uploadState) finish(ctx context.Context, tail []byte) (bundle.Content, 
 type writeUploadPart struct {
 	cleaner *cleaner
 	uploads *Uploads
-	content bundle.Content // the state before this part
+	content bundle.Content // the content before this part; its Number is 0 for the first part
 	part    []byte
-	out     bundle.Content
+	// out is the result: the content after this part.
+	out bundle.Content
 }
 
 // Run implements Command.

@@ -82,6 +82,10 @@ func (db *DB) commitOnce(ctx context.Context, cmd Command) error {
 // commitBatch is one turn of the committer. It takes the waiting commands, runs them, and passes
 // the role on. It then waits for the journal write, publishes the changes, and wakes the callers.
 // The next committer runs its batch on top of this one while this one is being written.
+//
+// Two things must happen before handOver, while no other batch can run: queuing the change events,
+// which keeps them in commit order, and taking from the store what this batch has touched and
+// whether it left attachment contents for the cleaner.
 func (db *DB) commitBatch() {
 	start, throttles := db.batchLog.now(), db.env.Throttles()
 	db.ExpireSnapshots()

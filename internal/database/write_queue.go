@@ -92,8 +92,8 @@ func (q *writeQueue) wait(ctx context.Context, p *pending) (isCommitter bool, er
 	}
 }
 
-// withdraw removes p from the queue. It returns false if p has been taken into a batch or signaled
-// to commit.
+// withdraw removes p from the queue. It returns false if p has been taken into a batch, or if it is
+// still queued but a signal in p.wake has already made its caller the committer.
 func (q *writeQueue) withdraw(p *pending) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -134,7 +134,8 @@ func (q *writeQueue) takeMore(b *batch, wakeOnArrival bool) bool {
 }
 
 // handOver passes the committer role to the caller of the first queued command, or leaves it vacant
-// if the queue is empty. The previous committer's batch has yet to be written.
+// if the queue is empty. The outgoing committer calls it before its batch is written, and must call
+// finishWrite afterwards.
 func (q *writeQueue) handOver() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -155,7 +156,7 @@ func (q *writeQueue) finishWrite() {
 	}
 }
 
-// endGrowing counts one batch as written and wakes the current committer. It reports whether that
+// markWritten counts one batch as written and wakes the current committer. It reports whether that
 // committer was waiting for more commands.
 func (q *writeQueue) endGrowing() bool {
 	q.mu.Lock()

@@ -21,6 +21,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
+// openDB opens the database on fsys with default storage options and the real clock, and closes it
+// when the test ends.
 func openDB(t testing.TB, fsys vfs.FS) *database.DB {
 	t.Helper()
 	db, err := database.Open(database.Options{
@@ -38,6 +40,7 @@ func openDB(t testing.TB, fsys vfs.FS) *database.DB {
 	return db
 }
 
+// newPut returns an unconditional put of the JSON document text. It panics if text is invalid.
 func newPut(id, text string) *database.Put {
 	doc, err := jsondoc.Parse([]byte(text))
 	if err != nil {
@@ -104,7 +107,8 @@ func (b *blocker) Run(*storage.WriteTx, *bundle.Store) error {
 
 func (b *blocker) SizeBytes() int { return 0 }
 
-// writeThenFail is a command that writes a document and then fails.
+// writeThenFail is a command that writes a document, and then calls fail and returns its result.
+// fail usually returns an error or panics, which forces a rollback.
 type writeThenFail struct {
 	id   string
 	fail func() error
@@ -356,7 +360,7 @@ func TestDo_ConcurrentWritersLoseNothing(t *testing.T) {
 	}
 }
 
-// Queued commands are split into transactions of the configured size.
+// Queued commands are split into transactions of at most Options.BatchBytesMax bytes.
 func TestDo_RespectsBatchBytesMax(t *testing.T) {
 	o := smallOptions(memfs.New())
 	o.BatchBytesMax = 2500

@@ -42,8 +42,8 @@ func (a accessPath) String() string {
 	}
 }
 
-// planWhere chooses the access path for a condition that isStoreCondition has accepted. c may be
-// nil.
+// planAccessPath chooses the access path for a where condition that isStoreCondition has accepted.
+// c is nil if the query has no where clause.
 func (pl *planner) planWhere(c rql.Condition) accessPath {
 	switch c := c.(type) {
 	case *rql.Compare:

@@ -10,6 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
+// BenchmarkRun measures queries that need no index, including reading their rows and includes. In
+// "include one", one is the name of a field that holds a document ID (see testDatabase.put).
 func BenchmarkRun(b *testing.B) {
 	d := newDatabase(b)
 	defer d.close(b)
@@ -55,7 +57,9 @@ func BenchmarkNewPlan(b *testing.B) {
 }
 
 // BenchmarkProject measures the output of one 1 KiB row: whole, as selected fields, and as a
-// JavaScript projection.
+// JavaScript projection. object=plain takes the fast path of planPlainObject. object=engine is the
+// same projection, forced through the script engine by appending an empty string. object=total also
+// computes a sum in the script.
 func BenchmarkProject(b *testing.B) {
 	d := newShopDatabase(b)
 	lines := strings.Repeat(`{"Product":"products/11-A","ProductName":"Queso Cabrales","PricePerUnit":14.50,"Quantity":12,"Discount":0.05},`, 6)

@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/reduce"
 )
 
-// distinctSet remembers the rows that select distinct has accepted. The zero value is an empty set.
+// distinctSet holds a hash of each row that select distinct has accepted. Its zero value is empty.
 type distinctSet struct {
 	hashes map[xxh3.Uint128]bool
 	parser jsondoc.Parser
@@ -19,8 +19,8 @@ type distinctSet struct {
 	key    []byte // canonical encoding of the current row: equal rows have equal keys
 }
 
-// isDistinct reports whether no earlier row had the same column values. Values are compared like
-// group by keys, so 7 equals 7.0.
+// acceptIfDistinct reports whether no earlier row had the same column values, and if so adds the
+// row to the set. Values are compared like the keys of a group by clause, so 7 equals 7.0.
 func (r *Result) isDistinct(row *Row) (bool, error) {
 	p := &r.projector
 	if err := p.moveTo(r, row); err != nil {

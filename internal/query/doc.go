@@ -4,7 +4,10 @@
 // parameters. It returns a Plan, or an error that names the unsupported construct and its position.
 // Plan.Run (run.go) counts the matches and prepares a Result. Result.Rows (rows.go) then reads one
 // row at a time, Result.AppendRow (projection.go) applies the select clause to a row, and
-// Result.Includes (include.go) reads the documents that the rows refer to.
+// Result.IncludedDocuments (include.go) reads the documents that the rows refer to.
+//
+// The source of a query is what its from clause names. A match is a document or an index entry that
+// satisfies the where clause; an index reports it as a hit. A row is one item of the result.
 //
 // Execution has two stages. The first stage finds the rows. If the document store can evaluate the
 // query without an index, the plan has an accessPath (access.go): all documents of the source,

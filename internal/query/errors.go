@@ -11,7 +11,7 @@ import (
 // InvalidError reports a query that is valid RQL but cannot be executed as written.
 type InvalidError = condition.InvalidError
 
-// SorterError reports an order by clause that names a custom sorter that does not exist.
+// UnknownSorterError reports an order by clause that names a custom sorter that does not exist.
 type SorterError struct {
 	rql.Pos
 	Name string // as written in the query
@@ -28,7 +28,7 @@ func (e *SorterError) Error() string {
 // used.
 type ParameterError = condition.ParameterError
 
-// TooManyIDsError reports a result that would have to be sorted in memory but is too large.
+// TooManyIDsError reports that "order by id() desc" matches more IDs than can be held in memory.
 type TooManyIDsError struct{ Max int }
 
 func (e *TooManyIDsError) Kind() fault.Kind { return fault.TooLarge }

@@ -18,7 +18,7 @@ type sourceState struct {
 	replica         string // each replica has its own etags, which are not comparable across replicas
 	documents       int64
 	lastEtag        int64
-	externalVersion uint64 // compare-exchange version plus current time, each if it affects the result
+	externalVersion uint64 // compare-exchange state if read, plus the time if Plan.volatile
 }
 
 // readsRelated reports whether the result contains data other than the documents of the source.
@@ -26,9 +26,9 @@ func (p *Plan) readsRelated() bool {
 	return p.includes != nil || len(p.loads) > 0 || p.selection != nil && p.selection.readsRelated
 }
 
-// readSourceState reads the document count and the last etag of the source. Related documents may
-// be in any collection, so a plan that reads them uses the etag of the whole store, which deletes
-// also advance.
+// readSourceState reads the document count and the last etag of the source. A plan that reads
+// related documents uses the last etag of the whole store, because they may be in any collection.
+// Deleting a document also advances that etag.
 func (p *Plan) readSourceState(tx storage.Tx, db *Database) (state sourceState, err error) {
 	store := db.Store.Documents()
 	_, state.replica = db.Store.LastWriter()

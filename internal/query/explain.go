@@ -49,8 +49,8 @@ func (r *Result) scoreClauses(matches *inverted.Result, q inverted.Query) (claus
 	return []scoreClause{{formatCondition(q), score}}, nil
 }
 
-// explain returns the explanation of a row's score: the total first, then the contribution of each
-// clause.
+// explain returns the explanation of a row's score: the total first and then, if the condition has
+// several scoring clauses, each contribution that is not zero.
 func (r *Result) explain(row *Row) ([]string, error) {
 	lines := []string{
 		fmt.Sprintf("%v = relevance score for %s (BM25, multiplied by boosts)", row.Score, formatCondition(r.plan.lookup.query)),

@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// allResultsFacet is the name by which clients know a facet without a field, and also its only
-// value.
+// allResultsFacet is the name by which clients know a facet with neither a field nor ranges. Such a
+// facet has one value, which covers all matches and has the same name.
 const allResultsFacet = "@AllResults"
 
 // facet counts the matches by the values of a field, or by ranges.
@@ -26,7 +26,7 @@ type facet struct {
 	order            string // ValueAsc, ValueDesc, CountAsc or CountDesc
 	start            int
 	pageSize         int
-	includeRemaining bool // list the terms that fall after the page
+	includeRemaining bool // list the values that valuesMax has cut off
 }
 
 // facetRange is one of the ranges of a facet.
@@ -44,7 +44,8 @@ type facetAggregation struct {
 	wantSum, wantMin, wantMax, wantAverage bool // the aggregates to report
 }
 
-// translateFacet translates facet(…) into one facet, or into all the facets of a setup document.
+// translateFacet translates facet(…) into one facet or, if it names a setup document (a stored list
+// of facet definitions), into all the facets of that document.
 func (t *translator) translateFacet(f *rql.Facet, alias string) []summary {
 	if f.Setup != nil {
 		return t.facetsFromSetup(f)
@@ -136,7 +137,7 @@ func rangeField(c rql.Condition) string {
 	return ""
 }
 
-// formatRange formats a range condition with its parameters replaced by their values.
+// formatFacetRange formats a range condition with its parameters replaced by their values.
 func (t *translator) formatRange(c rql.Condition) string {
 	substitute := func(v rql.Value) rql.Value {
 		if _, ok := v.(*rql.Param); !ok {

@@ -52,8 +52,8 @@ func (f *facet) appendJSON(dst []byte, r *Result, matches *inverted.Result) ([]b
 	return append(dst, '}'), nil
 }
 
-// count returns the buckets of the facet. Ranges are in query order, and terms in the order that
-// the options specify.
+// computeBuckets returns the buckets of the facet. Ranges are in query order, and terms in the
+// order f.order. The bucket of null is labeled "NULL", the same string as noUpperBound.
 func (f *facet) count(matches *inverted.Result) ([]facetBucket, error) {
 	if f.field == "" {
 		return f.countRanges(matches)

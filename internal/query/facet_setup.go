@@ -68,7 +68,8 @@ func (t *translator) addRangeText(target *facet, text string, f *rql.Facet) {
 	}
 }
 
-// addAggregations parses {"Sum": ["Total", {"Name": "Total", "DisplayName": "All"}], "Max": …}.
+// addAggregations adds to target the aggregations in the property Aggregations of o, which has the
+// form {"Sum": ["Total", {"Name": "Total", "DisplayName": "All"}], "Max": …}.
 func (t *translator) addAggregations(target *facet, o options) {
 	functions, _ := o.get("Aggregations")
 	for i := range functions.Len() {
@@ -88,7 +89,7 @@ func (t *translator) addAggregations(target *facet, o options) {
 	}
 }
 
-// fieldByPath returns the index field name for a path that does not appear in the query text.
+// requireFieldByPath is like indexField, for a path from a setup document rather than the query.
 func (t *translator) fieldByPath(path string) string {
 	if t.requirements == nil {
 		return path

@@ -77,6 +77,7 @@ func (r *Result) keepDuplicatesIfStored() error {
 	return nil
 }
 
+// append reads the field from the index or the document, as the request's FieldSource prescribes.
 func (f *field) append(dst []byte, p *projector) ([]byte, bool, error) {
 	if f.source > 0 {
 		dst, ok := p.loaded[f.source-1].append(dst, f.appendFromDocument)

@@ -18,6 +18,10 @@ func (s storedFields) Field(name string) (jsondoc.Value, bool, error) {
 	return v, ok, nil
 }
 
+// The fake index entry stores Freight as 1, whereas the document has 11.5, so the result shows
+// where the field was read. Computed exists only in the index, and Company only in the document.
+// The arguments of wantRow are the name of the FieldSource, the select list, and the expected row,
+// which is empty if the query must fail.
 func TestSelect_HonorsFieldSource(t *testing.T) {
 	d := newShopDatabase(t)
 	stored, err := jsondoc.Parse([]byte(`{"Freight":1,"Computed":2}`))

@@ -14,12 +14,13 @@ import (
 type filter struct {
 	cond     rql.Condition // nil if there is only a filter_limit
 	scope    condition.Scope
-	programs []*program // the compiled script of each element of calls
+	programs []*program // parallel to scriptTests, the parts of cond that JavaScript evaluates
 	calls    []*rql.Test
 	limit    int // maximum number of matches to scan
 }
 
-// planFilter returns nil if the query has neither filter nor filter_limit.
+// planFilter returns nil if the query has neither filter nor filter_limit. It compiles the
+// condition only to validate it and to find the calls of declared functions that it contains.
 func (pl *planner) planFilter(c rql.Condition, limit rql.Value) *filter {
 	if c == nil && limit == nil {
 		return nil
@@ -44,9 +45,9 @@ func (f *filter) addTest(pl *planner, t *rql.Test, expression string) {
 	f.programs = append(f.programs, pl.buildProgram(func(t *scriptText, _ bool) { t.add("return !!(", expression, ")") }))
 }
 
-// extractScriptTests returns c with a script test in place of each comparison on the result of a
-// declared function, such as total(o) > 5. Package condition can only compare fields, so the script
-// has to do the comparison.
+// extractScriptTests returns c with an rql.Test in place of each JavaScript condition, and of each
+// comparison on the result of a declared function, such as total(o) > 5. Package condition can only
+// compare fields, so a script has to do the comparison. The tests are added to f.
 func (pl *planner) extractScriptTests(c rql.Condition, f *filter) rql.Condition {
 	switch c := c.(type) {
 	case *rql.And:
@@ -98,10 +99,9 @@ func (f *filter) compileCondition(r *Result) (*condition.Condition, error) {
 	return condition.New(f.cond, scope)
 }
 
-// filteredMatches records which matches are in the result when that can only be decided by reading
-// them: for filter and select distinct. All matches are scanned once to compute the total. The
-// outcome is recorded so that the matches need not be evaluated again when the requested page is
-// read.
+// filteredMatches records which matches pass the filter clause and select distinct, which can only
+// be decided by reading them. All matches are scanned once to compute the total. The outcome is
+// recorded so that the matches need not be evaluated again when the requested page is read.
 type filteredMatches struct {
 	kept    []uint64 // bitmap with one bit per match
 	scanned int      // number of matches scanned

@@ -54,7 +54,8 @@ func (t *translator) planGroups(keys []rql.GroupKey, s *rql.Select) {
 	}
 }
 
-// aggregate returns the name that key(), count() or sum(field) has in a reduce result.
+// aggregateField returns the name that key(), count() or sum(field) has in a reduce result. It adds
+// a count or a sum to the index requirements.
 func (t *translator) aggregate(c *rql.Call) string {
 	switch {
 	case !t.isGrouped():
@@ -105,7 +106,7 @@ func (t *translator) groupField(p *rql.Path) string {
 	return ""
 }
 
-// column returns the value and the default name of a column in a query with group by.
+// groupColumn returns the value and the default name of a column in a query with group by.
 func (t *translator) column(v rql.Selected) (value columnValue, name string) {
 	switch v := v.(type) {
 	case *rql.Path:

@@ -7,10 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-// yieldIndexPage yields the rows of the requested page without reading any other documents. The
-// page start counts matches, not rows: a duplicate index entry of an earlier document is also a
-// match. Result.Skipped counts the matches that produce no row, so that a client can add them to
-// the start of its next page.
+// yieldIndexPage yields the rows of the requested page, and reads no documents outside that page.
+// Page.Start counts matches, not rows: a second index entry of the same document is a match, but
+// produces no row. Result.Skipped counts the matches that produce no row, so that a client can add
+// them to the start of its next page.
 func (r *Result) yieldIndexPage(yield func(Row, error) bool) {
 	matches, err := r.search()
 	if err != nil {
@@ -45,7 +45,7 @@ type hitBatch struct {
 	count      int
 	hits       [docstore.LookupsMax]inverted.Hit
 	ids        [docstore.LookupsMax]string
-	duplicates [docstore.LookupsMax]int // number of duplicates skipped before each hit
+	duplicates [docstore.LookupsMax]int // running total of skipped duplicates at each hit
 }
 
 var hitBatchPool = sync.Pool{New: func() any { return new(hitBatch) }}

@@ -23,7 +23,7 @@ type includePlan struct {
 	groupErr *InvalidError
 }
 
-// reference is a path to document IDs, or to parts of IDs.
+// reference is a path to document IDs or, as in 'Supplier(suppliers/)', to parts of IDs.
 type reference struct {
 	field
 
@@ -116,7 +116,7 @@ func (s *includeSet) truncateIDs(n int) {
 	s.ids = s.ids[:n]
 }
 
-// addKey adds the key of a compare-exchange value.
+// addCompareExchangeKey adds the key of a compare-exchange value, unless it is empty.
 func (s *includeSet) addKey(key string) {
 	if key != "" && !slices.Contains(s.keys, key) {
 		s.keys = append(s.keys, key)
@@ -139,7 +139,7 @@ func (r *Result) collectIncludes(row *Row) error {
 	}
 	r.included.unresolved = r.included.unresolved[:0]
 	for i := range includes.documents {
-		if ref := &includes.documents[i]; len(ref.steps) == 0 { // an alias from the load clause
+		if ref := &includes.documents[i]; len(ref.steps) == 0 { // a bare alias, of from or load
 			p.forEachReference(&ref.field, r.included.addID)
 		} else if !p.forEachID(ref, r.included.addID) {
 			r.included.unresolved = append(r.included.unresolved, ref)
@@ -157,7 +157,7 @@ func (r *Result) collectIncludes(row *Row) error {
 	return p.collectRevisions(includes.revisions)
 }
 
-// forEachID calls fn with each ID that f produces. It reports whether the path has any values.
+// forEachReferencedID calls fn with each ID that f produces, and reports whether f has any values.
 func (p *projector) forEachID(f *reference, fn func(id string)) bool {
 	found := false
 	p.forEachValue(&f.field, func(v jsondoc.Value) bool {
@@ -180,7 +180,7 @@ func (p *projector) forEachString(f *field, fn func(string)) bool {
 	return found
 }
 
-// forEachReference calls fn with each document ID that f denotes. f is an alias, a path to IDs, or
+// forEachDocumentID calls fn with each document ID that f denotes. f is an alias, a path to IDs, or
 // nil for the row itself.
 func (p *projector) forEachReference(f *field, fn func(id string)) {
 	switch {
@@ -216,9 +216,9 @@ func (r *Result) collectProjectedIncludes(text []byte) error {
 	return nil
 }
 
-// Includes returns the documents that the include clause and scripts requested for the rows read so
-// far, without duplicates and in order of first appearance. IDs without a document are skipped.
-// Document.Data points into pages and is valid until the transaction ends.
+// IncludedDocuments returns the documents that the include clause and scripts requested for the
+// rows read so far, without duplicates and in order of first appearance. IDs without a document are
+// skipped. Document.Data points into pages and is valid until the transaction ends.
 func (r *Result) Includes() ([]docstore.Document, error) {
 	var docs []docstore.Document
 	for _, id := range r.included.ids {

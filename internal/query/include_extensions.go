@@ -90,8 +90,8 @@ type seriesInclude struct {
 	name     string
 	kind     rql.RangeKind
 	from, to timeseries.Instant
-	count    int      // for first and last: the number of entries, if duration is zero
-	duration rql.Span // for first and last: the length of the range
+	count    int      // for first(n) and last(n): the number of entries, if duration is zero
+	duration rql.Span // for first(n, unit) and last(n, unit): the length of the range
 }
 
 // IncludedSeries is a range of a time series that is included in a result. An open end is
@@ -166,8 +166,8 @@ func (p *projector) addSeries(id string, in *seriesInclude) error {
 	return nil
 }
 
-// addSeriesRange includes one range of a series. For first and last, it resolves the requested
-// count or duration to an end or start time.
+// addSeriesRange includes one range of a series. For first(…) and last(…), it resolves the
+// requested count or duration to an end or start time.
 func (p *projector) addSeriesRange(id, name string, in *seriesInclude) error {
 	part := IncludedSeries{ID: id, Name: name, From: in.from, To: in.to}
 	if in.kind == rql.RangeFirst || in.kind == rql.RangeLast {
@@ -214,8 +214,9 @@ type IncludedRevision struct {
 	Revision docstore.Document
 }
 
-// includeRevisions plans revisions(…). Clients quote paths, so a string is treated as a path unless
-// it is a date or a change vector.
+// planRevisionIncludes plans revisions(…). Clients quote paths, so a string is treated as a path
+// unless it is a date or has a colon, which marks a change vector. Any other string that is empty
+// or starts with a digit is rejected as a malformed date.
 func (pl *planner) includeRevisions(x *rql.IncludeRevisions) []revisionInclude {
 	var list []revisionInclude
 	for _, arg := range x.Args {

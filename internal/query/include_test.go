@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// runIncludes reads all rows of a query and returns what they include.
+// runIncludes reads all rows of a query. It returns the IDs of the included documents, and the
+// other included data.
 func (d *testDatabase) runIncludes(t testing.TB, text, params string) (ids []string, in query.Included) {
 	t.Helper()
 	p, err := planQuery(t, text, params)
@@ -66,6 +67,8 @@ func TestIncludes_Documents(t *testing.T) {
 		"products/1", "products/2")
 }
 
+// The series of people/1 has an entry every 20 minutes from 09:50 to 12:10 (see
+// newHeartRateDatabase), which determines the ranges that first and last resolve to.
 func TestIncludes_Extensions(t *testing.T) {
 	d := newHeartRateDatabase(t)
 	d.update(t, func(tx *storage.WriteTx) error {
@@ -105,7 +108,8 @@ func TestIncludes_Extensions(t *testing.T) {
 }
 
 // The etag must cover document extensions, because a document does not change when the value of one
-// of its counters does.
+// of its counters does. It must also cover compare-exchange values. Adding any key changes the
+// state of the fake compareExchangeValues.
 func TestIncludes_EtagChangesWithExtensions(t *testing.T) {
 	d := newHeartRateDatabase(t)
 	incrementCounter := func() {

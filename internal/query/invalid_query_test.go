@@ -44,6 +44,8 @@ func TestNewPlan_ErrorMessages(t *testing.T) {
 	}
 }
 
+// errorMessage parses and plans the query of one case, and returns the text of its error. If there
+// is no error, it returns "nothing is wrong".
 func errorMessage(t *testing.T, input string) string {
 	t.Helper()
 	text, params, _ := strings.Cut(strings.TrimSuffix(input, "\n"), "\nwith ")

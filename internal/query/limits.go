@@ -19,8 +19,8 @@ const relatedCacheBytesMax = 16 << 20
 // distinctMax limits the number of distinct rows that select distinct tracks: about 64 MiB.
 const distinctMax = 1 << 20
 
-// stepCreditRuns is the number of script runs whose step budget a query may spend in advance. It
-// allows some rows to have long arrays, as long as most do not.
+// stepCreditRuns is a query's initial budget of script steps, as a multiple of the limit for one
+// run (see Result.runScript). It allows some rows to have long arrays, as long as most do not.
 const stepCreditRuns = 100
 
 // seriesRowsMax limits the number of time series entries or buckets in one row: about 64 MiB of
@@ -35,7 +35,7 @@ const includedMax = 1 << 20
 // for documents, counters and time series. The data is held until the batch is acknowledged.
 const batchIncludedBytesMax = 16 << 20
 
-// checkedCallsMax limits the number of functions called by a subscription's conditions whose
-// existence is checked when the subscription is created. Further unknown functions fail on the
-// first document.
+// checkedCallsMax limits how many function names in a subscription's JavaScript conditions are
+// checked for existence when the subscription is created. An unknown function beyond this limit
+// fails on the first document instead.
 const checkedCallsMax = 64

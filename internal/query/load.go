@@ -60,7 +60,7 @@ func (l *loadedDocs) first() *docstore.Document {
 }
 
 // append appends the output of appendDoc for the documents: an array for an alias with [],
-// otherwise the value for the single document.
+// otherwise the value for the single document. It reports whether it appended a value.
 func (l *loadedDocs) append(dst []byte, appendDoc func([]byte, *docstore.Document) ([]byte, bool)) ([]byte, bool) {
 	if !l.array {
 		if len(l.docs) == 0 {
@@ -82,7 +82,7 @@ func (l *loadedDocs) append(dst []byte, appendDoc func([]byte, *docstore.Documen
 	return append(dst, ']'), true
 }
 
-// load reads the documents of the load clause for the current row.
+// load runs the load clause for the current row. An alias without [] gets the first document found.
 func (p *projector) load() error {
 	items := p.r.plan.loads
 	if len(items) == 0 {

@@ -53,15 +53,16 @@ func (pl *planner) planLookup(q *rql.Query) *lookup {
 }
 
 // translator translates RQL conditions and orderings into the queries and orderings of package
-// inverted.
+// inverted. If the query names its index, requirements is nil and the fields that the query uses
+// are collected in queried. Otherwise they are collected in requirements, for an auto-index.
 type translator struct {
 	*planner
 	requirements *index.Requirements
 	queried      []queriedField
 	aliases      groupAliases
 	exact        bool // inside exact(…)
-	// namesAutoIndex is set if the query names an auto-index without group by. Such an index has a
-	// separate field for each way in which a path is queried.
+	// namesAutoIndex is set if the query names an auto-index that does not group (its name lacks
+	// "ReducedBy"). Such an index has a separate field for each way in which a path is queried.
 	namesAutoIndex bool
 
 	sorters map[int]sorter
@@ -95,7 +96,7 @@ func (t *translator) comparisonKind() index.FieldKind {
 	return index.Plain
 }
 
-// checkBuiltIn rejects functions that the query declares, because an index cannot evaluate them.
+// rejectDeclaredFunction rejects c if it calls a declared function, which an index cannot evaluate.
 func (t *translator) checkBuiltIn(c *rql.Call) {
 	if t.findDeclaration(c) != nil {
 		t.reject(c.Pos, fmt.Sprintf("the function %s() is not supported in index queries", c.Name),
@@ -103,7 +104,7 @@ func (t *translator) checkBuiltIn(c *rql.Call) {
 	}
 }
 
-// checkID rejects id() of anything but the queried document.
+// checkID rejects id() of anything but the queried document, and any id() in a query with group by.
 func (t *translator) checkID(c *rql.Call) {
 	switch {
 	case !t.isID(c):

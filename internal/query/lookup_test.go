@@ -9,7 +9,15 @@ import (
 	"github.com/rookerydb/rookery/internal/query"
 )
 
-// newPlanChecker returns a function that plans a query and checks the String of the plan.
+// newPlanChecker returns a function that plans a query and checks the result of Plan.String.
+//
+// For an auto-index, that result has the form "an index for COLLECTION by FIELDS: CONDITION, by
+// ORDER". Most tests wrap the function in a helper named check, which takes a clause of the query,
+// the parameters if it needs any, the expected FIELDS part, and the expected condition or order.
+//
+// The notation is defined in print.go. A range is written as an interval, with … for an unbounded
+// end. "all" and "none" match every row and no row, "fits" is a regular expression match, "beside"
+// is intersect(), "times" is a boost, and "chance" is a random order.
 func newPlanChecker(t *testing.T) func(text, params, want string) {
 	t.Helper()
 	return func(text, params, want string) {

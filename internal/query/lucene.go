@@ -78,8 +78,8 @@ func (p *luceneParser) parseClauses() inverted.Query {
 	return inverted.And{Terms: must}
 }
 
-// hasPositiveClause reports whether terms has a clause that is not a negation. If it has none, at
-// least one optional clause must match.
+// hasPositiveClause reports whether the required clauses in terms include one that is not negated.
+// If so, the optional clauses are ignored. Otherwise at least one of them must match.
 func hasPositiveClause(terms []inverted.Query) bool {
 	for _, q := range terms {
 		if _, ok := q.(inverted.Not); !ok {
@@ -140,8 +140,8 @@ func (p *luceneParser) parseQuoted() string {
 	return ""
 }
 
-// parseNumberSuffix parses sign followed by a number. It returns fallback if the text does not
-// start with sign, and 0 if no number follows the sign.
+// parseNumberSuffix parses an operator (~ or ^) followed by a number. It returns fallback if the
+// text does not start with the operator, and 0 if no number follows it.
 func (p *luceneParser) parseNumberSuffix(sign byte, fallback float64) float64 {
 	if p.text == "" || p.text[0] != sign {
 		return fallback

@@ -126,7 +126,7 @@ func (b *MatchBatch) appendRow(dst []byte) (item []byte, ok bool, err error) {
 	if item, err = r.AppendRow(dst, &b.row); err != nil || r.projector.returnedNull {
 		return dst, false, err
 	}
-	if includedBefore > includedMax { // too many; workers load the rest themselves
+	if includedBefore > includedMax { // too many includes; client sessions load the rest
 		return item, true, nil
 	}
 	if err = r.collectIncludes(&b.row); err == nil && r.plan.selection != nil {
@@ -191,6 +191,8 @@ func (b *MatchBatch) Includes() (in BatchIncludes, err error) {
 	return in, err
 }
 
+// includedDocuments returns the included documents as a JSON object by ID, or nil if there are
+// none. It writes a comma before every property, and then turns the first comma into the brace.
 func (b *MatchBatch) includedDocuments() ([]byte, error) {
 	var text []byte
 	for _, id := range b.r.included.ids {

@@ -26,7 +26,8 @@ type Matcher struct {
 
 // MatcherOptions configures a Matcher.
 type MatcherOptions struct {
-	// OrderBy is the path of the ordering key, or empty for none.
+	// OrderBy is the path of the ordering key, or empty for none. Documents with the same key are
+	// delivered in etag order, to one worker at a time.
 	OrderBy string
 	// Scripts, if set, compiles the JavaScript immediately, so that NewMatcher reports its errors.
 	// If it is nil, they surface on the first document.
@@ -79,7 +80,8 @@ func (m *Matcher) checkScripts(db *Database, called []rql.Script) error {
 	return checkCalledFunctions(db.Scripts, called)
 }
 
-// planOrderingKey parses the path of the ordering key, which may start with the alias.
+// planOrderingKey parses the path of the ordering key, which may start with the alias. For
+// revisions, it drops a leading "Current", because the key is read from a revision, not a pair.
 func (pl *planner) planOrderingKey(text string) (*field, error) {
 	if text == "" {
 		return nil, nil
@@ -120,8 +122,8 @@ func (m *Matcher) CoversCollection(collection string) bool {
 	return strings.EqualFold(collection, m.plan.collection) || fold(collection) == fold(m.plan.collection)
 }
 
-// Key returns the ordering key of a document or revision, or "" if it has none. Values that are
-// equal under = have the same key.
+// OrderingKey returns the ordering key of a document or revision, or "" if it has none. Values that
+// are equal under the = operator have the same key.
 func (m *Matcher) Key(doc *docstore.Document) string {
 	if m.orderingKey == nil {
 		return ""
@@ -132,7 +134,7 @@ func (m *Matcher) Key(doc *docstore.Document) string {
 		return ""
 	}
 	value, err := jsondoc.Parse(text)
-	if err != nil { // the enclosing array made the value nest too deeply
+	if err != nil { // collecting the path's values into an array exceeded the nesting limit
 		return fold(string(text))
 	}
 	if value.Root().Kind() == jsondoc.Array {

@@ -21,9 +21,11 @@ import (
 )
 
 // subscribedIDs lists the documents that testDatabase.match passes to a Matcher, in order. The HiLo
-// document must be last.
+// document must be last, because TestMatcher_AllDocsExcludesHiLo expects all but the last element.
 var subscribedIDs = []string{"users/1", "users/2", "users/3", "orders/1", "orders/2", "orders/3", "people/1", "people/2", "Raven/Hilo/users"}
 
+// newSubscriptionDatabase returns the database of newHeartRateDatabase with three users and a HiLo
+// document added. users/3 lacks the fields Done, Tags and Boss.
 func newSubscriptionDatabase(t testing.TB) *testDatabase {
 	t.Helper()
 	d := newHeartRateDatabase(t)
@@ -40,8 +42,9 @@ type batchOutput struct {
 	includes               query.BatchIncludes
 }
 
-// add validates and records the result of one call of Append or AppendRevision. The call must have
-// appended to a buffer that held "before".
+// add validates and records the result of one call of Append or AppendRevision. The caller must
+// have passed a buffer with the text "before" to that call, so that add can check that existing
+// content is kept.
 func (b *batchOutput) add(t testing.TB, id string, item []byte, m query.Match) {
 	t.Helper()
 	text, ok := strings.CutPrefix(string(item), "before")
@@ -123,7 +126,7 @@ var conditionCases = [][2]string{
 	{"from Users where Boss != null", "1"},
 	{"from Users as u where u.Boss == undefined", "23"},
 	{"from Users where Name != Nickname", "123"},
-	// JavaScript
+	// Conditions in JavaScript.
 	{"from Users as u where u.Name.startsWith('A') && u.Age >= 18", "1"},
 	{"from Users as u where u.Done", "1"},
 	{"from Users as u where !u.Done", "23"},
@@ -141,13 +144,13 @@ var conditionCases = [][2]string{
 	{"from Users where this.Age > 40", "3"},
 	{"from Users where Name.startsWith('A') && Math.abs(Age) < 18", "2"},
 	{"from Users where Done", "1"},
-	// RQL and JavaScript combined
+	// RQL and JavaScript combined.
 	{"from Users as u where u.Name.startsWith('A') and not u.Done", "2"},
 	{"from Users as u where Age in (17, 45) and (!u.Tags or u.Age % 2 == 0)", "3"},
 	{"from Users as u where u.Done OR name = 'x'\r\ninclude u.Boss", "1"},
 	{"from Users as u load u.Boss as b where b.Age = 17", "1"},
 	{"from Users as u where b.Name.length > 1 load u.Boss as b", "1"},
-	// declared functions
+	// Declared functions.
 	{"declare function isBig(d) { return d.Tags.length; } from Users as d where isBig(d)", "1"},
 	{"declare function age(d) { return d.Age } from Users as d where age(d) = 45 or age(d) + 1 == 18", "23"},
 	{"declare function over(d, n = Math.max(1, 40), s = ')') {\n return d.Age > n\n}\nfrom Users where over(this)", "3"},
@@ -208,6 +211,9 @@ func TestMatcher_Projections(t *testing.T) {
 	wantItems("declare function f(d) { if (d.Age == 17) return { a: 1 }; if (d.Done) return null } from Users as d select f(d)", `{"a":1}`)
 }
 
+// The function f runs the given body only for users/2, the second of three documents. For every
+// document it then runs a loop that uses a large part of the limit of 10,000 steps, so a limit
+// shared by all documents would be exceeded.
 func TestMatcher_ScriptErrorAffectsOneDocument(t *testing.T) {
 	d := newSubscriptionDatabase(t)
 	wantException := func(body, want string) {
@@ -273,6 +279,9 @@ func TestMatcher_IncludesDocuments(t *testing.T) {
 	wantIncluded("declare function f(o) { include(o.Company); return o.Number ? null : {} } from Orders as o select f(o) include Lines[].Product", "companies/2")
 }
 
+// The arguments of wantIncluded are the include clause and the expected Counters, CounterNames and
+// TimeSeries of the batch. unclosedSeriesJSON returns the last entry of people/1 as a range with
+// the given start. It omits the final brace, so that a case can add another document.
 func TestMatcher_IncludesCountersAndSeries(t *testing.T) {
 	d := newSubscriptionDatabase(t)
 	var likes string
@@ -336,6 +345,9 @@ func newRevision(t testing.TB, n int, fields string, flags docstore.Flags) *docs
 	return &docstore.Document{ID: "users/1", Collection: "Users", ChangeVector: fmt.Sprintf("A:%d-x", n), Data: data, Flags: flags}
 }
 
+// history holds five revisions of users/1, of which the fourth is a deletion. Its leading nil is
+// the predecessor of the first revision. allItems[i] is the item that pairs revision i+1 with its
+// predecessor, and the cases select from these items.
 func TestMatcher_Revisions(t *testing.T) {
 	d := newSubscriptionDatabase(t)
 	history := []*docstore.Document{
@@ -402,6 +414,8 @@ func TestAppendDeleted(t *testing.T) {
 	}
 }
 
+// The map pairs an OrderBy path with the expected key. The paths in the second list are invalid:
+// they are not paths at all, or do not name a field of the document itself.
 func TestMatcher_Key(t *testing.T) {
 	doc := newRevision(t, 1, `"Customer":"Companies/1","Order":7.0,"To":{"City":"Oslo"},"None":null,"Tags":["A",1],`, 0)
 	for path, want := range map[string]string{
@@ -463,6 +477,8 @@ var rejectionCases = [][2]string{
 	{"from Users as u select { a: ‸; }", "unexpected token"},
 }
 
+// The last three queries exceed rql.ScriptTestsMax, rql.DepthMax and rql.SubscriptionBytesMax, in
+// that order.
 func TestNewMatcher_RejectsInvalidQueries(t *testing.T) {
 	d := newShopDatabase(t)
 	for _, c := range rejectionCases {

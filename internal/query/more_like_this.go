@@ -28,7 +28,7 @@ type moreLikeThisQuery struct {
 	docFreqPercentMax                   int
 	lengthMin, lengthMax                int // in characters
 	termsMax                            int
-	boost                               float64 // 0 gives all terms the same weight
+	boost                               float64 // boost of the highest-weighted term; 0 disables boosting
 	stopWordsID                         string  // ID of a document with stop words; empty for none
 	pos                                 rql.Pos
 }
@@ -204,8 +204,9 @@ func (r *Result) baseDocumentID(m *moreLikeThisQuery) (string, error) {
 	return "", nil
 }
 
-// baseTerms returns the terms of one field of the base document. They come from the index, or from
-// the document that the query supplies, whose field names are matched case-insensitively.
+// baseTerms returns the terms of one index field of the base document. They come from the index, or
+// from the document that the query supplies, whose field names are matched case-insensitively. In
+// the latter case, an auto-index field such as search(Title) is read from the path Title.
 func baseTerms(reader *inverted.Reader, m *moreLikeThisQuery, id, field string) ([]inverted.TermStats, error) {
 	if m.base != nil {
 		return reader.DocumentTerms(id, field)

@@ -38,8 +38,8 @@ func (t *translator) translateOrder(items []rql.OrderItem) []inverted.Order {
 // orderTypes is indexed by rql.OrderType.
 var orderTypes = [...]inverted.SortType{inverted.ByValue, inverted.ByText, inverted.ByLong, inverted.ByDouble, inverted.ByAlphaNumeric}
 
-// orderByCall translates an ordering by a function. Counts and sums are sorted as numbers unless
-// the query specifies a type.
+// orderByCall translates an ordering by a built-in function; the default case is spatial.distance.
+// Counts and sums are sorted as numbers unless the query specifies a type.
 func (t *translator) orderByCall(o *inverted.Order, c *rql.Call, as rql.OrderType) {
 	switch c.Name {
 	case "id":

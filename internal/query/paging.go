@@ -22,7 +22,7 @@ type Page struct {
 // page in the request, so the offset must not be applied twice. The smaller of the two sizes
 // applies.
 type limitClause struct {
-	present bool // the query has a limit clause, so the start of the request is ignored
+	present bool // the query has a limit clause, so the request's Page.Start is ignored
 	offset  int
 	size    int // math.MaxInt if not specified
 }

@@ -10,7 +10,8 @@ import (
 )
 
 // Clients send the page in the request, in a limit clause, or in both. The offset applies once, and
-// the smaller size wins.
+// the smaller size wins. The two numbers that wantIDs takes are the start and the size in the
+// request.
 func TestRun_CombinesRequestPageAndLimitClause(t *testing.T) {
 	d := newDatabase(t)
 	defer d.close(t)

@@ -95,7 +95,7 @@ type planner struct {
 	loads           []loadItem
 	groupTranslator *translator // set for a query with group by
 	// declarations holds the functions and time series that the query declares, scripts holds all
-	// of its JavaScript, and calls holds the calls of declared functions in select.
+	// of its JavaScript, and selectCalls holds the select clause's calls of declared functions.
 	declarations         []rql.Declaration
 	scripts              []*rql.Script
 	calls                []*rql.Call
@@ -118,7 +118,8 @@ func (pl *planner) fail(err error) {
 	}
 }
 
-// reject records an *InvalidError that describes the problem and what to write instead.
+// reject records an *InvalidError that describes the problem and what to write instead. It returns
+// a predicate that never holds, for the caller to return as a placeholder.
 func (pl *planner) reject(at rql.Pos, what, instead string) {
 	pl.fail(&InvalidError{Pos: at, What: what, Instead: instead})
 }
@@ -158,7 +159,7 @@ func (pl *planner) isStoreOrder(items []rql.OrderItem) bool {
 	return ok && pl.isID(by) && items[0].As <= rql.OrderString
 }
 
-// planOrder plans an order by clause that isStoreOrder has accepted.
+// planStoreOrder plans an order by clause that isStoreOrder has accepted.
 func (pl *planner) planOrder(items []rql.OrderItem) rowOrder {
 	switch {
 	case len(items) == 0:

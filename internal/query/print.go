@@ -53,7 +53,7 @@ func formatRequirements(req *index.Requirements) string {
 	return s
 }
 
-// formatCondition formats a condition, fully parenthesized.
+// formatCondition formats a condition, fully parenthesized. Users see it in score explanations.
 func formatCondition(q inverted.Query) string {
 	switch q := q.(type) {
 	case inverted.All:

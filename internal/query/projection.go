@@ -54,7 +54,8 @@ func (p *projector) moveTo(r *Result, row *Row) error {
 	return p.load()
 }
 
-// appendColumns appends the columns as JSON properties, each followed by a comma.
+// appendColumns appends the columns as JSON properties, each followed by a comma. A column without
+// a value is null, or is omitted if the request wants its fields FromIndex.
 func (p *projector) appendColumns(dst []byte, sel *selection) ([]byte, error) {
 	if sel.metadata {
 		p.metadata, _ = p.row.Document.Data.Root().Field(metadataName)
@@ -112,8 +113,8 @@ func (p *projector) appendMetadata(dst []byte) []byte {
 	return append(p.row.appendSearchMetadata(dst), '}')
 }
 
-// document returns the row's document if source is 0, and otherwise the document that load item
-// source-1 found. It returns nil if there is none.
+// document returns the row's document if loadNumber is 0, and otherwise the first document that the
+// load item with this number found (see field.loadNumber). It returns nil if there is none.
 func (p *projector) document(source int) *docstore.Document {
 	if source == 0 {
 		return &p.row.Document
@@ -122,7 +123,7 @@ func (p *projector) document(source int) *docstore.Document {
 }
 
 // wholeDocument is a column that holds the row's document (0) or a loaded document, numbered like
-// field.source.
+// field.loadNumber.
 type wholeDocument int
 
 func (source wholeDocument) append(dst []byte, p *projector) ([]byte, bool, error) {
@@ -160,7 +161,7 @@ func appendServerMetadata(dst []byte, doc *docstore.Document, steps []step) ([]b
 		case "@last-modified":
 			return append(timestamp.Append(append(dst, '"'), doc.LastModified), '"'), true
 		}
-		// clients request this in every projection, and few documents have it
+		// skip the slow path: clients select this in every projection; few documents store it
 		if steps[0].name == "@nested-object-types" {
 			return dst, false
 		}

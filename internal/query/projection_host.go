@@ -79,7 +79,7 @@ func (h *scriptHost) forEachString(args []script.Value, fn func(string)) {
 // load(o.Company) needs no check.
 func (h *scriptHost) load(id string) (script.Value, error) {
 	read := h.document
-	if id != "" && h.p.r.plan.revisions { // the row is a pair of revisions, not the document
+	if id != "" && h.p.r.plan.revisions { // bypass the row, which holds a pair of revisions
 		read = h.p.r.loadRelated
 	}
 	doc, err := read(id)
@@ -135,8 +135,8 @@ func (h *scriptHost) counter(function, id, name string) (script.Value, error) {
 	return parseScriptValue(append(text, '}'), nil)
 }
 
-// series runs a declared time series. args holds its name and then its arguments, with IDs in place
-// of documents.
+// callDeclaredSeries evaluates a call to a "declare timeseries" function. args holds the name of
+// the function and then the arguments of the call; a document is passed as its ID.
 func (h *scriptHost) series(args []script.Value) (script.Value, error) {
 	s := h.p.r.plan.series[stringArgument(args, 0)]
 	if s == nil {

@@ -8,8 +8,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// drawJSON draws a JSON value with the field names that the test's paths use. Kinds 0 to 6 are
-// scalars, 7 and 9 are objects, and 8 is an array.
+// drawJSON draws a JSON value. Its objects have the fields a and b, and also length and toString,
+// which are built-in properties in JavaScript. Kinds 0 to 6 are scalars, 7 and 9 are objects, and 8
+// is an array. At depth 0, only kinds up to 7 are drawn, which makes further nesting less likely.
 func drawJSON(t *rapid.T, depth int) string {
 	kindMax := 9
 	if depth == 0 {
@@ -35,8 +36,9 @@ func drawJSON(t *rapid.T, depth int) string {
 }
 
 // An object of plain fields takes the fast path, and parentheses around each field force the same
-// projection through the script engine. Numbers are drawn in their shortest form, which is how the
-// engine writes a number that is not nested in a copied value.
+// projection through the script engine. Both must give the same text. The fast path copies a
+// number's digits, whereas the engine may write it in its shortest form, so the test draws only
+// numbers that are already in that form.
 func TestSelect_PlainObjectFastPathMatchesEngine(t *testing.T) {
 	d := newShopDatabase(t)
 	rapid.Check(t, func(rt *rapid.T) {

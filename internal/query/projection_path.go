@@ -11,7 +11,7 @@ import (
 // field is a path in a select, load or include clause: the document that it starts from, and the
 // steps from there.
 type field struct {
-	source int // 0 for the row; n for the documents of the nth load item
+	source int // 0 for the row's document; n for the documents of the nth load item
 	steps  []step
 	// literalName is set for a quoted name that could also be a path. Clients quote both whole
 	// paths and names that contain dots, so a field with exactly this name takes precedence.
@@ -106,7 +106,7 @@ func appendField(dst []byte, v jsondoc.Value, steps []step) ([]byte, bool) {
 	return v.AppendJSON(dst), true
 }
 
-// appendEntries appends an array of the values at steps in each key (if name is $Keys) or each
+// appendKeysOrValues appends an array of the values at steps in each key (if name is $Keys) or each
 // value ($Values) of the object v. For any other name, it appends nothing and returns false.
 func appendEntries(dst []byte, v jsondoc.Value, name string, steps []step) ([]byte, bool) {
 	start := len(dst)

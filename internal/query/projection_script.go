@@ -30,6 +30,7 @@ func (r *Result) compileSelection() (err error) {
 	return nil
 }
 
+// compile compiles the tolerant variant of p or, if that has a syntax error, the original one.
 func (db *Database) compile(p *program) (*script.Program, error) {
 	if db.Scripts == nil {
 		return nil, &ScriptsMissingError{}
@@ -65,11 +66,12 @@ func (p *projector) run(source *program, compiled *script.Program) ([]byte, erro
 	return result.Returned, nil
 }
 
-// runScript runs one script of the query. All runs share a step budget: each run adds the per-run
-// limit to it, and may use the steps that earlier runs left over.
+// runScript runs one script of the query. All runs share a step budget, which starts at
+// stepCreditRuns times the per-run limit. Each run adds that limit once more, and may use all steps
+// that earlier runs left over.
 func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Result, error) {
 	in.Limits = r.db.Limits.WithDefaults()
-	if in.Background = r.background; in.Background { // one document must not use up the steps of the next
+	if in.Background = r.background; in.Background { // in a subscription, each run has only the per-run limit
 		return r.db.Scripts.Run(r.ctx, compiled, in)
 	}
 	r.scriptRuns++
@@ -79,8 +81,8 @@ func (r *Result) runScript(compiled *script.Program, in script.Input) (script.Re
 	return result, err
 }
 
-// argument returns the loaded document as a program argument. For an alias with [], it returns the
-// IDs, and the program loads the documents itself.
+// scriptArgument returns the loaded document as a program argument. For an alias with [], it
+// returns the IDs, and the program loads the documents itself.
 func (l *loadedDocs) argument() script.Value {
 	if l.array {
 		ids := []byte{'['}

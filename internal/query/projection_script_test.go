@@ -87,6 +87,10 @@ func TestSelect_JavaScriptErrors(t *testing.T) {
 }
 
 // One row may take many steps as long as not all rows do, and no script may run forever.
+//
+// The query has three rows. Their shared budget is about a million steps: stepCreditRuns times the
+// limit of 10,000 for one run. That is enough for 200,000 iterations in one row. With 400,000
+// iterations in every row, it runs out in the second row, and with an endless loop in the first.
 func TestSelect_ScriptsShareStepBudget(t *testing.T) {
 	d := newShopDatabase(t)
 	wantResult := func(iterations, want string) {

@@ -114,8 +114,8 @@ func (p *projector) resolveSeriesBound(b *seriesBound, args []jsondoc.Doc, fallb
 	return parseInstant("timeseries", v, fallback)
 }
 
-// filterEntries yields the entries that satisfy the where clause, with the group key in place of
-// the tag.
+// filterEntries yields the entries that satisfy the where clause. If the query groups by a field of
+// the tag's document, it replaces each entry's tag with the value of that field.
 func (sr *seriesReader) filterEntries(entries iter.Seq2[timeseries.Entry, error]) iter.Seq2[timeseries.Entry, error] {
 	if sr.plan.where == nil && sr.plan.groupBy == nil {
 		return entries

@@ -33,6 +33,9 @@ func newHeartRateDatabase(t testing.TB) *testDatabase {
 	return d
 }
 
+// wantSeries takes the body of timeseries(…) and its expected result. The helpers entry and bucket
+// build the JSON of one raw entry and of one aggregated bucket, from clock times on 2024-03-01. The
+// last argument of bucket is the value of Count, followed by the properties of the measures.
 func TestSelect_TimeSeries(t *testing.T) {
 	d := newHeartRateDatabase(t)
 	wantSeries := func(series, want string) {
@@ -91,7 +94,8 @@ func TestSelect_DeclaredTimeSeries(t *testing.T) {
 }
 
 // The ends of a range may be fields of the row, of a loaded document, or of a document passed to a
-// declared time series.
+// declared time series. Since is 11:50 in people/2. No document has the field Gone, which therefore
+// leaves its end of the range open.
 func TestSelect_TimeSeriesBetweenFields(t *testing.T) {
 	d := newHeartRateDatabase(t)
 	wantSeries := func(declare, series, want string) {

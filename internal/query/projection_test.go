@@ -14,7 +14,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// shopDocuments holds the documents of a small database that many select tests share.
+// shopDocuments holds the documents of a small database that many select tests share. It has some
+// deliberate edge cases:
+//   - Freight has a trailing zero in orders/1, and is the same number in two spellings in orders/2
+//     and orders/3.
+//   - Big is an integer that a float64 cannot hold exactly.
+//   - The name first.name contains a dot.
+//   - orders/3 refers to a company that does not exist.
 var shopDocuments = map[string]string{
 	"companies/1": `{"Name":"Around the Horn","City":"London","Contact":{"Name":"Thomas","Phones":["555-1","555-2"]},"@metadata":{"@collection":"Companies"}}`,
 	"companies/2": `{"Name":"Bólido","City":null,"@metadata":{"@collection":"Companies"}}`,
@@ -27,6 +33,8 @@ var shopDocuments = map[string]string{
 	"orders/3": `{"Company":"companies/404","Freight":1.150e1,"OrderedAt":"2023-12-31T00:00:00.0000000Z","@metadata":{"@collection":"Orders"}}`,
 }
 
+// newShopDatabase returns a database with shopDocuments, a script engine, and two compare-exchange
+// values. It is closed when the test ends.
 func newShopDatabase(t testing.TB) *testDatabase {
 	t.Helper()
 	d := newDatabase(t)
@@ -40,6 +48,7 @@ func newShopDatabase(t testing.TB) *testDatabase {
 	return d
 }
 
+// putText writes a document from its JSON text. Unlike put, it does not update the naive model.
 func (d *testDatabase) putText(t testing.TB, id, text string) {
 	t.Helper()
 	data, err := jsondoc.Parse([]byte(text))
@@ -102,6 +111,8 @@ func (v compareExchangeValues) CompareExchange(key string) (jsondoc.Doc, bool, e
 	return doc, true, err
 }
 
+// State returns the number of keys, so it changes when a test adds a key, but not when a test
+// overwrites a value.
 func (v compareExchangeValues) State() (uint64, error) { return uint64(len(v)), nil }
 
 // withoutMetadata returns a row without its @metadata property.

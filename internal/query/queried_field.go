@@ -20,9 +20,9 @@ type queriedField struct {
 	optional bool // used by a facet, which is empty if the field is missing
 }
 
-// checkFields rejects fields that the index cannot have. Such a field is usually a typo, which an
-// empty result would hide. A field that any index entry has ever had is accepted, regardless of the
-// definition. For a facet, an unknown field produces a hint instead of an error.
+// checkFields rejects fields that the index cannot have, or only stores. An unknown field is
+// usually a typo, which an empty result would hide. A field that any index entry has ever had is
+// known, even if the definition lacks it. For a facet, an unknown field produces only a hint.
 func (x *Index) checkFields(fields []queriedField) (hints []schema.Hint, err error) {
 	if x.Fields == nil {
 		return nil, nil

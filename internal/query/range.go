@@ -45,7 +45,7 @@ func kindName(v *jsondoc.Value) string {
 	return "text"
 }
 
-// bound returns one end of a range, or nil if that end is unbounded.
+// evalBound returns one end of a range, or nil if v is omitted, null, or the string noBoundText.
 func (t *translator) bound(v rql.Value, unbounded string) *jsondoc.Value {
 	if v == nil {
 		return nil

@@ -54,7 +54,7 @@ type StoredFields interface {
 // Spatial holds the distance and location of a row, as reported in its metadata.
 type Spatial struct {
 	Distance, Latitude, Longitude float64
-	HasLocation                   bool // the coordinates are known; false if a static index computed them
+	HasLocation                   bool // the coordinates are known; false if the query names its index
 }
 
 // IsDocument reports whether the row is a document rather than a reduce result.

@@ -1,7 +1,8 @@
 package query
 
-// IsWholeDocument reports whether AppendRow appends row as the stored document, with the output of
-// AppendSearchMetadata added to its metadata.
+// IsWholeDocument reports whether AppendRow would append row as the stored document, with the
+// output of AppendSearchMetadata added to its metadata. If so, the caller may stream a large
+// document itself instead.
 func (r *Result) IsWholeDocument(row *Row) bool {
 	return row.Encoded == nil && r.plan.selection == nil && row.IsDocument()
 }

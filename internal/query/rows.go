@@ -13,7 +13,7 @@ import (
 // Without an index, documents come in etag order, or in ID order for an ID prefix; order by id()
 // overrides both. With an index, they come in the order of the index search. Document.Data points
 // into storage pages and is valid until the transaction ends. Every yielded row adds to the
-// documents that Includes returns.
+// documents that IncludedDocuments returns.
 func (r *Result) Rows() iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		if r.page.Size <= 0 {
@@ -62,7 +62,7 @@ func (r *Result) Rows() iter.Seq2[Row, error] {
 	}
 }
 
-// candidates yields all matches, before the filter clause is applied.
+// allMatches yields all matches, before the filter clause and select distinct are applied.
 func (r *Result) candidates() iter.Seq2[Row, error] {
 	if r.plan.lookup != nil {
 		return r.hits()

@@ -14,21 +14,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Result is the result of a query in one snapshot. Rows and Includes continue to read from the
-// transaction that was passed to Run.
+// Result is the result of a query in one snapshot. Rows and IncludedDocuments continue to read from
+// the transaction that was passed to Run.
 type Result struct {
-	IndexName string // see Plan.IndexName
+	IndexName string // the index that served the query; without one, see Plan.IndexName
 	Total     int64  // number of rows in all pages
 	Scanned   int64  // number of matches that the filter clause scanned; 0 without a filter
 	Skipped   int64  // matches within the page that produced no row; final once Rows has finished
-	Etag      int64  // changes whenever the result may have changed; constant while no document changes
+	Etag      int64  // changes whenever the result may have changed; see Plan.etag
 	Stale     bool   // the index has not yet processed all written documents
 	IndexedAt time.Time
 	Hints     []schema.Hint // warnings about names that are probably misspelled; see AddHints
 
 	pendingSearch *inverted.Result // the search that computed Total, until Rows consumes it
-	// highlights holds the fragments for each highlight of the query, and explanations holds the
-	// score explanations. Both have one element per row.
+	// highlights holds a list for each highlight of the query, with an element for each row that
+	// has fragments. explanations holds the score explanation of each row.
 	highlights     [][]keyedTexts
 	explanations   []keyedTexts
 	clauses        []scoreClause // the scoring clauses of the condition, if explanations are requested
@@ -122,8 +122,8 @@ func (r *Result) count(sourceCount int64) (int64, error) {
 	}
 }
 
-// findIDs reads the documents for accessIDs. Without order by, they are sorted by etag, as in a
-// collection scan.
+// readDocsByID reads the documents for accessIDs. Without order by, they are sorted by etag, as in
+// a collection scan.
 func (r *Result) findIDs() error {
 	ids := r.plan.access.ids
 	switch r.plan.order {

@@ -40,6 +40,10 @@ func (d *testDatabase) corrupt(t *testing.T, tree string) {
 
 // Unreadable data must produce an error of kind Corrupt from the step that reads it, never a
 // shorter result.
+//
+// Each case names a B+tree of the document store to corrupt, a query, and the method that must
+// fail. The trees "documents.collection" and "documents.id" are indexes of the documents table. In
+// "include one", one is a field that holds a document ID (see testDatabase.put).
 func TestRun_ReportsCorruption(t *testing.T) {
 	wantCorrupt := func(tree, text, wantStep string) {
 		t.Helper()

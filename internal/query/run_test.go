@@ -264,6 +264,7 @@ func (d *testDatabase) runNaive(q querySpec) outcome {
 	return result
 }
 
+// filterAndSort returns the documents that match q, in the order of its result.
 func (q querySpec) filter(docs []modelDoc) []modelDoc {
 	var out []modelDoc
 	for _, doc := range docs {
@@ -370,7 +371,9 @@ func (d *testDatabase) randomWrite(t *rapid.T) {
 	d.put(t, modelDoc{id: drawCasing(t, id), collection: collection, refs: drawIDs(t, 0)})
 }
 
-// The etag is stable while nothing is written, and changes whenever the result changes.
+// The etag is stable while nothing is written, and changes whenever the result changes. The
+// compared result includes the change vectors of its documents, so that overwriting a document
+// counts as a change even if the IDs stay the same.
 func TestRun_EtagChangesWithResult(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		d := newDatabase(rt)

@@ -32,8 +32,8 @@ func TestSameAnswer_IndexAndScan(t *testing.T) {
 		fi := newIndexFixture(t)
 		defer fi.close(t)
 		if rapid.IntRange(0, 299).Draw(t, "many") == 299 {
-			// with this many, posting lists become bitmaps of several blocks, which use other code
-			// paths
+			// Rarely, write 400 copies of each document. The lists of rows per term (posting lists)
+			// then become bitmaps of several blocks, which use other code paths.
 			fi.copies = 400
 		}
 		for range rapid.IntRange(1, 3).Draw(t, "rounds") {
@@ -88,6 +88,8 @@ func (fi *indexFixture) open(t rapid.TB) {
 	})
 }
 
+// allFields returns the index fields for every path of a generated query: a plain field, an exact
+// field, and a full-text field with positions.
 func allFields() []index.RequiredField {
 	var fields []index.RequiredField
 	for _, path := range querytest.Paths() {
@@ -97,6 +99,7 @@ func allFields() []index.RequiredField {
 	return fields
 }
 
+// checkAndClose verifies the structure of the index, and closes its environment.
 func (fi *indexFixture) close(t rapid.TB) {
 	t.Helper()
 	fi.view(t, func(tx storage.Tx) error {
@@ -157,7 +160,8 @@ func (fi *indexFixture) write(t rapid.TB, id string, doc jsondoc.Doc, row entry.
 }
 
 // buildEntry returns the index entry of a document, in which each field holds an array of its
-// values.
+// values. A path that the document lacks gets no field, whereas an empty array in the document
+// gives a field without values.
 func buildEntry(doc jsondoc.Doc) entry.Entry {
 	var e entry.Entry
 	for _, f := range allFields() {

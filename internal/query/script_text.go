@@ -127,8 +127,8 @@ func isIdentifier(s string) bool {
 	return s != ""
 }
 
-// expression returns an RQL operand as a JavaScript expression over the variables that
-// bindVariables declares.
+// scriptExpression returns an RQL operand as a JavaScript expression. In a program, `this` is the
+// row's document, args holds the parameters, and arguments[n] is the value of the nth load item.
 func (pl *planner) expression(v rql.Value) string {
 	switch v := v.(type) {
 	case *rql.Path:

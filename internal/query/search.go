@@ -27,8 +27,8 @@ type Index struct {
 	// document. Queries return those entries; see stored_rows.go.
 	OnExtensions bool
 
-	// Group returns the reduce result whose name is the ID of a hit. It is nil if the entries refer
-	// to documents rather than to reduce results.
+	// FindReduceResult returns the reduce result that a hit refers to; name is the hit's ID. It is
+	// nil unless the index is a map-reduce index.
 	Group func(name string) (jsondoc.Doc, bool, error)
 }
 

@@ -21,8 +21,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// indexedDatabase is a database with one index. A document with a "lines" array has one index entry
-// for each item, and any other document has a single entry.
+// indexedDatabase is a database with one index, which serves every query, whatever collection or
+// index the query names. The index is called Shops. It stores the fields "city" and "line", and
+// "body" is a full-text field.
+//
+// A document with a "lines" array has one index entry for each item, and any other document has a
+// single entry.
 type indexedDatabase struct {
 	*testDatabase
 	indexEnv *storage.Env
@@ -226,8 +230,9 @@ func TestRun_PagingWithFilterAndDistinct(t *testing.T) {
 	check("from index X where line > 2 order by line as long select distinct line", "bacddda")
 }
 
-// The first text of an explanation starts with the row's score, and each further text with the
-// score of one clause. The scores of the clauses add up to that of the row.
+// The explanation of a row is an array of strings. The first string starts with the row's score,
+// and each further string with the score of one matching clause. The scores of the clauses add up
+// to the row's score, so the test expects a sum of 0 after negating the first number.
 func TestRun_ExplainsScores(t *testing.T) {
 	d := newIndexedDatabase(t)
 	d.write(t, "a", `{"body":"cats and dogs chase cats","city":"Ulm"}`)
@@ -304,7 +309,8 @@ func TestRun_MoreLikeThis(t *testing.T) {
 	check("cb", "from index X where moreLikeThis(id() = 'a', $o) and id() != 'd'", `{"o":{`+noMinimums+`,"Boost":null}}`)
 	check("c", "from index X where moreLikeThis(id() = 'a', $o) and id() != 'd'", `{"o":{`+noMinimums+`,"StopWordsDocumentId":"stop"}}`)
 	check("", "from index X where moreLikeThis(id() = 'nobody')", "")
-	// Phrases in lucene() go through the same rewrite.
+	// Like moreLikeThis(), a phrase in lucene() depends on the index, so Result.rewrite translates
+	// it when the query runs.
 	check("a", "from index X where lucene(body, '\"dogs chase\"')", "")
 	check("", `from index X where lucene(body, '"chase dogs" OR "cats dogs" OR "cats chase"~0')`, "")
 	check("a", `from index X where lucene(body, '"chase dogs"~1')`, "")

@@ -12,11 +12,11 @@ type selection struct {
 	distinct     bool
 	readsRelated bool // reads more than the row's document: counters, time series or other documents
 	columns      []column
-	plain        bool     // a plain JavaScript object literal, which never reads stored fields
-	program      *program // computes the columns that call declared functions
-	object       bool     // the program builds the whole row; columns only names a result that is not an object
-	metadata     bool     // select @metadata: the row's metadata includes the document's custom metadata
-	flat         bool     // the only column is an object, which becomes the row itself
+	plain        bool     // see planPlainObject; never reads the index's stored fields
+	program      *program // computes the whole row, or the columns that call declared functions
+	object       bool     // a result that is not an object goes into columns[0], if any
+	metadata     bool     // "select @metadata" adds the document's custom metadata to the row
+	flat         bool     // the only column is a time series, whose result becomes the row
 }
 
 // column is one property of a projected row.

@@ -48,13 +48,14 @@ func (pl *planner) resolvePlainField(names []string) (*plainField, bool) {
 			f.source = i + 1
 		}
 	}
-	return f, f.source >= 0 && !slices.Contains(f.names, "length") // may be the length of a string or an array
+	// in JavaScript, strings and arrays have a length property too
+	return f, f.source >= 0 && !slices.Contains(f.names, "length")
 }
 
 // plainField is a document field with JavaScript semantics: its path passes only through objects,
 // never through arrays.
 type plainField struct {
-	// the document that has the field, numbered like field.source
+	// the document that has the field; see field.loadNumber
 	source int
 	names  []string
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// program is JavaScript from the query that runs once per row. It has two variants: tolerant, in
-// which missing fields yield undefined, and strict, the original text, which is used if the
-// tolerant variant does not compile.
+// program is JavaScript from the query that runs once per row. It has two variants. The tolerant
+// one is rewritten so that a path through a missing field yields undefined instead of an error. The
+// original one is the unchanged text, and is used if the tolerant one does not compile.
 type program struct{ tolerant, strict scriptText }
 
 // buildProgram assembles a program from the bindings of the query's aliases and parameters, its
@@ -40,9 +40,9 @@ func (pl *planner) buildProgram(addBody func(t *scriptText, tolerant bool)) *pro
 	return p
 }
 
-// bindVariables declares the aliases and parameters of the query as variables. It omits parameters
-// that no script mentions, because compiled programs are cached by their text and parameter lists
-// can be long.
+// bindVariables declares the aliases and parameters of the query as variables, from the inputs of
+// the program (see scriptExpression). It omits parameters that no script mentions, because compiled
+// programs are cached by their text and parameter lists can be long.
 func (pl *planner) bindVariables(t *scriptText) {
 	if isIdentifier(pl.alias) {
 		t.add("const ", pl.alias, "=this;")

@@ -19,7 +19,7 @@ type seriesPlan struct {
 	from     seriesSource
 	name     string
 	span     seriesSpan
-	loadsTag bool // load Tag as …
+	loadsTag bool // the query has a "load Tag as alias" clause
 	where    seriesPredicate
 	query    timeseries.Query
 	raw      bool // return the raw entries, without aggregation
@@ -32,11 +32,11 @@ type seriesPlan struct {
 // seriesSource identifies the document that owns a series: an alias of the query, or an argument of
 // a declared time series.
 type seriesSource struct {
-	source   int // numbered like field.source
+	source   int // see field.loadNumber; used if argument is -1
 	argument int // index of the argument; -1 for none
 }
 
-// seriesSpan is the part of the series that is read.
+// seriesRange is the part of the series that is read.
 type seriesSpan struct {
 	kind     rql.RangeKind
 	from, to seriesBound
@@ -74,9 +74,9 @@ func (pl *planner) planSeries(t *rql.TimeSeries, params []string) *seriesPlan {
 	return s
 }
 
-// resolveSeriesSource resolves the owner of the series that p names. HeartRate belongs to the first
-// argument, if there is one, or else to the row. u.HeartRate belongs to the document that u
-// denotes.
+// resolveSeriesSource sets the name and the owner of the series that p names. A bare name, such as
+// HeartRate, belongs to the first argument of a declared time series, if there is one, or else to
+// the row. A qualified name, such as u.HeartRate, belongs to the document that u denotes.
 func (pl *planner) resolveSeriesSource(p *rql.Path, params []string, s *seriesPlan) {
 	s.from.argument = -1
 	s.name = p.Segments[len(p.Segments)-1].Name
@@ -147,7 +147,7 @@ func (pl *planner) evalInstant(v rql.Value, fallback timeseries.Instant) timeser
 	return timeseries.InstantOf(at)
 }
 
-// seriesOffset parses a UTC offset such as '03:00' or '-05:30:00'.
+// evalUTCOffset parses a UTC offset such as '03:00' or '-05:30:00'.
 func (pl *planner) seriesOffset(v rql.Value) timeseries.Instant {
 	text := pl.stringOperand(v).text
 	bare, negative := strings.CutPrefix(strings.TrimPrefix(text, "+"), "-")
@@ -200,7 +200,8 @@ func seriesFrame(s rql.Span) timeseries.Frame {
 	return timeseries.Frame{Millis: int64(s.Count) * millisPerUnit[s.Unit]}
 }
 
-// addSpan returns the instant that is s after at if after is set, and s before at otherwise.
+// addSpan moves an instant by span: to a later time if forward is set, and to an earlier time
+// otherwise. The result is limited to the range of a timeseries.Instant.
 func addSpan(at timeseries.Instant, s rql.Span, after bool) timeseries.Instant {
 	frame := seriesFrame(s)
 	if after {
@@ -221,7 +222,7 @@ var measureKinds = [...]timeseries.MeasureKind{
 }
 
 // seriesMeasures returns the aggregates to compute for each bucket. Without select, these are all
-// aggregates that can also be computed from rollups. Counts are always computed.
+// aggregates that can also be computed from rollups. It omits count(): every bucket has counts.
 func seriesMeasures(t *rql.TimeSeries) []timeseries.Measure {
 	if len(t.Select) == 0 {
 		return []timeseries.Measure{

@@ -69,8 +69,8 @@ func (pl *planner) seriesTerms(terms []rql.Condition, tagAlias string) []seriesP
 	return predicates
 }
 
-// combinePredicates returns the conjunction of predicates if all is set, and their disjunction
-// otherwise.
+// combinePredicates returns the conjunction of predicates if requireAll is set, and their
+// disjunction otherwise.
 func combinePredicates(predicates []seriesPredicate, all bool) seriesPredicate {
 	return func(sr *seriesReader, e *timeseries.Entry) (bool, error) {
 		for _, predicate := range predicates {

@@ -64,6 +64,7 @@ func CheckSorter(ctx context.Context, engine *script.Engine, name, code string) 
 // asExpression strips trailing semicolons and white space from code.
 func asExpression(code string) string { return strings.TrimRight(code, "; \t\r\n") }
 
+// compileSorter compiles code as a script.Factory, so that each run calls the sorter function.
 func compileSorter(engine *script.Engine, name, code string) (*compiledSorter, error) {
 	s := &compiledSorter{engine: engine, name: name}
 	return s, s.compile("return (\n", asExpression(code), "\n)", script.Factory)
@@ -99,7 +100,7 @@ func (s *compiledSorter) run(run func(*script.Program, script.Input) (script.Res
 	return result.Returned, nil
 }
 
-// orderBySorter translates custom(field, 'name'), which is ordering number i.
+// orderBySorter translates custom(field, 'name'), which is at index i of the order by clause.
 func (t *translator) orderBySorter(o *inverted.Order, c *rql.Call, i int) {
 	o.By = inverted.ByKey
 	if path, ok := c.Args[0].(*rql.Path); ok {
@@ -177,7 +178,8 @@ func (r *Result) sortKeyFunc(sorter *compiledSorter) inverted.SortKeyFunc {
 }
 
 // Type tags of sort keys. The results of a sorter are ordered by type first. Arrays are ordered by
-// their items, and an array sorts before a longer one that it is a prefix of.
+// their items. keyEnd ends an array; it is the lowest tag, so that an array sorts before a longer
+// one that it is a prefix of.
 const (
 	keyEnd byte = iota
 	keyNull

@@ -37,8 +37,8 @@ func (t *translator) translateSpatial(c *rql.Spatial) inverted.Query {
 	return q
 }
 
-// coordinates reads a point. Auto-indexes use geographic coordinates; a static index may use a
-// Cartesian plane, whose coordinates are not limited to degrees.
+// evalCoordinates reads a point. Auto-indexes use geographic coordinates; an index that the query
+// names may use a Cartesian plane, whose coordinates are not limited to degrees.
 func (t *translator) coordinates(args []rql.Value) (latitude, longitude float64) {
 	if t.requirements == nil {
 		return t.evalNumber(args[0], "a latitude", -math.MaxFloat64, math.MaxFloat64), t.evalNumber(args[1], "a longitude", -math.MaxFloat64, math.MaxFloat64)
@@ -63,7 +63,8 @@ func (t *translator) distanceUnit(args []rql.Value) inverted.Unit {
 	return inverted.UnitOfField
 }
 
-// wkt reads a shape in WKT. A rectangle may also be written as "minX minY maxX maxY".
+// evalWKT reads a shape in WKT (well-known text). A rectangle may also be written as "minX minY
+// maxX maxY", which becomes ENVELOPE(minX,maxX,maxY,minY).
 func (t *translator) wkt(v rql.Value) string {
 	text, _ := t.evalText(v)
 	if sides := strings.Fields(text); len(sides) == 4 && isNumber(sides[0]) {
@@ -109,8 +110,8 @@ func (t *translator) argumentPath(v rql.Value) string {
 	return ""
 }
 
-// orderByDistance translates spatial.distance(field, shape, round). The distance from a shape is
-// measured from its center.
+// orderByDistance translates spatial.distance(field, shape, step), where the optional step rounds
+// the distances. The distance from a shape is measured from its center.
 func (t *translator) orderByDistance(o *inverted.Order, c *rql.Call) {
 	o.By = inverted.ByDistance
 	o.Field = t.spatialField(c.Args[0])

@@ -45,8 +45,8 @@ func (r *Result) appendStoredRow(dst []byte, row *Row) ([]byte, error) {
 	return dst, r.collectProjectedIncludes(dst[start:])
 }
 
-// storedRowFields returns the fields that entries of the index can have, in the order of its
-// definition.
+// storedRowFields returns the fields that entries of the index can have: Index.Fields, in the order
+// of the definition or, if that is nil, all fields that the index contains.
 func (r *Result) storedRowFields() ([]string, error) {
 	if r.storedRowNames != nil {
 		return r.storedRowNames, nil

@@ -82,8 +82,9 @@ func (r *Result) computeSummaries() error {
 }
 
 // options is the options object of a facet, a suggestion or a similar function. Property names are
-// matched case-insensitively, because clients differ in casing, and null is treated as missing. RQL
-// has no object literals, so a string that contains a JSON object is also accepted.
+// matched case-insensitively, because clients differ in casing. Null, a value of the wrong type,
+// and a negative value for an integer option are treated as missing. RQL has no object literals, so
+// a string that contains a JSON object is also accepted.
 type options struct{ v jsondoc.Value }
 
 func (pl *planner) evalOptions(v rql.Value) options {

@@ -11,7 +11,7 @@ import (
 // Update is a patch by query: a query whose documents are changed by a script.
 type Update struct {
 	Plan   *Plan  // finds the documents
-	Script string // the patch to run on each document; the document is this, and parameters are in args
+	Script string // the patch to run; it sees each document as `this`, and the parameters as `args`
 
 	text scriptText
 }
@@ -50,7 +50,8 @@ func NewUpdate(q *rql.Query, params jsondoc.Doc, env PlanEnv) (*Update, error) {
 // RelocateError returns a script error with its position translated to the query.
 func (u *Update) RelocateError(err error) error { return u.text.relocateError(err) }
 
-// bindLoads declares a variable for each item of the load clause.
+// bindLoads declares a variable for each item of the load clause. An alias without [] gets only the
+// first of the loaded documents.
 func (pl *planner) bindLoads(t *scriptText, items []rql.LoadItem) {
 	for _, item := range items {
 		from := pl.loadExpression(item)

@@ -104,8 +104,8 @@ func mustParse(text string) jsondoc.Value {
 	return doc.Root()
 }
 
-// callValue evaluates a function call on the right side of an operator. A missing compare-exchange
-// value is null.
+// evalCall evaluates a function call on the right side of an operator. A missing compare-exchange
+// value is null. Other results are added to pl.externalValues, so that they affect the etag.
 func (pl *planner) callValue(c *rql.Call) jsondoc.Value {
 	switch c.Name {
 	case "cmpxchg":
@@ -139,7 +139,7 @@ func (pl *planner) callValue(c *rql.Call) jsondoc.Value {
 	return value
 }
 
-// timeValue returns at in the date format of documents, or a part of it, as in now().Year.
+// evalTimeCall formats instant as a date of a document, or returns a part, as for now().Year.
 func (pl *planner) timeValue(c *rql.Call, at time.Time) jsondoc.Value {
 	value := stringValue(string(timestamp.Append(nil, at)))
 	for _, s := range c.Member {

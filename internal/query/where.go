@@ -13,8 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// translateCondition translates an RQL condition into an index query. docs/querying.md defines the
-// semantics of both.
+// translateCondition translates an RQL condition into an index query. docs/querying.md defines what
+// each condition matches.
 func (t *translator) translateCondition(c rql.Condition) inverted.Query {
 	switch c := c.(type) {
 	case *rql.Constant:
@@ -120,7 +120,7 @@ func (t *translator) equalQuery(field string, v jsondoc.Value) inverted.Query {
 	return inverted.None{} // an ID is always a string
 }
 
-// notEqualQuery returns a query that matches if the field exists and equal does not match.
+// notEqualQuery returns a query for rows that have the field but do not match the query equal.
 func notEqualQuery(field string, equal inverted.Query) inverted.Query {
 	if field == inverted.FieldID {
 		return inverted.Not{Term: equal}

@@ -28,8 +28,10 @@ func saveX(t *testing.T, s *server.Server, seenVector, body string) error {
 	return err
 }
 
-// Older versions restored databases without their atomic guards, so a document can come from a
-// transaction of another database. Conflicts must still be detected.
+// Older versions restored databases without their atomic guards. A restored database can therefore
+// have a document without a guard, whose change vector names a cluster-wide transaction of the
+// original database: here, the one at Raft index 9000 under originalID. Conflicts on such a
+// document must still be detected.
 func TestTransact_GuardsDocumentsOfAnotherDatabase(t *testing.T) {
 	t.Parallel()
 	const originalID = "OOOOOOOOOOOOOOOOOOOOOA"
@@ -57,6 +59,8 @@ func TestTransact_GuardsDocumentsOfAnotherDatabase(t *testing.T) {
 	}
 }
 
+// The database has a document from a cluster-wide transaction at Raft index 9000, far beyond the
+// end of this cluster's log.
 func TestTransact_RefusesWhenTheDatabaseIsAheadOfTheLog(t *testing.T) {
 	t.Parallel()
 	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
@@ -72,6 +76,8 @@ func TestTransact_RefusesWhenTheDatabaseIsAheadOfTheLog(t *testing.T) {
 	}
 }
 
+// ApplyPending normally removes an applied transaction from the cluster's storage. The first call
+// keeps it because of the hold, and the second, after the hold is released, removes it.
 func TestApplyPending_KeepsTransactionsWhileABackupHoldsThem(t *testing.T) {
 	t.Parallel()
 	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))

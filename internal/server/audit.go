@@ -30,8 +30,8 @@ func (s *Server) Audit(e audit.Entry) {
 func (s *Server) AuditLog() *audit.Log { return s.audit }
 
 // openAudit opens the audit log, if the node has one. Only a secured node stores anchors of the log
-// (see audit.Anchor) in the cluster state, because an anchor would mark the state of an unsecured
-// cluster as secured.
+// (see audit.Anchor) in the cluster state. An anchor is a security record, and a cluster whose
+// state has any such record counts as secured (see state.State.Secured).
 func (s *Server) openAudit(ctx context.Context, o Options) (err error) {
 	c := s.config.Audit
 	options := audit.Options{
@@ -59,8 +59,12 @@ type diskAwareAnchors struct {
 	server *Server
 }
 
-// Store stores the anchor unless the disk is full. An anchor that advances First is stored in any
-// case, because it allows old audit files to be deleted.
+// Store stores the anchor unless the disk is full. An anchor that advances the field First, the
+// number of the oldest entry to keep, is stored in any case, because it allows old audit files to
+// be deleted.
+//
+// The temporary file that tests for free space has a suffix, so that it differs from the file of a
+// concurrent checkDiskSpace.
 func (a diskAwareAnchors) Store(ctx context.Context, next audit.Anchor, version uint64) error {
 	if old, _ := a.Load(); old.First == next.First {
 		if err := a.server.probeDiskSpace(a.server.layout.spaceCheck() + ".audit"); errors.Is(err, vfs.ErrNoSpace) {

@@ -40,6 +40,7 @@ type testNode struct {
 	log bytes.Buffer
 }
 
+// Write collects the output of the server's logger, for hasLogged.
 func (n *testNode) Write(line []byte) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -60,6 +61,8 @@ func startNode(t *testing.T, network *clustertest.Network, host string, settings
 	return n
 }
 
+// restart stops the node if it is running, and starts it on the same disk. Only the given settings
+// apply; those of earlier starts are not kept.
 func (n *testNode) restart(settings ...string) {
 	n.t.Helper()
 	n.stop()
@@ -81,6 +84,7 @@ func (n *testNode) restart(settings ...string) {
 	})
 }
 
+// add makes the node other join the cluster of n.
 func (n *testNode) add(other *testNode) error {
 	_, err := n.Membership().ChangeMembers(n.t.Context(), cluster.MemberChange{Add: &cluster.NewNode{Address: other.host}})
 	return err
@@ -166,7 +170,9 @@ func TestSettings_MismatchAtJoinIsRefusedOrReported(t *testing.T) {
 	checkJoin("--Cluster.MaximalAllowedClusterVersion=1", "", "Cluster.MaximalAllowedClusterVersion is 1 on node B and unset on node A")
 }
 
-// Even a setting that must match for a node to join can be changed one node at a time.
+// Even a setting that must match for a node to join can be changed one node at a time. After each
+// restart, the mismatch is reported for the node that differs from the other two: first A, then C,
+// and finally none.
 func TestSettings_ChangeByRollingRestart(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -206,6 +212,10 @@ func TestCluster_IdleHasNoElections(t *testing.T) {
 	})
 }
 
+// All three nodes start with a setting that caps the cluster version at 1, and are then restarted
+// without it. The upgrade is refused while node C is capped or unreachable. Until then, the cluster
+// also rejects SetDraining, which needs version 2, and a RaiseVersion whose proposer has checked
+// only A and B.
 func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -255,7 +265,8 @@ func TestFinishUpgrade_NeedsEveryNode(t *testing.T) {
 }
 
 // A member that was downgraded before it learned of the new cluster version has nothing in its own
-// log that would stop it, so the other nodes must refuse it.
+// log that would stop it, so the other nodes must refuse it. The test stands in for the older build
+// with a bare transport that has the identity of node C, but reports no NewestVersion.
 func TestClusterVersion_RefusesAMemberWithAnOlderBuild(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -277,6 +288,8 @@ func TestClusterVersion_RefusesAMemberWithAnOlderBuild(t *testing.T) {
 	})
 }
 
+// An ETL task raises the version only as far as ongoing tasks need. A task that replicates with
+// another cluster, such as a hub, raises it to DurabilityVersion (see state.StartsReplication).
 func TestClusterVersion_RisesWhenASingleServerStartsToReplicate(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -294,6 +307,8 @@ func TestClusterVersion_RisesWhenASingleServerStartsToReplicate(t *testing.T) {
 	})
 }
 
+// SetAway serves as a command that needs ObserverVersion. A single node raises its version for it,
+// unless a setting forbids that.
 func TestClusterVersion_RisesOnDemandOnASingleNode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

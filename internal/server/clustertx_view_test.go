@@ -110,7 +110,7 @@ func TestView_ShowsWholeTransactionsWhenReplicationIsAhead(t *testing.T) {
 }
 
 // After a cluster recovery, a database may contain documents of transactions that the Raft log has
-// lost.
+// lost. Here the lost transaction has the index 1000, which is beyond the end of the log.
 func TestView_DoesNotWaitForALostTransaction(t *testing.T) {
 	t.Parallel()
 	s := mustOpen(t, testOptions(memfs.New(memfs.WithoutCrashes())))
@@ -122,6 +122,8 @@ func TestView_DoesNotWaitForALostTransaction(t *testing.T) {
 	wantSnapshotDocuments(t, s, `{"v":1}`, "")
 }
 
+// Replication delivers the deletion of x before this node has applied the cluster-wide transaction
+// that deletes it. A request that expects x not to exist must succeed.
 func TestTransact_CreatesADocumentWhoseDeletionIsAheadOfTheLog(t *testing.T) {
 	t.Parallel()
 	withReplicationAhead(t, nil, func(s *server.Server) {

@@ -18,9 +18,11 @@ import (
 )
 
 // Propose commits a command to the Raft log, and returns when this node has begun to act on it:
-// from then on, Database reflects the command. requestID may be empty. Propose takes at most
-// Cluster.OperationTimeoutInSec. It returns the errors of cluster.Cluster.Propose and of the
-// command.
+// from then on, the results of Server.Database reflect the command. requestID identifies a client's
+// request, so that a retry with the same ID has no further effect; it may be empty.
+//
+// The setting Cluster.OperationTimeoutInSec limits how long Propose takes. Propose returns the
+// errors of cluster.Cluster.Propose and of the command.
 func (s *Server) Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error) {
 	ctx, cancel := s.withOperationTimeout(ctx)
 	defer cancel()
@@ -80,7 +82,8 @@ func (s *Server) checkDiskSpace(name string) error {
 	return nil // any other error is reported when the database is opened
 }
 
-// probeDiskSpace allocates a file with the size of a new database, and removes it again.
+// tryAllocate allocates a temporary file with the size of a new database at the given path, and
+// removes it again. If the disk has no space for the file, the error matches vfs.ErrNoSpace.
 func (s *Server) probeDiskSpace(name string) error {
 	f, err := s.fs.Open(name, vfs.Write|vfs.Create)
 	if err != nil {
@@ -96,7 +99,10 @@ func hasEnabledReplica(st *state.State, name, tag string) bool {
 	return ok && !d.Disabled && d.Topology.Has(tag)
 }
 
-// UpdateDatabase replaces the record of a database.
+// UpdateDatabase replaces the record of a database. The new record may include the entries that
+// WithRedactedTasks adds for clients, which UpdateDatabase removes again. Connection strings that
+// are new or changed among these entries are stored separately, and a changed backup task is an
+// error.
 func (s *Server) UpdateDatabase(ctx context.Context, requestID string, cmd state.UpdateDatabase) (result cluster.Result, err error) {
 	d, ok := s.taskConfig.SyncedState(ctx).Database(cmd.Name)
 	if !ok {
@@ -112,11 +118,12 @@ func (s *Server) UpdateDatabase(ctx context.Context, requestID string, cmd state
 }
 
 // DeleteDatabases starts to delete databases, and waits until all reachable nodes have removed
-// their replicas. It waits for at most wait; 0 means Cluster.OperationTimeoutInSec. pending lists
-// the tags of the nodes that still have a replica, which they will remove later.
+// their replicas. The parameter wait limits that time; 0 means the setting
+// Cluster.OperationTimeoutInSec. Reaching the limit is not an error. pending lists the tags of the
+// nodes that still have a replica, which they will remove later.
 //
 // A *DatabaseEraseError means that some files on this node could not be removed. An error from
-// membership.CheckLastMember means that nothing was deleted.
+// membership.Service.CheckLastMember means that nothing was deleted.
 func (s *Server) DeleteDatabases(
 	ctx context.Context, requestID string, cmd state.DeleteDatabases, wait time.Duration,
 ) (result cluster.Result, pending []string, err error) {
@@ -174,7 +181,7 @@ func (s *Server) awaitRemovalOnPeers(ctx context.Context, deleted []state.Outcom
 }
 
 // awaitRemoval waits until the named database, which is being deleted, has been removed from this
-// node.
+// node. It returns a *DatabaseEraseError if the removal has failed, and an error if ctx ends first.
 func (s *Server) awaitRemoval(ctx context.Context, name string) error {
 	r, ok := s.replicas.Load().find(name)
 	if !ok || r.Record.Deletion == state.NotDeleting {
@@ -203,7 +210,7 @@ func (s *Server) SetLockMode(ctx context.Context, requestID string, cmd state.Se
 }
 
 // PutSettings replaces the settings of a database. They take effect the next time that the database
-// is opened.
+// is opened, except for the write concern, which applies immediately.
 func (s *Server) PutSettings(ctx context.Context, requestID string, cmd state.PutSettings) (cluster.Result, error) {
 	return s.Propose(ctx, requestID, cmd)
 }
@@ -231,8 +238,8 @@ func (s *Server) PutClientConfiguration(ctx context.Context, requestID string, c
 	return s.Propose(ctx, requestID, cmd)
 }
 
-// AwaitIndex waits until this node has acted on all commands up to the given Raft index. It takes
-// at most Cluster.OperationTimeoutInSec.
+// AwaitIndex waits until this node has acted on all commands up to the given Raft index. The
+// setting Cluster.OperationTimeoutInSec limits the wait.
 func (s *Server) AwaitIndex(ctx context.Context, index uint64) error {
 	ctx, cancel := s.withOperationTimeout(ctx)
 	defer cancel()

@@ -19,7 +19,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// putHiLo stores one document, the HiLo document for tag, by allocating a range of IDs.
+// putHiLo stores one document, the HiLo document Raven/Hilo/<idPrefix>, by allocating a range of
+// IDs with that prefix.
 func putHiLo(t *testing.T, db *database.DB, tag string) {
 	t.Helper()
 	cmd := &database.NextHiLo{}
@@ -126,8 +127,6 @@ func TestCompact_IsCanceledByDeleteDisableOrClose(t *testing.T) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
 			s := mustOpen(t, testOptions(memfs.New()))
-			// Do not write to the database here: the write queue reuses channels, and a channel
-			// must not leave the synctest bubble.
 			mustCreate(t, s, "Shop")
 			c := startCompaction(t.Context(), s, "Shop")
 			interrupted := make(chan error, 1)

@@ -6,10 +6,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
-// update passes a newer record to the replica, which applies it without reopening the database. A
+// update passes the cluster state st, and the database's record in it, to a replica whose desired
+// state has not changed. The record is applied, without reopening the database, if the record, its
+// subscriptions, the server-wide analyzers and sorters, or the cluster version have changed. A
 // database that is still being opened applies the record once it is open.
+//
+// The ongoing tasks and the indexes that read compare-exchange values are notified in any case.
 func (r *localReplica) update(s *Server, st *state.State, record *state.Database) {
-	oldCodeEtag := r.codeEtag.Swap(st.CodeEtag) // tracks the analyzers that all databases share
+	oldCodeEtag := r.codeEtag.Swap(st.CodeEtag) // CodeEtag changes with the server-wide analyzers and sorters
 	upgraded := r.clusterVersion.Swap(int64(st.ClusterVersion())) != int64(st.ClusterVersion())
 	if old := r.SwapLatest(record); upgraded || old == nil || old.Etag != record.Etag ||
 		old.SubscriptionsEtag != record.SubscriptionsEtag || oldCodeEtag != st.CodeEtag {
@@ -55,8 +59,9 @@ func (r *localReplica) applyRecord(s *Server) {
 	defer r.configMu.Unlock()
 	record, store := r.Latest(), r.DB.Store()
 	store.SetOrigins(s.cluster.State().ClusterVersion() >= state.DurabilityVersion)
-	// Invalid properties are only logged. They were stored by another version of the server, or as
-	// part of a whole record.
+	// An invalid property is only logged. The cluster stores any record (see package dbrecord), so
+	// such a property may have been stored by another version of the server, or as part of a whole
+	// record that was not validated.
 	if policies, err := parseRevisionPolicies(record); err != nil {
 		s.log.Error("failed to apply the revisions configuration", "db", record.Name, "err", err)
 	} else {

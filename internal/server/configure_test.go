@@ -15,6 +15,9 @@ import (
 
 // The revisions configuration is in effect when PutRecordFields returns, after the database is
 // disabled and enabled, and after a restart.
+//
+// Each write adds one revision while revisions are enabled. The first write after they are enabled
+// adds two, because the existing version of the document has no revision yet.
 func TestServer_AppliesRevisionsConfiguration(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()

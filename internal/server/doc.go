@@ -5,12 +5,14 @@
 // Server.Database (replica_map.go). The reconcile loop (reconcile.go) compares each new cluster
 // state with the databases that are open. For every database that has to change, it starts a
 // localReplica (replica.go), which brings that database to its desired state: open, closed or
-// deleted. A localReplica that has reached this state, or has failed to, is called settled. The
+// deleted. A localReplica that has reached this state, or has failed to, is called settled. Each
+// localReplica makes only one such change, and the next change replaces it with a new one. The
 // localReplicas of one database run one after the other; different databases proceed concurrently.
 //
 // Callers look up databases in a replicaMap, an immutable map behind an atomic pointer, so finding
-// an open database takes one atomic load and one or two map lookups. If a database cannot be
-// opened, its callers get the reason as an error, and the other databases are not affected.
+// an open database takes one atomic load and one map lookup, or two if the name has to be
+// lower-cased. If a database cannot be opened, its callers get the reason as an error, and the
+// other databases are not affected.
 //
 // The methods in commands.go propose a cluster command and wait until this node has acted on it.
 // Work that needs a database to be closed, such as compaction (compact.go), gets a localReplica of
@@ -23,9 +25,9 @@
 // On disk (layout.go), DataDir/lock excludes other servers, DataDir/System holds the Raft log and
 // the cluster state, and DataDir/Databases/<name> holds a database.
 //
-// DESIGN.md lists the goroutines and what each of them waits for. A localReplica holds its configMu
-// while it calls into its database, replication links and jobs. The server holds no other lock
-// across calls.
+// DESIGN.md lists the goroutines and what each of them waits for. To apply a changed database
+// record, a localReplica holds its mutex configMu while it calls into its database, replication
+// links and jobs. The server holds no other lock across calls.
 //
 // All databases share the server's script engine, so its runtimes and compiled programs are bounded
 // for the node as a whole.

@@ -10,7 +10,9 @@ import (
 )
 
 // epochOptions returns the options with which the replica protects itself against a rollback of its
-// files, that is, their replacement by an older copy. See ADR 0106.
+// files, that is, their replacement by an older copy. Unless the replica can rule out a rollback,
+// it starts a new epoch. It cannot rule one out if the database has an ETL task, because the
+// destination of that task stores its own position in the replica's changes. See ADR 0106.
 func (r *localReplica) epochOptions(s *Server) *replication.EpochOptions {
 	return &replication.EpochOptions{
 		Allowed: func() bool { return s.supportsClusterVersion(state.DurabilityVersion) },
@@ -26,7 +28,8 @@ func (r *localReplica) epochOptions(s *Server) *replication.EpochOptions {
 
 // loadConsumedEtag sets r.consumedEtag to the highest etag of this replica that the saved position
 // of any subscription includes. The positions are in the Raft log, so they survive a rollback of
-// the database's files.
+// the database's files. If this etag is higher than the last etag in the files, the files have been
+// rolled back.
 func (r *localReplica) loadConsumedEtag(s *Server) {
 	d, ok := s.cluster.State().Database(r.Record.Name)
 	if !ok || d.ID != r.Record.ID {
@@ -39,8 +42,9 @@ func (r *localReplica) loadConsumedEtag(s *Server) {
 }
 
 // supportsClusterVersion reports whether features of the given cluster version may be used. That is
-// the case if the cluster has reached the version, or if this is a single node whose settings allow
-// it to raise the version that far on demand.
+// the case if the cluster has reached the version. It is also the case on a single node, which
+// raises the version by itself when a command needs that, unless its settings limit it to a lower
+// version.
 func (s *Server) supportsClusterVersion(version int) bool {
 	limit := s.config.Cluster.VersionMax
 	return s.cluster.State().ClusterVersion() >= version || s.cluster.IsAlone() && (limit == 0 || limit >= version)

@@ -81,7 +81,7 @@ func TestServer_FailedLogDoesNotAffectOpenDatabases(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = s.Close() }() // reports the failed log
+	defer func() { _ = s.Close() }() // Close returns the failure of the Raft log
 	mustCreate(t, s, "a")
 	disk.Fail(failWhile(&failing, "System", errorfs.WriteAt, errorfs.Sync))
 	failing.Store(true)

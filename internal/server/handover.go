@@ -35,6 +35,10 @@ func (r *localReplica) isLeaving(s *Server) bool {
 // handOver replicates the writes of a leaving replica to the remaining members. It returns when one
 // of them has all changes of this replica, when the handover is no longer needed because the
 // replica is not leaving any more, or when ctx ends.
+//
+// It does nothing if the replica has no files or is not leaving. If the database cannot be opened
+// because of a permanent error, handOver sets r.unreadable and returns nil, so that the deletion
+// continues.
 func (r *localReplica) handOver(ctx context.Context, s *Server) error {
 	if _, err := s.fs.Stat(s.layout.database(r.Record.Name)); errors.Is(err, fs.ErrNotExist) || !r.isLeaving(s) {
 		return nil

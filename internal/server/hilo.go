@@ -14,18 +14,20 @@ const (
 	// opened to catch up. It covers connecting to the other nodes and a short backlog.
 	initialSyncWaitMax = 2 * time.Second
 
-	// hiLoTagLetters is the number of random letters in a one-time tag, which gives about 37 bits
-	// of randomness. IDs are case-insensitive, so lower-case letters would add nothing.
+	// hiLoTagLetters is the number of random letters that HiLoTag appends to the node's tag while
+	// the replica has not caught up. They give about 37 bits of randomness. IDs are
+	// case-insensitive, so lower-case letters would add nothing.
 	hiLoTagLetters = 8
 )
 
 // HiLoTag returns the suffix for the IDs of the next HiLo range of a database. The caller must
-// allocate the range after this call. Like Database, HiLoTag waits while the database is being
-// opened, and returns an error if the database is not on this node.
+// allocate the range after this call. Like Server.Database, HiLoTag waits while the database is
+// being opened, and returns an error if the database is not on this node.
 //
 // The suffix is normally the node's tag. However, a replica cannot detect whether its files were
-// replaced by older ones, which lack ranges that were issued under that tag. Until the replica has
-// caught up with a majority, each range therefore gets a random tag of its own.
+// replaced by older ones. Older files lack the latest ranges that were issued under that tag, so
+// the replica would issue the same IDs again. Until the replica has caught up with a majority, the
+// suffix of each range is therefore the node's tag followed by new random letters.
 func (s *Server) HiLoTag(ctx context.Context, name string) (string, error) {
 	r, err := s.awaitSettled(ctx, name)
 	if err != nil {

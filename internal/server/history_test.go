@@ -14,6 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
+// Three documents are written between the second and the third sample, and a worker acknowledges
+// two of them before the fifth. The expected samples of the subscription are pairs of the number of
+// delivered documents and the lag.
 func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -60,6 +63,8 @@ func TestHistory_HasTheLastFiveMinutes(t *testing.T) {
 	})
 }
 
+// A server takes samples only if it has Options.Machine. Here only node C, the owner of the
+// subscription, has it, so the samples that node A returns must come from C.
 func TestHistory_FetchesSubscriptionSamplesFromOwner(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

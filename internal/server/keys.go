@@ -63,8 +63,9 @@ func LockKeyring(c config.Config, disk vfs.FS, random io.Reader, now func() time
 	return keyring.New(keyringOptions(c, disk, disk, random, now)), s.lock, nil
 }
 
-// KeyringDatabase returns the value that identifies the named database to the keyring, regardless
-// of the database's ID.
+// KeyringDatabase returns the value that identifies the named database to the keyring. Its ID is
+// empty, so it matches the key in the database's directory regardless of the database ID that the
+// key belongs to.
 func KeyringDatabase(c config.Config, name string) keyring.Database {
 	return keyring.Database{Name: name, Dir: layout{root: c.DataDir}.database(name)}
 }
@@ -85,14 +86,16 @@ func (s *Server) checkEncryption(ctx context.Context, name string, record json.R
 	return true, nil
 }
 
+// tlsContextKey is the key of the context value that WithTLS sets.
 type overTLSKey struct{}
 
 // WithTLS marks ctx as the context of a request that arrived over TLS, and may therefore carry
 // encryption keys.
 func WithTLS(ctx context.Context) context.Context { return context.WithValue(ctx, overTLSKey{}, true) }
 
-// checkKeyTransport checks that the request of ctx and its response may carry keys. It returns an
-// *UnsecuredError if the request may have arrived without TLS, unless the settings allow that.
+// checkKeyTransport checks that the request of ctx and its response may carry keys. They may if
+// WithTLS has marked ctx, if the server has no address without TLS, or if the settings allow
+// encryption without TLS. Otherwise checkKeyTransport returns an *UnsecuredError.
 func (s *Server) checkKeyTransport(ctx context.Context) error {
 	if ctx.Value(overTLSKey{}) == nil && s.config.HasPlainURL() && !s.config.Encryption.AllowWithoutTLS {
 		return &UnsecuredError{HasTLS: s.config.Secured()}
@@ -104,9 +107,10 @@ func (s *Server) checkKeyTransport(ctx context.Context) error {
 // if the database is not encrypted. The key is left to the garbage collector to destroy, because
 // readers may outlive the database and need the key until they finish.
 //
-// A database that has no data file yet gets a new key, unless a key was stored for it or other
-// nodes have replicas of it. A database that has a data file but no key is not opened: either its
-// key is lost, or the files belong to an earlier, unencrypted database with the same name.
+// If the database has neither a key nor a data file yet, it gets a key now: a new one if this is
+// its only replica, and otherwise the key that all replicas share (see obtainSharedKey). A database
+// that has a data file but no key is not opened: either its key is lost, or the files belong to an
+// earlier, unencrypted database with the same name.
 func (s *Server) loadEncryption(ctx context.Context, record *state.Database) (*storage.Encryption, error) {
 	if !record.Encrypted {
 		return nil, nil

@@ -49,7 +49,8 @@ func mustCreateEncrypted(t testing.TB, s *server.Server, name string) *database.
 	return mustDatabase(t, s, name)
 }
 
-// writeMarkedDocument stores a document that contains plaintextMarker.
+// writeMarkedDocument stores a document whose ID contains plaintextMarker: the HiLo document
+// Raven/Hilo/<plaintextMarker><id>.
 func writeMarkedDocument(t *testing.T, db *database.DB, id string) {
 	t.Helper()
 	putHiLo(t, db, plaintextMarker+id)
@@ -100,7 +101,7 @@ func TestEncrypted_SupportsFullLifeCycle(t *testing.T) {
 	mustClose(t, s)
 	wantNotOnDisk(t, disk, []byte(plaintextMarker))
 
-	s = mustOpen(t, testOptions(disk)) // an existing database opens without the setting
+	s = mustOpen(t, testOptions(disk)) // an existing encrypted database opens without allowEncryption
 	wantMarkedDocument(t, mustDatabase(t, s, "secret"), "a")
 	if record, _ := s.Cluster().State().Database("Secret"); !record.Encrypted {
 		t.Errorf("record = %+v, want Encrypted", record)
@@ -305,8 +306,9 @@ func TestLockKeyring_RequiresExistingUnusedDataDirectory(t *testing.T) {
 }
 
 // Wherever the power is cut, a database whose creation was acknowledged exists after the restart,
-// and no database loses its key. The cuts begin after the file operations that a plain start and
-// stop take, and move later until the creation succeeds.
+// and no database loses its key. The first cut comes after as many file operations as it takes to
+// start and stop a server without creating anything. Each run cuts later, until the creation
+// succeeds.
 func TestEncrypted_SurvivesPowerCut(t *testing.T) {
 	t.Parallel()
 	baseline := memfs.New()
@@ -357,7 +359,7 @@ func TestEncrypted_IsCompactedWithItsKey(t *testing.T) {
 	wantMarkedDocument(t, mustDatabase(t, mustOpen(t, testOptions(disk)), "Secret"), "a")
 }
 
-// The server releases the memory of decrypted pages once no database uses it.
+// Decrypted pages are kept in the server's page memory, which is released when the server closes.
 func TestEncrypted_ReleasesPageMemory(t *testing.T) {
 	s := mustOpen(t, testOptions(memfs.New(), allowEncryption...))
 	db := mustCreateEncrypted(t, s, "Secret")
@@ -376,7 +378,9 @@ func TestEncrypted_ReleasesPageMemory(t *testing.T) {
 	}
 }
 
-// A command that reaches a new encrypted database before its key exists waits for the key.
+// A command that reaches a new encrypted database before its key exists waits for the key. The test
+// proposes the command in a loop while the database is being created, and repeats this race for 20
+// databases.
 func TestEncrypted_ValuesWaitForKeyDuringCreation(t *testing.T) {
 	t.Parallel()
 	s := mustOpen(t, testOptions(memfs.New(), allowEncryption...))
@@ -401,8 +405,9 @@ func TestEncrypted_ValuesWaitForKeyDuringCreation(t *testing.T) {
 }
 
 // The documents and IDs of cluster-wide transactions, compare-exchange values and identities all
-// pass through the Raft log, which must not contain them in plaintext. With the wrong master key, a
-// committed transaction stays pending; with the right key, it is applied.
+// pass through the Raft log, which must not contain them in plaintext. While the settings name a
+// master key file that does not exist, a committed transaction stays pending. It is applied after a
+// restart with the original master key.
 func TestEncrypted_ClusterStoresNoPlaintext(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()

@@ -36,8 +36,10 @@ func (m *fakeMeminfo) Open(name string) (fs.File, error) {
 	return fstest.MapFS{"proc/meminfo": {Data: []byte(text)}}.Open(name)
 }
 
-// monitoredOptions returns the options of a server on a machine with 512 MiB, whose available
-// memory meminfo reports. It also returns the buffer that receives the server's log.
+// monitoredOptions returns the options of a server that monitors the memory of a machine with 512
+// MiB. The test controls through meminfo how much of it is available. The server releases unused
+// memory to the operating system after 3 idle seconds. The second result is the buffer that
+// receives the server's warnings and errors.
 func monitoredOptions(meminfo *fakeMeminfo) (server.Options, *bytes.Buffer) {
 	o, logBuf := testOptions(memfs.New(), "--Memory.GiveBackAfterIdleInSec=3"), &bytes.Buffer{}
 	machine := memory.Detect(meminfo)
@@ -46,11 +48,15 @@ func monitoredOptions(meminfo *fakeMeminfo) (server.Options, *bytes.Buffer) {
 	return o, logBuf
 }
 
+// advanceSeconds lets n seconds pass in a synctest bubble, and waits until all other goroutines are
+// blocked.
 func advanceSeconds(n int) {
 	time.Sleep(time.Duration(n) * time.Second) //nolint:forbidigo // virtual time
 	synctest.Wait()
 }
 
+// Memory is low below a tenth of the machine's 512 MiB, and extremely low below a quarter of that
+// threshold. The severity rises at once, but falls only after several good readings in a row.
 func TestServer_ReportsLowMemory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		meminfo := &fakeMeminfo{available: 400}
@@ -153,6 +159,8 @@ func TestServer_DerivesMemoryProfileFromMachine(t *testing.T) {
 	}
 }
 
+// The server's replicaMap has two entries for Shop, whose name is not in lower case, and one for
+// lower. Each database must be listed once.
 func TestServer_ReportsMemoryPerDatabase(t *testing.T) {
 	s := mustOpen(t, testOptions(memfs.New()))
 	mustCreate(t, s, "Shop")

@@ -12,13 +12,13 @@ import (
 )
 
 // offlineWork is work on the files of a database that requires the database to be closed, such as
-// compaction. It runs in a localReplica of its own: that localReplica closes its predecessor and
-// returns reason to all callers, and is followed by another that reopens the database. The work is
-// canceled if the desired state of the database changes, for example because the database is
-// deleted.
+// compaction. It runs in a localReplica of its own, which closes the database that the previous
+// localReplica has opened, and returns busyErr to all callers of the database. When the work has
+// ended, the next localReplica reopens the database. The work is canceled if the desired state of
+// the database changes, for example because the database is deleted.
 type offlineWork struct {
 	name    string
-	reason  error // the error that Database returns while the work runs
+	reason  error // the error that Server.Database returns while the work runs
 	run     func(ctx context.Context, o database.Options) error
 	cancel  context.CancelFunc
 	done    chan error // receives the result once; capacity 1
@@ -26,11 +26,11 @@ type offlineWork struct {
 }
 
 // runOffline closes the named database on this node, calls run on it, and returns the error of run
-// when callers can use the database again. run receives the options with which the database is
-// opened. Its context ends when ctx does.
+// when callers can use the database again. Until then, these callers get busyErr. run receives the
+// options with which the database is opened. Its context ends when ctx does.
 //
 // If the work cannot start, runOffline returns a *state.DatabaseMissingError, a
-// *state.RestoringError, a *replica.ServerClosedError, or the reason of other offline work that is
+// *state.RestoringError, a *replica.ServerClosedError, or the busyErr of other offline work that is
 // running on the database.
 func (s *Server) runOffline(
 	ctx context.Context, name string, reason error, run func(ctx context.Context, o database.Options) error,
@@ -87,7 +87,7 @@ func (w *offlineWork) check(record *state.Database, r *localReplica) error {
 }
 
 // newOfflineReplica returns a localReplica that runs w after prev has ended. It is settled from the
-// start, so that callers get w.reason immediately.
+// start, so that callers get w.busyErr immediately.
 func newOfflineReplica(record *state.Database, prev *localReplica, w *offlineWork) *localReplica {
 	r := newLocalReplica(record, prev)
 	r.offline, r.err = w, w.reason

@@ -21,8 +21,9 @@ import (
 const formerDirLayout = "2006-01-02T15-04-05.000"
 
 // movePreJoinDataAside closes all databases and moves their files aside, if they date from before
-// this node joined its cluster. It retries until it succeeds or the server closes. It reports
-// whether there was anything to do.
+// this node joined its cluster. It closes the databases by applying an empty cluster state, which
+// has no databases. It retries the move until it succeeds or the server closes. It reports whether
+// there was anything to do.
 func (s *Server) movePreJoinDataAside(ctx context.Context) bool {
 	if !s.cluster.HasPreJoinDatabases() || ctx.Err() != nil {
 		return false

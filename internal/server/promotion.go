@@ -27,7 +27,8 @@ import (
 
 const (
 	// catchUpLagMax is how far a replica may lag behind its mentor and still count as up to date.
-	// It allows for one round of relayed changes and one indexing batch.
+	// It allows for one indexing batch, and for the delay with which a replica relays the changes
+	// that it has received from other replicas.
 	catchUpLagMax = 5 * time.Second
 	// positionService is the name of the service between nodes that returns the position of a
 	// replica. The request is the ID and the name of a database, separated by a space. The response
@@ -42,8 +43,11 @@ const (
 )
 
 // catchUpProgress records how far a replica has caught up. topologyStamp identifies the version of
-// the topology for which the result is valid. dataAsOf and indexesAsOf are the times at which the
-// replica requested the latest mentor positions that its data and its indexes have reached.
+// the topology for which the result is valid.
+//
+// The replica's data includes everything that its mentor had at the time dataAsOf, and its indexes
+// have processed everything that the mentor had at the time indexesAsOf. Each is the start time of
+// the last checkCaughtUp that got that far, or zero if none did.
 type catchUpProgress struct {
 	databaseID            string
 	topologyStamp         uint64
@@ -145,7 +149,8 @@ func (r *localReplica) recordProgress(s *Server, p catchUpProgress) {
 }
 
 // catchUpStatuses returns the progress of the promotables and rehabs on this node. Replicas whose
-// indexes have caught up come first.
+// indexes have caught up come first: they are ready for promotion, and only the beginning of a long
+// list is sent to the leader.
 func (s *Server) catchUpStatuses() (list []gossip.CatchUp) {
 	now := s.now()
 	for key, r := range s.replicas.Load().byName {

@@ -16,7 +16,8 @@ func (s *Server) reconcile(ctx context.Context) {
 	var work *offlineWork
 	for running := true; running; {
 		st, changed := s.cluster.Changed()
-		// Read the state again: the one that was read before the move may predate the join.
+		// After old database files were moved aside, read the state again: the state that was read
+		// above may date from before the node joined its cluster.
 		for s.movePreJoinDataAside(ctx) {
 			st, changed = s.cluster.Changed()
 		}
@@ -26,8 +27,13 @@ func (s *Server) reconcile(ctx context.Context) {
 }
 
 // awaitTrigger waits until there is a reason to reconcile again: the cluster state differs from the
-// applied state, a replica that failed can be retried, or offline work was requested or has ended.
-// It returns the requested offline work, if any. The boolean result is false if ctx has ended.
+// state that was last applied, a replica that failed can be retried, or offline work was requested
+// or has ended. It returns the requested offline work, if any. The boolean result is false if ctx
+// has ended.
+//
+// A new state in which tasks have only saved their progress is no reason to reconcile; awaitTrigger
+// publishes its index and keeps waiting. It also uses the ticks of retry to shrink the memory for
+// decrypted pages.
 func (s *Server) awaitTrigger(
 	ctx context.Context, applied *state.State, changed <-chan struct{}, retry <-chan time.Time,
 ) (*offlineWork, bool) {
@@ -65,9 +71,12 @@ func (s *Server) advanceIndex(index uint64) {
 }
 
 // applyState publishes the replicaMap for the cluster state st. It starts a localReplica for each
-// database whose desired state has changed, and one for work, which may be nil. From then on
-// callers see the databases as st describes them, while the databases that are no longer needed are
-// closed in the background.
+// database whose desired state has changed, and one for work, which may be nil. The other
+// localReplicas get their new records. From then on callers see the databases as st describes them,
+// while the databases that are no longer needed are closed in the background.
+//
+// The empty replicaMap that Open publishes has a nil byName. That identifies the first call, whose
+// replicas were already on this node when the server started (see localReplica.existed).
 func (s *Server) applyState(ctx context.Context, st *state.State, work *offlineWork) {
 	prev := s.replicas.Load()
 	next := &replicaMap{index: st.Index, byName: make(map[string]*localReplica, len(prev.byName)), superseded: make(chan struct{})}

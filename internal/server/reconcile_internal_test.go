@@ -7,7 +7,7 @@ import (
 )
 
 // A database disappears from the node's cluster state without a deletion, and then reappears with
-// the same record.
+// the same record. Its localReplica has been closed in the meantime, so it needs a new one.
 func TestNextReplica_ReopensDroppedDatabase(t *testing.T) {
 	t.Parallel()
 	record := &state.Database{Name: "db", ID: "id"}

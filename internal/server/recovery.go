@@ -11,9 +11,13 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// RecoverCluster runs cluster.Recover on o.Dir, the data directory of a stopped server. If commit
-// is false, it only returns the plan. It returns a *DataDirInUseError if a server is using the
-// directory, and otherwise the errors of cluster.Recover.
+// RecoverCluster makes a stopped server the only node of its cluster, by running cluster.Recover on
+// its data directory, o.Dir. The result describes the recovery, including the nodes and databases
+// that are lost. If commit is false, RecoverCluster only computes that description and changes
+// nothing.
+//
+// It returns a *DataDirInUseError if a server is using the directory, and otherwise the errors of
+// cluster.Recover.
 func RecoverCluster(o cluster.Options, commit bool) (plan cluster.Recovery, err error) {
 	l := layout{root: o.Dir}
 	if _, err := o.FS.Stat(path.Join(l.system(), storage.DataFileName)); errors.Is(err, fs.ErrNotExist) {

@@ -178,7 +178,9 @@ func (r *localReplica) closePrevious(s *Server) {
 		return
 	}
 	if work := r.prev.offline; work != nil {
-		work.cancel() // if the work is still running, the desired state has changed
+		// Work that is still running is being replaced because the desired state has changed, so
+		// cancel it.
+		work.cancel()
 	}
 	<-r.prev.ended
 	r.prev.closeDatabase(s)
@@ -295,8 +297,9 @@ func (s *Server) databaseOptions(ctx context.Context, record *state.Database) (d
 		return database.Options{}, err
 	}
 	c, err := s.config.ForDatabase(record.Settings)
-	// Clients can store invalid settings as part of a whole record. That must not prevent the
-	// database from opening.
+	// The cluster stores any record (see package dbrecord), so a whole record that was not
+	// validated may have brought invalid settings with it. That must not prevent the database from
+	// opening.
 	if err != nil {
 		s.log.Warn("invalid database settings ignored", "db", record.Name, "err", err)
 	}
@@ -338,8 +341,9 @@ func (r *localReplica) remove(ctx context.Context, s *Server) error {
 	var err error
 	switch leaving, _ := r.Record.Topology.LeavingReplica(s.NodeTag()); {
 	case r.Record.Deletion == state.HardDelete && !(r.unreadable && leaving.Replaced):
-		// Only an operator may discard writes that were not handed over. If the observer removed
-		// the replica and its files could not be read for the handover, they are not erased.
+		// The condition excludes one kind of hard delete: the observer has removed the replica
+		// (leaving.Replaced), and its files could not be read for the handover. Only an operator
+		// may discard writes that were not handed over, so such files are moved aside instead.
 		err = s.erase(r.Record.Name)
 	case r.isLeaving(s):
 		err = s.moveReplicaAside(r.Record.Name)

@@ -63,7 +63,8 @@ func (s *Server) Jobs(ctx context.Context, name string) ([]job.State, error) {
 }
 
 // awaitSettled returns the localReplica of the named database once it has settled. The database is
-// not necessarily open: the caller must check the err field.
+// not necessarily open: the caller must check the err field. A localReplica that has already
+// settled is returned even if ctx has ended.
 func (s *Server) awaitSettled(ctx context.Context, name string) (*localReplica, error) {
 	r, ok := s.replicas.Load().find(name)
 	if !ok {
@@ -107,7 +108,8 @@ type DatabaseStatus struct {
 	Disabled bool
 	Loaded   bool
 	// Err is the reason why an enabled database is unavailable: it failed to open, is being
-	// compacted, or has failed since it was loaded. It is nil while the database is being opened.
+	// compacted, or has failed since it was loaded. It is nil while the database is being opened or
+	// restored.
 	Err error
 }
 

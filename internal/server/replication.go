@@ -27,7 +27,8 @@ func (s *Server) receiveChanges(ctx context.Context, conn *transport.Conn) {
 	}
 }
 
-// sendContent sends the content of an attachment to another replica of its database.
+// sendAttachmentContent handles a connection on which another replica of a database requests the
+// content of an attachment.
 func (s *Server) sendContent(ctx context.Context, conn *transport.Conn) {
 	req, err := replication.ReadContentRequest(conn)
 	if err != nil {
@@ -45,8 +46,8 @@ func (s *Server) sendContent(ctx context.Context, conn *transport.Conn) {
 	}
 }
 
-// receiveStaging handles a connection on which another replica announces an attachment that it is
-// about to attach, so that this node can fetch the content in advance.
+// stageAttachment handles a connection on which another replica announces an attachment that it is
+// about to attach. This node then stages the attachment, that is, fetches its content in advance.
 func (s *Server) receiveStaging(ctx context.Context, conn *transport.Conn) {
 	req, err := replication.ReadContentRequest(conn)
 	if err != nil {

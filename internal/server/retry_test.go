@@ -17,7 +17,8 @@ import (
 )
 
 // A database that failed to open because the disk was full opens by itself once there is space,
-// without another request or a restart.
+// without another request or a restart. The tests in this file sleep for 3 seconds, which is longer
+// than the server's retryInterval.
 func TestServer_RetriesOpenAfterDiskFull(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -71,7 +72,8 @@ func TestCreateDatabase_CreatesNothingOnAFullDisk(t *testing.T) {
 	})
 }
 
-// A database that is disabled and enabled during a long read opens when the read has ended.
+// A database is disabled and enabled during a long read. It fails to open while the reader still
+// holds the lock on its files, and opens by itself when the read has ended.
 func TestServer_RetriesOpenAfterLastReaderEnds(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

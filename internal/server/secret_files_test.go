@@ -11,6 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 )
 
+// A secret is the content of a regular file in the secrets directory, without trailing line breaks.
+// Secret refuses names and links that lead out of the directory, names with a part that starts with
+// a dot, directories, and files that are empty, too large or missing.
 func TestSecret_ComesFromAFileInTheDirectory(t *testing.T) {
 	t.Parallel()
 	if runtime.GOOS == "windows" {

@@ -13,8 +13,8 @@ import (
 func (s *Server) Security() *security.Service { return s.security }
 
 // clusterNetwork returns the network over which the cluster reaches other nodes. On a secured node,
-// the network uses mutual TLS and comes with an authenticator. Otherwise clusterNetwork returns
-// plain unchanged, and no authenticator.
+// the network uses mutual TLS and comes with an authenticator. If the node is not secured, or
+// plainNetwork is nil, clusterNetwork returns plainNetwork and no authenticator.
 func (s *Server) clusterNetwork(plain transport.Network, peers *security.Peers) (transport.Network, transport.Authenticator) {
 	if plain == nil || !s.config.Secured() {
 		return plain, nil
@@ -22,8 +22,10 @@ func (s *Server) clusterNetwork(plain transport.Network, peers *security.Peers) 
 	return peers, peers
 }
 
-// openSecurity opens the security service on a node with TLS, and starts its loops. It fails if the
-// settings would accidentally serve the data of a secured cluster without authentication.
+// openSecurity opens the security service on a node with TLS, and starts its loops. If the cluster
+// has ever been secured, openSecurity fails in two cases: the settings would accidentally serve its
+// data without authentication, or this node has no TLS although the nodes of the cluster
+// authenticate each other with certificates.
 func (s *Server) openSecurity(ctx context.Context, o Options, peers *security.Peers) (err error) {
 	if s.cluster.State().Secured() {
 		if err := s.config.CheckPlainHTTPAllowed(); err != nil {

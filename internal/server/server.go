@@ -96,14 +96,16 @@ type Server struct {
 	version   string
 	startedAt time.Time
 	layout    layout
-	profile   memory.Profile
-	sizes     Sizes
-	requests  atomic.Uint64 // number of completed requests
-	events    *eventlog.Log
+	// cache sizes and limits for the machine's memory
+	profile  memory.Profile
+	sizes    Sizes
+	requests atomic.Uint64 // number of completed requests
+	events   *eventlog.Log
 
 	lock       io.Closer // lock on the data directory
 	operations *operation.Registry
 	cluster    *cluster.Cluster
+	// drives the timeouts of Raft
 	ticker     *time.Ticker
 	keys       *keyring.Keyring
 	security   *security.Service // nil without TLS
@@ -112,7 +114,8 @@ type Server struct {
 	cryptoRand io.Reader
 	scripts    *script.Engine // shared by all databases
 	executor   *executor.Executor
-	pacer      *replication.Pacer
+	// slows down the catch-up of other replicas while this node serves clients
+	pacer *replication.Pacer
 
 	// The services are set before servicesReady is closed.
 	servicesReady chan struct{}
@@ -138,7 +141,7 @@ type Server struct {
 
 	ctx     context.Context    //nolint:containedctx // Close cancels it to stop background work
 	closing <-chan struct{}    // closed when Close begins
-	stop    context.CancelFunc // cancels ctx, which stops the goroutines below
+	stop    context.CancelFunc // cancels ctx, which stops the goroutines in loops and replicaWork
 	loops   sync.WaitGroup     // the background loops of the server and its services
 	// replicaWork tracks the goroutines that work on individual replicas.
 	replicaWork sync.WaitGroup
@@ -225,7 +228,9 @@ func (s *Server) start(ctx context.Context, o Options) error {
 	s.newServices(o)
 	s.backups.RemoveTempFiles()
 	s.membership.Announce(o.URL, "")
-	if !s.cluster.HasPreJoinDatabases() { // Otherwise reconcile first moves the old database files aside.
+	// If there are database files from before this node joined its cluster, no database may be
+	// opened yet: the reconcile loop first moves those files aside.
+	if !s.cluster.HasPreJoinDatabases() {
 		s.applyState(ctx, s.cluster.State(), nil)
 	}
 
@@ -342,12 +347,12 @@ func (s *Server) newRand() *mathrand.Rand {
 	return mathrand.New(mathrand.NewPCG(s.rand.Uint64(), s.rand.Uint64()))
 }
 
-// Closing returns a channel that is closed when Close begins. Long-running observers of the server
-// use it to stop.
+// Closing returns a channel that is closed when Close begins. Long-running goroutines that use the
+// server wait for it in order to stop.
 func (s *Server) Closing() <-chan struct{} { return s.closing }
 
-// withOperationTimeout returns a context that ends after Cluster.OperationTimeoutInSec, the timeout
-// of a cluster command.
+// withOperationTimeout returns a context that ends after the timeout of a cluster command, which is
+// the setting Cluster.OperationTimeoutInSec.
 func (s *Server) withOperationTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 }

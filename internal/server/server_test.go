@@ -26,6 +26,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/replica"
 )
 
+// testOptions returns the options of a server with the data directory "data" on fs, and with args
+// as additional command-line settings. Its clock does not advance; a test that needs time to pass
+// replaces Options.Now.
 func testOptions(fs vfs.FS, args ...string) server.Options {
 	cfg, _, err := config.Parse(append([]string{"--DataDir=data"}, args...), nil, nil)
 	if err != nil {
@@ -71,6 +74,7 @@ func mustDatabase(t testing.TB, s *server.Server, name string) *database.DB {
 	return db
 }
 
+// wantError fails the test unless err is or wraps an error of type E, and has the given kind.
 func wantError[E error](t testing.TB, err error, kind fault.Kind) {
 	t.Helper()
 	if _, ok := errors.AsType[E](err); !ok || fault.Of(err) != kind {
@@ -473,7 +477,7 @@ func TestDirName_EscapesUnsafeCharacters(t *testing.T) {
 	wantDirName("../etc/passwd", "%2e.%2fetc%2fpasswd")
 	wantDirName(`a\b:c`, "a%5cb%3ac")
 	wantDirName("a%2fb", "a%252fb") // a name that looks escaped is escaped again
-	wantDirName("a~b", "a%7eb")     // only long names have a "~"
+	wantDirName("a~b", "a%7eb")     // an unescaped "~" is reserved for names that were shortened
 	wantDirName("a b", "a%20b")
 	wantDirName("ä", "%c3%a4")
 	wantDirName("a\x00b", "a%00b")
@@ -498,6 +502,7 @@ func FuzzDirName(f *testing.F) {
 	})
 }
 
+// BenchmarkDatabase measures how long Server.Database takes to find an open database.
 func BenchmarkDatabase(b *testing.B) {
 	s := mustOpen(b, testOptions(memfs.New(memfs.WithoutCrashes())))
 	mustCreate(b, s, "Shop")
@@ -510,6 +515,8 @@ func BenchmarkDatabase(b *testing.B) {
 	}
 }
 
+// BenchmarkOpen measures a restart on an existing data directory. Open does not wait until the
+// databases are open.
 func BenchmarkOpen(b *testing.B) {
 	for _, databases := range []int{0, 100} {
 		b.Run(fmt.Sprint("databases=", databases), func(b *testing.B) {
@@ -535,6 +542,7 @@ func BenchmarkOpen(b *testing.B) {
 	}
 }
 
+// BenchmarkOpen_Empty measures the first start, on an empty directory.
 func BenchmarkOpen_Empty(b *testing.B) {
 	for b.Loop() {
 		s, err := server.Open(testOptions(vfs.OS(), "--DataDir="+b.TempDir()))
@@ -548,6 +556,7 @@ func BenchmarkOpen_Empty(b *testing.B) {
 }
 
 // The error for a damaged journal names the setting with which the database can be opened anyway.
+// The test damages the journal by removing its files.
 func TestDatabase_SuggestsSettingForDamagedJournal(t *testing.T) {
 	t.Parallel()
 	const setting = "Storage.Dangerous.IgnoreInvalidJournalErrors"

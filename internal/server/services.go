@@ -113,9 +113,15 @@ func (s *Server) newServices(o Options) {
 	close(s.servicesReady)
 }
 
-// peerServices returns the handlers for connections from other nodes, apart from the cluster's own.
+// peerServices returns the handlers for connections from other nodes, apart from the cluster's own,
+// by the name that the other node dials.
+//
+// A node that runs on a copy of a member's data directory is normally refused. FromCopies and
+// ToCopies make an exception, so that such a node can still hand over its writes: this node accepts
+// its changes, and fetches the content of its attachments.
 func (s *Server) peerServices() map[string]transport.Service {
-	// The cluster opens before the services exist, so their handlers wait for newServices.
+	// The cluster accepts connections before newServices has created s.membership and the other
+	// services. whenReady delays a handler that uses them until they exist.
 	whenReady := func(run func(context.Context, *transport.Conn)) transport.Service {
 		return transport.Service{Run: func(ctx context.Context, conn *transport.Conn) {
 			select {

@@ -31,7 +31,11 @@ const (
 )
 
 // obtainSharedKey fetches the key of a database from another node and stores it. If all other
-// replicas confirm that they have no key, the member with the lowest tag creates it.
+// replicas confirm that they have no key, the member with the lowest tag creates it, and the other
+// nodes fetch it from that member.
+//
+// obtainSharedKey retries for up to keyWaitMax. A node without TLS fails at once, because keys are
+// sent only over mutual TLS. In both cases, the error wraps a *keyring.KeyMissingError.
 func (s *Server) obtainSharedKey(ctx context.Context, record *state.Database, db keyring.Database) (*secret.Sealed, error) {
 	manualHint := fmt.Errorf("store it on this node too (POST /admin/secrets?name=%s): %w", record.Name,
 		&keyring.KeyMissingError{Name: record.Name})
@@ -92,6 +96,8 @@ func (s *Server) requestKeyFromPeers(ctx context.Context, record *state.Database
 	return key, unknown
 }
 
+// requestKeyFromNode requests the key from the node with the given tag, and returns the kind and
+// the body of its response. If the request fails, the kind is keyUnknown.
 func (s *Server) requestKeyFromNode(ctx context.Context, tag string, record *state.Database) (kind byte, body []byte) {
 	conn, err := s.cluster.Dial(ctx, tag, keyService)
 	if err != nil {

@@ -22,7 +22,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// newSubscriptionChange returns the definition of a subscription to a collection.
+// newSubscriptionChange returns a Change that defines a subscription to all documents of a
+// collection. A test may set its field Mentor to choose the node that owns the subscription.
 func newSubscriptionChange(name, collection string) subscriptions.Change {
 	return subscriptions.Change{Ref: taskconfig.Ref{Name: name}, Define: func(def state.Subscription) (state.Subscription, error) {
 		def.Query = "from " + collection
@@ -30,6 +31,7 @@ func newSubscriptionChange(name, collection string) subscriptions.Change {
 	}}
 }
 
+// mustSubscribe creates a subscription in the database "db".
 func mustSubscribe(t testing.TB, s *server.Server, c subscriptions.Change) subscriptions.Result {
 	t.Helper()
 	result, err := s.Subscriptions().Create(t.Context(), "", "db", c)
@@ -39,6 +41,8 @@ func mustSubscribe(t testing.TB, s *server.Server, c subscriptions.Change) subsc
 	return result
 }
 
+// mustConnect connects a worker to the named subscription of the database "db", until the test
+// ends.
 func mustConnect(t testing.TB, s *server.Server, name string, o subscription.WorkerOptions) *subscription.Worker {
 	t.Helper()
 	hub, err := s.Subscriptions().Hub(t.Context(), "db")
@@ -78,6 +82,8 @@ func subscriptionStatus(t *testing.T, s *server.Server, name string) subscriptio
 	return list[0]
 }
 
+// A subscription that node C owns is created on node A, and node B reads its status and drops its
+// worker. When C stops, another node takes over with the same progress.
 func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -92,7 +98,8 @@ func TestSubscriptions_AreManagedFromAnyNode(t *testing.T) {
 		<-time.After(time.Second)
 		putDocuments(t, mustDatabase(t, c.Server, "db"), "Orders", 3)
 		w := mustConnect(t, c.Server, "s0", subscription.WorkerOptions{ID: "w", MaxDocs: 2})
-		// The timers of a cluster never stop, so synctest would not detect a deadlock.
+		// The timers of a cluster never stop, so synctest would not detect a deadlock. The timeout
+		// keeps the test from waiting forever.
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
 		batch, err := w.Next(ctx)

@@ -30,7 +30,8 @@ func (r *localReplica) newJobs(s *Server) *job.Set {
 }
 
 // serviceJobs returns the jobs that the services add to the built-in ones, in the order in which
-// their tasks are listed.
+// their tasks are listed. The arguments may be nil if the jobs are only used to list tasks, and not
+// run.
 func serviceJobs(s *subscriptions.Replica, b *backups.Replica, o *ongoing.Replica) []job.Job {
 	return append([]job.Job{subscriptions.Job(s), backups.Job(b)}, ongoing.Jobs(o)...)
 }
@@ -106,8 +107,9 @@ func (s *Server) ChangeTask(ctx context.Context, requestID, database, name strin
 	if err != nil {
 		return cluster.Result{}, err
 	}
-	// Check this before proposing, so that an invalid request does not raise the cluster version of
-	// a single node.
+	// The preferred node of the task (Assignment.Mentor) must have a replica. Check that before
+	// proposing: a single node raises its cluster version to the one that a command needs even if
+	// the command is then rejected, and an invalid request should not have that effect.
 	if assignment := change.Assign; assignment != nil && assignment.Mentor != "" && !r.Latest().Topology.Has(assignment.Mentor) {
 		return cluster.Result{}, &state.NodeMissingError{Tag: assignment.Mentor, Database: r.Record.Name}
 	}

@@ -13,7 +13,8 @@ import (
 )
 
 // BenchmarkTransact measures a cluster-wide transaction with one document. It costs three
-// sequential durable writes, which concurrent transactions share.
+// sequential durable writes, which concurrent transactions share: the entry in the Raft log, the
+// transaction's row in the cluster's storage, and the document in the database.
 func BenchmarkTransact(b *testing.B) {
 	document := json.RawMessage(`{"name":"` + strings.Repeat("x", 1000) + `"}`)
 	for _, clients := range []int{1, 32} {

@@ -28,11 +28,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// clusterSession simulates a cluster-wide session, which loads documents, changes them and saves
-// them.
+// clusterSession simulates a client session that loads documents, changes them, and saves them in
+// one cluster-wide transaction.
 type clusterSession struct {
-	server      *server.Server
-	cmd         values.Transaction
+	server *server.Server
+	cmd    values.Transaction
+	// seenVectors[i] is the change vector with which cmd.Documents[i] was loaded.
 	seenVectors []string
 	read        map[string]string // document bodies by ID; "" for a missing document
 }
@@ -84,6 +85,8 @@ func (sess *clusterSession) save(ctx context.Context, requestID string, body fun
 	return result.Index, err
 }
 
+// documentBodies returns the JSON text of all documents of db, by ID. It also fails the test if the
+// consistency check of the store finds a problem.
 func documentBodies(t testing.TB, db *database.DB) map[string]string {
 	t.Helper()
 	bodies := map[string]string{}
@@ -215,8 +218,9 @@ func TestTransactions_SurvivePowerCuts(t *testing.T) {
 	t.Run("encrypted", func(t *testing.T) { checkPowerCuts(t, 7, `{"Encrypted":true}`, allowEncryption...) })
 }
 
-// checkPowerCuts runs a workload on a database with the given record, and cuts the power at every
-// stride-th disk operation.
+// checkPowerCuts runs a workload on a database that is created with the given record, and cuts the
+// power at every stride-th disk operation. After each restart, the database must contain exactly
+// the acknowledged writes, or those and the one write that was in flight.
 func checkPowerCuts(t *testing.T, stride int, record string, settings ...string) {
 	t.Helper()
 	const steps = 5
@@ -252,7 +256,7 @@ func checkPowerCuts(t *testing.T, stride int, record string, settings ...string)
 		}
 		return acked
 	}
-	// wantDocuments returns the expected documents after n acknowledged writes.
+	// expectedDocuments returns the expected documents after the first n writes.
 	wantDocuments := func(n int) string {
 		if n == 0 {
 			return "map[]"
@@ -301,8 +305,9 @@ func checkPowerCuts(t *testing.T, stride int, record string, settings ...string)
 	}
 }
 
-// retryLastTransaction repeats the request of the last acknowledged transaction, and checks that
-// this changes nothing.
+// retryLastTransaction sends the request ID of the last acknowledged transaction again, with
+// different documents, and checks that this changes nothing. acked is the number of acknowledged
+// writes in the workload of checkPowerCuts.
 func retryLastTransaction(t *testing.T, s *server.Server, name string, acked int) {
 	t.Helper()
 	if acked == 0 {
@@ -382,6 +387,9 @@ func checkAppliedAfterReopen(t *testing.T, s *server.Server) {
 	}
 }
 
+// A transaction fails if an ordinary write has changed one of its documents since the session
+// loaded it. The helper save takes both results of loadSession, and stops the test if the load has
+// failed.
 func TestTransactions_ConflictWithOrdinaryWrites(t *testing.T) {
 	t.Parallel()
 	s := mustOpen(t, testOptions(memfs.New()))
@@ -410,7 +418,8 @@ func TestTransactions_ConflictWithOrdinaryWrites(t *testing.T) {
 	sess.seenVectors[0] = "nonsense"
 	wantError[*clustertx.StaleDocumentError](t, save(sess, nil, `{"n":5}`), fault.Conflict)
 
-	// A guard that a user has changed directly does not lock the document forever.
+	// The atomic guard of document a is the compare-exchange value rvn-atomic/a. A user can delete
+	// that value directly, which must not lock the document forever.
 	guardIndex := func(key string) (index uint64) {
 		err := s.Cluster().ViewValues("db", func(v *values.View) error {
 			value, _, err := v.Get(key)

@@ -41,7 +41,9 @@ func writeQuorum(nodeConfig config.Config, record *state.Database, self string) 
 }
 
 // isReplacement reports whether the replica on the node with the given tag is going to replace
-// another replica in the group.
+// another replica that is still in the group. Either the observer has added it for a lost replica
+// (Replacements maps the new node to the old one), or it takes over from a draining node (Moves
+// maps the old node to the new one).
 func isReplacement(topology *state.Topology, tag string) bool {
 	if topology.Has(topology.Replacements[tag]) {
 		return true

@@ -18,7 +18,7 @@ import (
 //
 //	a, err := NewAssembly(fs, dir)
 //	err = a.WritePages(no, pages) // all pages of the full export, then of each incremental one
-//	err = a.AddRecord(bytes)      // the last export's tail, then records up to the restore point
+//	err = a.AddRecord(bytes)      // the log from the last export's start to the restore point
 //	err = a.Finish(header)        // the last export's header
 //
 // The data file is renamed to its final name last. Until then, the directory holds no environment.
@@ -119,7 +119,8 @@ func (a *Assembly) Finish(header []byte) error {
 }
 
 func (a *Assembly) finishFiles(header []byte, size int64) error {
-	err := a.data.Allocate(0, size) // exports omit free pages, but every page must have disk blocks
+	// Exports omit free pages. Allocate their disk blocks, so that a flush cannot run out of space.
+	err := a.data.Allocate(0, size)
 	if err == nil {
 		err = a.data.Sync()
 	}

@@ -80,7 +80,8 @@ func TestCommitAsync_OnlyNextWriterSeesPendingCommit(t *testing.T) {
 	}
 }
 
-// A committer that never calls Wait must not block operations that depend on its commit.
+// A committer that never calls Wait must not block operations that depend on its commit. A flush
+// only waits for the commit if it has pages to write, so that case makes an earlier commit first.
 func TestCommitAsync_IsWrittenByDependentOperation(t *testing.T) {
 	for name, dependentOp := range map[string]func(*storage.Env) error{
 		"commit":       func(env *storage.Env) error { return put(env, "b", "1") },
@@ -140,6 +141,10 @@ func TestCommitAsync_FailurePropagatesToNextTransaction(t *testing.T) {
 	}
 }
 
+// testFailurePropagates makes the journal write of a pending commit fail with cause, and runs
+// change in the next transaction. If failsBeforeNextTx is set, the commit has already failed by
+// then, so the next transaction does not build on it and may succeed. After a disk error the
+// environment must refuse writes; after a full disk it must accept them again.
 func testFailurePropagates(t *testing.T, change func(*storage.WriteTx) error, cause error, failsBeforeNextTx bool) {
 	t.Helper()
 	inner := memfs.New(memfs.WithoutCrashes())
@@ -233,7 +238,8 @@ func randomString(n int) string {
 }
 
 // Many goroutines commit, roll back and read while flushes and syncs run. Each transaction
-// increments a counter, so a reader must never see a value below one that was already acknowledged.
+// increments a counter, and a reader must never see a lower value than a confirmed commit has
+// written.
 func TestCommitAsync_ConcurrentWritersLoseNothing(t *testing.T) {
 	const writers, commitsPerWriter = 8, 200
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))

@@ -19,7 +19,7 @@ type background struct {
 
 	// Notification channels. Each has a capacity of one, so repeated notifications coalesce.
 	flushCh, syncCh, journalCh chan struct{}
-	flushDueCh                 chan struct{} // requests a paced flush; flushCh requests an immediate one
+	flushDueCh                 chan struct{} // requests a paced flush (pace.go); flushCh, one at full speed
 	hurryCh                    chan struct{} // interrupts the pause of a paced flush
 
 	lastWarning atomic.Int64 // time of the last warnWillRetry message, in Unix nanoseconds
@@ -67,6 +67,7 @@ func (e *Env) wakeAfterCommit(snap *snapshot) {
 	}
 }
 
+// isFlushDue reports whether the unflushed pages of snap, or its unflushed log, exceed their limit.
 func (e *Env) isFlushDue(snap *snapshot) bool {
 	return snap.tableBytes > e.opts.FlushAboveBytes || snap.journalOffset-e.flushed.Load().journalOffset > e.opts.SyncAboveBytes/2
 }
@@ -130,7 +131,7 @@ func (e *Env) runSyncer() {
 		if err := e.sync(); err != nil {
 			e.warnWillRetry("sync", err)
 		} else if e.journalSpaceLow.Load() && e.synced.Load() != before {
-			// retry only now that a sync has freed journals for reuse
+			// Retry preparing a journal only now, when a sync has freed journals for reuse.
 			notify(e.background.journalCh)
 		}
 	}

@@ -12,8 +12,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// Without further commits, the changes are first flushed and later synced. The test runs in virtual
-// time.
+// Without further commits, the changes are first flushed and later synced, as the defaults of
+// FlushEvery (1 s) and SyncEvery (30 s) require. The test runs in virtual time. Each call of
+// wantAfter sleeps, and then checks the total numbers of flushes and syncs, and whether any of the
+// log is unsynced.
 func TestBackground_FlushesAndSyncsWhenIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opts := storagetest.Options(memfs.New(memfs.WithoutCrashes()))

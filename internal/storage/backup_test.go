@@ -16,7 +16,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// backupFixture is an environment under a random workload, together with a backup of it.
+// backupFixture is an environment under a random workload, together with a backup of it. The backup
+// consists of a chain of exports, of which the first is full and the others are incremental, and
+// the log records since the start of the last export.
 type backupFixture struct {
 	t        *testing.T
 	random   *rand.Rand
@@ -105,6 +107,8 @@ func (b *backupFixture) export() {
 	b.readExport(x)
 }
 
+// readExport adds the pages of x to the chain, replaces the saved header and log with the header
+// and tail of x, and places a hold on the log after that tail.
 func (b *backupFixture) readExport(x *storage.Export) {
 	b.t.Helper()
 	for {
@@ -204,6 +208,8 @@ func (b *backupFixture) wantRestored(disk vfs.FS, records int) {
 	storagetest.Check(b.t, env)
 }
 
+// checkRestore restores the chain and the given number of log records to a new disk, and checks the
+// result.
 func (b *backupFixture) restore(records int) {
 	b.t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -211,6 +217,9 @@ func (b *backupFixture) restore(records int) {
 	b.wantRestored(disk, records)
 }
 
+// Each of three rounds adds an export and restores to the end of its tail. It then ships more of
+// the log, across restarts and power cuts, and restores to a random commit in that log. The length
+// of the mode's name only serves to give each page mode its own seeds.
 func TestExport_ChainsRestoreToEachPoint(t *testing.T) {
 	seeds := uint64(12)
 	if testing.Short() {

@@ -59,7 +59,8 @@ func putRow(tx *storage.WriteTx, key uint64, text []byte) error {
 	return index.Put(k[:], v[:])
 }
 
-// rowPool is a pool of random row data that does not repeat within a batch.
+// rowPool is a pool of random row data. The data does not repeat within a batch, so that the
+// compression of journal records cannot benefit from duplicate rows.
 type rowPool []byte
 
 func newRowPool() rowPool {
@@ -76,7 +77,9 @@ func (r rowPool) row(n uint64) []byte {
 	return r[off : off+benchRowBytes]
 }
 
-// BenchmarkCommit inserts rows under random keys, in durable transactions of various sizes.
+// BenchmarkCommit inserts rows under random keys, in durable transactions of various sizes. For
+// each put, it reports the bytes written as journal records (journal-B), to the data file
+// (flush-B), and as zeros to new journal files (made-B).
 func BenchmarkCommit(b *testing.B) {
 	for _, batch := range []int{1, 64, 1000} {
 		b.Run(fmt.Sprintf("row=404B/batch=%d", batch), func(b *testing.B) {
@@ -148,7 +151,9 @@ func BenchmarkCommit_Recorded(b *testing.B) {
 	}
 }
 
-// BenchmarkGet reads rows by random keys after a bulk load.
+// BenchmarkGet reads rows by random keys after a bulk load, each in its own transaction. It steps
+// through the keys by a prime, so that it visits all of them. The scan case advances a cursor over
+// the index instead.
 func BenchmarkGet(b *testing.B) {
 	const count = 200_000
 	env, pool := openBench(b), newRowPool()
@@ -251,7 +256,8 @@ func getRowInTx(b *testing.B, tx *storage.ReadTx, key uint64) {
 	}
 }
 
-// BenchmarkRead opens and closes a read transaction.
+// BenchmarkRead opens and closes a read transaction. The parallel case runs 32 goroutines per CPU,
+// which makes 64 on two CPUs.
 func BenchmarkRead(b *testing.B) {
 	env := openBench(b)
 	b.Run("goroutines=1", func(b *testing.B) {
@@ -274,8 +280,9 @@ func BenchmarkRead(b *testing.B) {
 	})
 }
 
-// BenchmarkDisk gives the upper bound for BenchmarkCommit: it issues the same writes without the
-// engine.
+// BenchmarkDisk gives the upper bound for the speed of BenchmarkCommit: without the engine, it
+// issues durable writes of about the size of a journal record for each of that benchmark's batch
+// sizes.
 func BenchmarkDisk(b *testing.B) {
 	const fileBytes = 16 << 20
 	for _, size := range []int{4 << 10, 40 << 10, 560 << 10} {

@@ -11,8 +11,8 @@ import (
 const pageBytes = page.SizeBytes
 
 // A buffer is one in-memory version of a page or an overflow run. Once its transaction has
-// committed, its bytes are immutable until the buffer is released. The page's MAC field is zero:
-// checksums are added when the page is written to the data file.
+// committed, its bytes are immutable until the buffer is released. The MAC field of its header,
+// which holds the checksum or the authentication tag, is zero; only the data file's copy has it.
 type buffer struct {
 	no            page.No
 	data          []byte  // a whole number of pages
@@ -23,7 +23,7 @@ type buffer struct {
 
 	prevData []byte // until commit: the previous version, or nil for a new page
 	hash     uint64 // during recovery: the page hash from its last journal record
-	encoded  span   // until commit: the pre-encoded change; empty if the page was modified since
+	encoded  span   // until commit: its change in changeSet.preEncoded; empty if none or outdated
 	freed    bool   // until commit: the same transaction has since freed the page
 }
 
@@ -52,8 +52,8 @@ func poison(data []byte) {
 	}
 }
 
-// get returns a buffer for page no with undefined contents. It fails only if secret memory cannot
-// be allocated.
+// get returns a buffer for page no with undefined contents. It fails only in an encrypted
+// environment, if p.secret cannot allocate the memory.
 func (p *bufferPool) get(no page.No, pages int) (*buffer, error) {
 	b, _, err := p.alloc(no, pages)
 	return b, err

@@ -1,7 +1,7 @@
 package storage
 
-// CanWrite returns nil if the environment accepts writes at all. Otherwise it returns the reason: a
-// *DiskFullError, *FailedError or *ClosedError.
+// CanWrite returns nil if the environment is in a state to accept writes, though a commit may still
+// find the disk full. Otherwise it returns a *DiskFullError, *FailedError or *ClosedError.
 func (e *Env) CanWrite() error {
 	if err := e.Failed(); err != nil {
 		return err

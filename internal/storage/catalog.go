@@ -8,7 +8,7 @@ import (
 )
 
 // The catalog is a B+tree that maps names to structures. Each value is one byte for the kind,
-// followed by the structure's encoded state.
+// followed by the structure's encoded state: where its pages start, and its counters.
 
 // structureKind identifies the type of a structure in the catalog. The values are part of the file
 // format.
@@ -67,7 +67,6 @@ func decodeStructure(value []byte) (s structureState, err error) {
 	return s, err
 }
 
-// appendStructure appends the catalog value of s.
 func appendStructure(dst []byte, s structureState) []byte {
 	dst = append(dst, byte(s.kind))
 	switch s.kind {

@@ -21,8 +21,8 @@ type changeSet struct {
 	encoded bool
 	frames  frameCache // pages that the transaction read from the data file
 
-	preEncoded []byte // page changes that were encoded ahead of the commit; see prepare
-	prepared   int    // number of elements of dirty that prepare has processed
+	preEncoded []byte // page changes encoded ahead of the commit; see preEncodeRecent
+	prepared   int    // index of the first element of dirty that preEncodeRecent has not seen
 }
 
 type freedRun struct {
@@ -74,7 +74,7 @@ func (c *changeSet) encode() {
 
 // encodeHalfAsync encodes the second half of a large change set in another goroutine. It returns
 // the index in c.dirty at which that half starts. The caller must call wait before it accesses any
-// buffer from that index on.
+// buffer from that index on. For a small or encrypted set, it returns len(c.dirty) and nil.
 func (c *changeSet) encodeHalfAsync() (from int, wait func()) {
 	if len(c.dirty)-c.prepared < parallelPagesMin() || c.isEncrypted() {
 		return len(c.dirty), nil
@@ -119,9 +119,9 @@ func parallelPagesMin() int {
 	return 256
 }
 
-// preEncodePagesMin returns how many new page versions must accumulate before prepare encodes them.
-// The newest versions, such as the page that receives new rows, are the most likely to change
-// again. The number is lower in builds with invariants.
+// preEncodePagesMin returns how many new page versions must accumulate before preEncodeRecent
+// encodes them. With fewer, the work would often be wasted, because the newest versions, such as
+// the page that receives new rows, tend to change again. It is lower in builds with invariants.
 func preEncodePagesMin() int {
 	if invariant.Enabled {
 		return 1
@@ -129,8 +129,8 @@ func preEncodePagesMin() int {
 	return 8
 }
 
-// prepare encodes, ahead of the commit, the changes of pages that may already be final. If such a
-// page is modified again, encode encodes it again.
+// preEncodeRecent encodes the page versions created since it last ran, ahead of the commit. If such
+// a page is modified again, the commit encodes it again.
 func (c *changeSet) prepare() {
 	if len(c.dirty)-c.prepared < preEncodePagesMin() {
 		return
@@ -144,7 +144,7 @@ func (c *changeSet) prepare() {
 			continue
 		}
 		if cap(c.preEncoded)-len(c.preEncoded) < journal.PageChangeBytesMax(len(b.data)) {
-			return // growing the slice would leave a copy of page data in the old array
+			return // growing the slice could leave plaintext behind in the old array
 		}
 		c.preEncode(b)
 	}
@@ -156,7 +156,7 @@ func (c *changeSet) preEncode(b *buffer) {
 	b.encoded = span{at, len(c.preEncoded) - at}
 }
 
-// preEncodeBytesMax limits what prepare encodes, to the changes of a few hundred pages.
+// preEncodeBytesMax limits what preEncodeRecent encodes, to the changes of a few hundred pages.
 const preEncodeBytesMax = 256 << 10
 
 // A span is a range of changeSet.preEncoded.
@@ -191,7 +191,6 @@ func (c *changeSet) freeze() (freed []*buffer) {
 	return freed
 }
 
-// isEmpty reports whether there is nothing to commit.
 func (c *changeSet) isEmpty() bool { return len(c.dirty) == 0 && len(c.freed) == 0 }
 
 // reset discards the changes. It keeps the slices for reuse, unless a huge transaction has made

@@ -69,7 +69,7 @@ func BeginCompaction(opts Options) (*Compaction, error) {
 	return c, nil
 }
 
-// open opens both environments. If the disk is too full for the target, it frees space and retries.
+// open opens both environments. On a full disk, it calls DiscardFreePages and retries the target.
 func (c *Compaction) open() (err error) {
 	if c.source, err = openLocked(c.opts, borrowedLock{}); err != nil {
 		return err
@@ -203,8 +203,8 @@ func (c *Compaction) journalFiles() (vfs.FS, string) {
 	return opts.FS, opts.journalDir()
 }
 
-// trim truncates the copy's data file to the given number of pages, removes spare journals and
-// image files, which are only needed for writing, and syncs the directories.
+// shrinkTarget truncates the copy's data file to the given number of pages, removes spare journals
+// and image files, which are only needed for writing, and syncs the directories.
 func (c *Compaction) trim(pages int64) error {
 	opts := c.targetOptions()
 	if err := journal.RemoveSpares(c.journalFiles()); err != nil {

@@ -115,6 +115,8 @@ func compact(opts storage.Options, parts []storage.Part) (result storage.Compact
 	return c.Swap()
 }
 
+// diskDigest opens the environment on disk, runs Check on it, and returns the digest of its
+// contents.
 func diskDigest(t *testing.T, disk *memfs.FS) uint64 {
 	t.Helper()
 	env, err := storage.Open(storagetest.Options(disk))
@@ -306,7 +308,8 @@ func TestCompaction_DamageIsNotCopied(t *testing.T) {
 }
 
 // TestCompaction_SurvivesPowerCut cuts the power at every file operation of a compaction. Package
-// database has a similar test with documents; this one also runs with encrypted pages.
+// database has a similar test with documents. This test also covers encrypted pages, in builds in
+// which storagetest.Encrypted is true.
 func TestCompaction_SurvivesPowerCut(t *testing.T) {
 	perOp := 3
 	if testing.Short() {
@@ -338,7 +341,8 @@ func TestCompaction_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-// TestCompaction_NeedsLittleMemory copies and reports on more data than a transaction may pin.
+// TestCompaction_NeedsLittleMemory checks that both a compaction and a detailed Env.Report can
+// handle more data than a transaction may pin.
 func TestCompaction_NeedsLittleMemory(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	disk := memfs.New(memfs.WithoutCrashes())

@@ -16,8 +16,8 @@ type Part interface {
 	// Names returns the names of the structures that the part copies. Each structure belongs to one
 	// part.
 	Names() []string
-	// Entries returns the number of entries that Copy will count, according to the source's
-	// structure states.
+	// Entries returns how often the part will call Batch.Count, according to the entry counts that
+	// the source's structures record.
 	Entries(from Tx) uint64
 	// Copy copies entries until the batch is full or the part is done. Each batch uses new
 	// transactions on the same state of the source, so the part must own any bytes that it keeps
@@ -36,7 +36,7 @@ type Batch struct {
 func (b *Batch) Count() { b.count++ }
 
 // Full reports whether the batch should be committed, because it has written enough or holds too
-// many pages in memory. Every batch copies at least one entry.
+// many pages in memory. A Part checks it after each entry, so that every batch makes progress.
 func (b *Batch) Full() bool {
 	opts := &b.To.w.env.opts
 	return b.To.changedBytes() >= opts.MaxUnflushedBytes/copyBatchDivisor ||
@@ -190,8 +190,8 @@ func (c *copier) copyBatch(p Part) (done bool, err error) {
 	return done, c.maybeFlush(size)
 }
 
-// maybeFlush flushes and syncs the copy periodically, so that memory and journals do not grow with
-// its size.
+// flushAndSyncIfDue flushes and syncs the copy periodically, so that memory and journals do not
+// grow with its size.
 func (c *copier) maybeFlush(committed int64) error {
 	c.unsynced += committed
 	if c.unsynced < c.to.opts.MaxUnflushedBytes/copySyncDivisor {

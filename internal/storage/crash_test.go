@@ -21,7 +21,7 @@ type history struct {
 	disk    *memfs.FS
 	digests []uint64 // digests[n] is the state after n commits
 	began   []int    // for each commit, the number of disk operations before it began
-	acked   []int    // for each commit, the number of disk operations by the time it was confirmed
+	acked   []int    // for each commit, the number of disk operations by the time it returned
 	stats   storage.Stats
 	depth   int // final depth of the tree
 }
@@ -36,7 +36,8 @@ func recordHistory(t *testing.T, seed uint64, commits int) *history {
 	must(t, err)
 	w := storagetest.NewWorkload(seed)
 	h.digests = append(h.digests, w.Digest())
-	var pending *storage.Pending // also nil after an empty commit, which counts like any other
+	// The unconfirmed commit, if any. An empty commit leaves it nil, but still counts as a commit.
+	var pending *storage.Pending
 	confirm := func() {
 		if len(h.acked) < len(h.digests)-1 {
 			must(t, pending.Wait())
@@ -114,6 +115,10 @@ type crashCoverage struct {
 	inFlightKept, inFlightLost, replayed, crashedInRecovery, spilled int
 }
 
+// TestCommit_SurvivesPowerCut records the file operations of seeded workloads, and recovers from
+// crash images: states of the disk as a power cut at one of these operations would leave it.
+// Recovery must find every confirmed commit, and the commit in flight either completely or not at
+// all. ROOKERY_CRASH_IMAGES sets the number of images, and ROOKERY_CRASH_SEED the first seed.
 func TestCommit_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	images := 2000
@@ -181,7 +186,8 @@ func (c *crashCoverage) wantAllCovered(t *testing.T) {
 }
 
 // checkCrashImages recovers from the given number of crash images, spread evenly over the
-// operations and crash modes.
+// operations and crash modes, and returns that number. For one image in eight, it also cuts the
+// power during recovery.
 func (h *history) checkCrashImages(t *testing.T, seed uint64, images int, coverage *crashCoverage) int {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 2))
@@ -256,7 +262,8 @@ func (h *history) checkRecovery(t *testing.T, name string, crashed *memfs.FS, op
 	}
 }
 
-// recoveryOptions gives every third recovery so little memory that it has to spill pages.
+// recoveryOptions returns the options for opening crashed. If n is a multiple of 3, they allow so
+// little memory that recovery has to spill pages to the data file.
 func recoveryOptions(crashed *memfs.FS, op int) storage.Options {
 	opts := storagetest.Options(crashed)
 	if op%3 == 0 {

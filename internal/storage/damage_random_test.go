@@ -23,12 +23,13 @@ import (
 type damageTarget struct {
 	kind      string
 	disk      *memfs.FS
-	digests   []uint64        // all its states; the newest header records commit 40 or a later one
+	digests   []uint64        // the digest of each of its states, oldest first; see crashedDisk
 	algorithm crypt.Algorithm // 0 if not encrypted
 }
 
-// damageTargets lists the kinds of environments. Some are captured during a compaction: "marked"
-// after the swap marker was written but before any file was moved, and "moving" between the moves.
+// damageTargetKinds lists the kinds of environments. Some are captured during a compaction:
+// "marked" after the swap marker was written but before any file was moved, and "moving" between
+// the moves.
 var damageTargets = []struct {
 	kind      string
 	algorithm crypt.Algorithm
@@ -97,7 +98,8 @@ func (d *damageTarget) options(disk vfs.FS) storage.Options {
 	return storagetest.Options(disk)
 }
 
-// close releases the memory used for encryption. The environment must be closed first.
+// releaseMemory releases the memory that opts uses for encryption. The environment must be closed
+// first.
 func (*damageTarget) close(opts storage.Options) {
 	if opts.Encryption != nil {
 		opts.Encryption.Memory.Close()
@@ -207,7 +209,7 @@ func (d injectedDamage) lostCommitsMax() int {
 	case !strings.Contains(d.file, "journal") && !(exchanged && strings.Contains(d.other, "journal")):
 		return 0
 	case exchanged || d.kind == "cut":
-		return 20 // the number of commits after the last sync
+		return 20 // enough for all commits after the last sync; see crashedDisk
 	case d.kind == "flip":
 		return 1
 	default:

@@ -24,8 +24,9 @@ const (
 	headerTwo = storagetest.Dir + "/header.two"
 )
 
-// crashedDisk returns a disk with an environment whose last commits are only in the journals, and
-// the digests of all its states.
+// crashedDisk returns a disk with an environment after a power cut, and the digests of all its
+// states, starting with the empty one. Of its 60 commits, the first 41 were flushed and synced, and
+// the others are only in the journals.
 func crashedDisk(t *testing.T, seed uint64) (*memfs.FS, []uint64) {
 	t.Helper()
 	disk := memfs.New()
@@ -76,6 +77,8 @@ func TestOpen_FallsBackToIntactHeader(t *testing.T) {
 	}
 }
 
+// The test raises the version field of one header, at offset 8, and recomputes the checksum in the
+// header's last 8 bytes.
 func TestOpen_RejectsNewerFormatWithoutChanges(t *testing.T) {
 	disk, _ := crashedDisk(t, 4)
 	disk.Corrupt(headerTwo, func(b []byte) []byte {
@@ -95,7 +98,8 @@ func TestOpen_RejectsNewerFormatWithoutChanges(t *testing.T) {
 }
 
 // Commits by a newer release are in records that this release cannot read. Recovery must not
-// mistake them for the end of the log.
+// mistake them for the end of the log. The test edits the header of the last record, which has the
+// hash at offset 8 and the version at offset 16.
 func TestOpen_RejectsNewerJournalWithoutChanges(t *testing.T) {
 	disk, _ := crashedDisk(t, 4)
 	lastJournal, at, newestTx := "", 0, uint64(0)
@@ -178,6 +182,8 @@ func TestOpen_IgnoreInvalidJournalOption(t *testing.T) {
 	storagetest.Open(t, disk) // the option is no longer needed
 }
 
+// The test corrupts every page from page 3 on, which leaves the two reserved pages and the free
+// space bitmap intact.
 func TestRead_CorruptPageFailsEnvironment(t *testing.T) {
 	disk, w := memfs.New(), storagetest.NewWorkload(8)
 	env, err := storage.Open(storagetest.Options(disk))

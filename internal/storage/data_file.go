@@ -70,7 +70,7 @@ func (d *dataFile) reserve(pages page.No) error {
 }
 
 // refreshView creates a view of the whole file if the file has grown since the last view was
-// created. The old view might not reflect writes made after the file grew.
+// created. After growth, an old mapping need not reflect later writes; see vfs.File.Map.
 func (d *dataFile) refreshView() error {
 	pages := d.allocated.Load()
 	if pages == d.pages {
@@ -137,7 +137,8 @@ func (d *dataFile) put(b *buffer) error {
 }
 
 // read fills p with page no, or the overflow run that starts there, in the form of an in-memory
-// version: decrypted and without a checksum. See recovery.load.
+// version: decrypted and without a checksum. It is meant for recovery.load: it reports no
+// corruption, and leaves p unchanged if the page is beyond the end of the file.
 func (d *dataFile) read(p []byte, no page.No) error {
 	if uint64(no) >= uint64(d.pages) {
 		return nil
@@ -156,7 +157,7 @@ func (d *dataFile) read(p []byte, no page.No) error {
 func (r sealedRun) end() page.No { return r.no + page.No((r.to-r.from)/pageBytes) }
 
 // batchBytesMax returns how many bytes are batched before they are written. Encrypted batches are
-// larger, because each one costs a sync.
+// larger, because each one costs a sync of the image file; see writeBatch.
 func (d *dataFile) batchBytesMax() int {
 	switch {
 	case d.imageSpaceLow:

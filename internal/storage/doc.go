@@ -1,21 +1,22 @@
 // Package storage is the transactional storage engine. An environment is a directory that holds
-// named B+trees, fixed-size trees and section sets (row heaps), together called structures. It has
-// one writer at a time, readers use immutable snapshots, and a commit that has returned nil
-// survives a crash.
+// named structures: B+trees, fixed-size trees (whose keys and values have a fixed size) and section
+// sets (heaps of opaque rows). It has one writer at a time, readers use immutable snapshots, and a
+// commit that has returned nil survives a crash.
 //
 // A commit appends its changes to the write-ahead log, which is stored in journal files, and keeps
 // the new page versions in memory. Later, a flush writes these versions to the data file. A sync
 // then makes the data file durable, updates the headers, and frees the journals that recovery no
-// longer needs.
+// longer needs. An overflow run, a range of pages with one large value, is handled like one page.
 //
 // Start at Open (open.go). The write path leads from Env.Update (write_tx.go) to WriteTx.Commit
 // (commit.go), and the read path from Env.View (read_tx.go) to ReadTx.Page. Flush and sync are in
 // flush.go, crash recovery in recover.go, compaction in compaction.go, and space usage reports in
 // report.go. DESIGN.md describes the whole design, including the outcome of a crash at each step.
 //
-// This package is responsible for durability, isolation and recovery. It knows nothing about rows,
-// documents or indexes, and it leaves the byte layouts of journals, pages and trees to its
-// subpackages.
+// This package is responsible for durability, isolation and recovery. It knows nothing about
+// tables, documents or indexes, and it leaves the byte layouts of journals, pages and trees to its
+// subpackages. Calls of mutation.Is enable deliberate bugs for testing the tests, and return false
+// in normal builds.
 //
 // Unless Options.ManualFlush or Options.ReadOnly is set, an Env runs four goroutines until Close:
 // the flusher, the syncer and the journal preparer (background.go), and a watchdog that logs slow

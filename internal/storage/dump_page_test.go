@@ -51,6 +51,10 @@ func wantDumped(t *testing.T, pages []string, words ...string) int {
 	return 0
 }
 
+// The test dumps all pages of an intact environment, and again after it has damaged two of them.
+// wantSealField is the label of a line that depends on how pages are protected: the checksum of a
+// plain page, or the nonce of an encrypted one. wantDamageText is the expected report for a
+// modified page.
 func TestDumpPage_ShowsHeaders(t *testing.T) {
 	checkDump := func(opts func(disk *memfs.FS) storage.Options, wantSealField, wantDamageText string) {
 		t.Helper()

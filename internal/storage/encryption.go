@@ -95,7 +95,7 @@ func (c *keyCache) OpenRecord(payload []byte, tag [crypt.TagBytes]byte, nonce [c
 	return c.acquire().OpenRecord(payload, tag, nonce, tx, associated)
 }
 
-// Nonce returns a random nonce for a journal record.
+// Nonce returns a random nonce, for a journal record, a Sealer or a page of a new environment.
 func (c *keyCache) Nonce() (nonce [crypt.NonceBytes]byte, err error) {
 	_, err = io.ReadFull(c.random, nonce[:])
 	return nonce, err

@@ -181,8 +181,11 @@ func tamper(random *rand.Rand, at int, intact, older []byte) [][]byte {
 
 // readsCorrectly opens the environment read-only, and returns true if all data was read correctly,
 // or false if opening, checking or reading reported an error. Wrong data without an error fails the
-// test. An older version of a page can go undetected if the structures remain consistent, because
-// it is indistinguishable from a lost write.
+// test.
+//
+// In general, an older version of a page can go undetected if the structures remain consistent,
+// because it is indistinguishable from a lost write. With the test's fixed seed, no such case
+// changes the data.
 func readsCorrectly(t *testing.T, disk *memfs.FS, algorithm crypt.Algorithm, want uint64) bool {
 	t.Helper()
 	opts := encryptedOptions(disk, algorithm)

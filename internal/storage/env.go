@@ -31,7 +31,8 @@ type Env struct {
 	lastReplayedJournal uint64      // number of the last journal in which recovery found records
 
 	// writerMu is the writer lock. It is held from Write to CommitAsync or Rollback, and while a
-	// flush publishes its snapshot.
+	// flush publishes its snapshot. Transactions reads writing and committing without it: they
+	// describe the open write transaction and the pending commit.
 	writerMu            sync.Mutex
 	log                 *journal.Log // until writable is set, only the holder of initMu may use it
 	writer              writer
@@ -80,7 +81,7 @@ func (e *Env) fail(err error) error {
 	if e.failure.CompareAndSwap(nil, f) {
 		e.opts.Logger.Error("storage environment failed", "dir", e.opts.Dir, "err", err)
 		if tx, err := e.Read(); err == nil {
-			tx.snap.file.clearAllVerified() // older mappings share these bits, so they are reset too
+			tx.snap.file.clearAllVerified() // distrust the disk; older mappings share these bits
 			tx.Close()
 		}
 	}
@@ -105,7 +106,7 @@ func (e *Env) failIfCorrupt(err error) error {
 	return err
 }
 
-// Close flushes and syncs, stops the background goroutines, and closes the files. It waits for an
+// Close stops the background goroutines, flushes and syncs, and closes the files. It waits for an
 // open write transaction, and new transactions are refused from then on. Open read transactions
 // remain valid, and the directory stays locked until the last of them is closed. Close is
 // idempotent.
@@ -126,8 +127,8 @@ func (e *Env) Close() error {
 	e.initMu.Lock() // waits for a running initWritable; none can start later
 	defer e.initMu.Unlock()
 	err := e.flushAndSync()
-	// Lock before closing the chain, because a running flush would publish a snapshot and reopen
-	// it.
+	// Lock before closing the chain, because a running flush could otherwise publish a snapshot,
+	// which would make the chain open again.
 	e.flushMu.Lock()
 	defer e.flushMu.Unlock()
 	e.syncMu.Lock()

@@ -35,7 +35,8 @@ func TestEnv_RunsWorkloadOnRealDisk(t *testing.T) {
 	}
 }
 
-// The same commits produce the same bytes, and Dump prints them in the same order.
+// The same commits produce the same bytes, and Dump prints them in the same order. Creating the
+// environment is transaction 1, so 20 commits end at transaction 21.
 func TestDump_IsStable(t *testing.T) {
 	dump := func() string {
 		opts := storagetest.Options(memfs.New())

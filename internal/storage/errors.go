@@ -29,10 +29,10 @@ func (e *CorruptError) Error() string {
 
 func (e *CorruptError) Unwrap() error { return e.Err }
 
-// DiskFullError reports that a transaction was discarded because the disk is full, or because
-// another resource, such as file descriptors, is temporarily exhausted. In the second case, Err
-// wraps vfs.ErrExhausted. The environment remains usable: reads are unaffected, and writes succeed
-// once the shortage is over.
+// DiskFullError reports that an operation failed, and any transaction of it was discarded, because
+// the disk is full or another resource, such as file descriptors, is temporarily exhausted. In the
+// second case, Err wraps vfs.ErrExhausted. The environment remains usable: reads are unaffected,
+// and writes succeed once the shortage is over.
 type DiskFullError struct{ Err error }
 
 func (*DiskFullError) Kind() fault.Kind { return fault.Unavailable }
@@ -53,7 +53,8 @@ func IsDiskFull(err error) bool {
 }
 
 // ReaderTooOldError reports that a write was refused because the page versions retained for old
-// readers exceed Options.MaxUnflushedBytes. Writes succeed again once these readers close.
+// readers (HeldBytes) exceed Options.MaxUnflushedBytes (BoundBytes). Writes succeed again once
+// these readers close.
 type ReaderTooOldError struct {
 	HeldBytes, BoundBytes int64
 	Age                   time.Duration // time since the oldest snapshot in use was superseded

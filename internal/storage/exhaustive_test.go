@@ -23,11 +23,13 @@ type shortRun struct {
 	env          *storage.Env
 	states       []string // states[n] is the contents after n commits
 	began        []int    // for each commit, the number of disk operations before it began
-	acked        []int    // for each commit, the number of disk operations by the time it was confirmed
+	acked        []int    // for each commit, the number of disk operations by the time it returned
 	lastActionOp int      // the disk operation at which the last action began
 }
 
-// actions are the steps that sequences are built from.
+// actions are the steps that sequences are built from. The trees "t" and "old" exist from the start
+// (see initialDisk), and "create" adds the tree "new". In "t", the key "short" has a small value,
+// and "long" has one in an overflow run.
 var actions = []struct {
 	name string
 	run  func(*shortRun)
@@ -163,7 +165,8 @@ func (r *shortRun) allowedStates(op int) []string {
 
 // TestShortSequences_SurvivePowerCut runs every sequence of up to two actions. It cuts the power,
 // in every crash mode, at every operation of the last action and of Close; the shorter sequences
-// cover the earlier operations. Set ROOKERY_SEQUENCE_LENGTH=3 for longer sequences.
+// cover the earlier operations. With -short, it runs only every 17th of the sequences with several
+// actions. Set ROOKERY_SEQUENCE_LENGTH=3 for longer sequences.
 func TestShortSequences_SurvivePowerCut(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
@@ -229,6 +232,9 @@ func sequenceName(sequence []int) string {
 	return strings.Join(names, ", ")
 }
 
+// cutPowerAtEachOp checks recovery from a power cut at each disk operation from the start of the
+// last action on. It returns the number of crash images that it has checked, and how many of them
+// had records to replay.
 func (r *shortRun) cutPowerAtEachOp(name string) (images, replayed int) {
 	for op := r.lastActionOp; op <= r.disk.OpCount(); op++ {
 		for _, mode := range memfs.CrashModes() {

@@ -33,8 +33,8 @@ type Export struct {
 	next        PageNo
 	window      []byte // read-ahead buffer with the pages from windowStart on
 	windowStart PageNo
-	bitmap      bitmapPage // the bitmap page that covers next, as of any time since the start
-	section     extent     // the last section that the scan has entered
+	bitmap      bitmapPage // the bitmap page that covers next, as read at some time after the start
+	section     extent     // the section (see package section) whose header the scan has passed last
 	readBytes   int64
 }
 

@@ -11,12 +11,12 @@ import (
 )
 
 // A page that is marked as in use but fails verification is not necessarily corrupt. It may have
-// been read in the middle of a write, have been freed since, be a continuation page of an overflow
-// run, or belong to a section that has not created it yet. This file distinguishes these cases from
-// corruption.
+// been read in the middle of a write, have been freed since, or be a continuation page of an
+// overflow run. It may also be one of the pages that a section (see package section) reserves as a
+// range, but initializes only when rows need them. This file tells these cases from corruption.
 
-// withFlushPaused calls fn while the data file holds exactly one committed state. Flushes block
-// until fn returns.
+// withFlushPaused calls fn while the data file holds exactly one committed state. If the last flush
+// failed partway, it flushes again first. Flushes block until fn returns.
 func (x *Export) withFlushPaused(fn func() error) error {
 	e := x.env
 	e.lockFlush()
@@ -66,9 +66,9 @@ func (x *Export) recheck(no PageNo) (p []byte, span PageNo, err error) {
 	return nil, owner.no + owner.pages - no, nil
 }
 
-// findOwner returns the overflow run or section that starts before page no and contains it, or an
-// empty extent. The uninitialized pages of a section may hold anything, even the header of a freed
-// section, so if a candidate is itself inside another extent, the outer extent is returned.
+// findContainer returns the overflow run or section that starts before page no and contains it, or
+// an empty extent. The uninitialized pages of a section may hold anything, even the header of a
+// freed section, so if a candidate is itself inside another extent, the outer extent is returned.
 func (x *Export) findOwner(no PageNo) (extent, error) {
 	for start := no - 1; start > x.bitmap.no && !x.bitmap.isFree(start); start-- {
 		candidate, err := x.readExtent(start)
@@ -82,8 +82,8 @@ func (x *Export) findOwner(no PageNo) (extent, error) {
 			}
 			return outer, err
 		}
-		// Stop here: an earlier section cannot reach page no, and an earlier run cannot overlap
-		// this valid page.
+		// Give up at a valid page that is too far back for any section to reach page no. An earlier
+		// overflow run cannot reach it either, because the run would overlap the valid page.
 		if candidate.pages > 0 && no-start >= section.SectionPagesMax {
 			break
 		}

@@ -87,8 +87,8 @@ func TestCommit_KeepsSpareJournalAfterFullDisk(t *testing.T) {
 	must(t, put(env, "key", "value"))
 }
 
-// A used journal that cannot be renamed on a full disk is retired by a later sync. Nothing else
-// depends on it.
+// A used journal that cannot be renamed on a full disk is retired by a later sync. Until then, the
+// environment still tracks the file, and commits continue to work.
 func TestSync_RetriesRetiringJournalAfterFullDisk(t *testing.T) {
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
 	env := storagetest.Open(t, disk)
@@ -112,7 +112,9 @@ func TestSync_RetriesRetiringJournalAfterFullDisk(t *testing.T) {
 	}
 }
 
-// The next Open must not overwrite pages that an open reader still reads from the data file.
+// The next Open must not overwrite pages that an open reader still reads from the data file. The
+// test accepts either outcome that guarantees this: Open fails because the directory is still
+// locked, or the reader's data is unchanged.
 func TestClose_HoldsLockUntilLastReaderCloses(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	env, err := storage.Open(storagetest.Options(disk))

@@ -91,8 +91,8 @@ func (c *pendingCommit) wait(digests *[]uint64) error {
 	return err
 }
 
-// checkSameError returns failedErr, the error of a commit, after checking that the commit that
-// built on it failed with the same error.
+// checkSameError returns commitErr, the error of a failed commit, after checking that the commit
+// that built on it failed with the same error, which is passed as nextErr.
 func checkSameError(failedErr, next error) error {
 	if next == nil || !errors.Is(next, failedErr) {
 		return fmt.Errorf("a commit failed (%w), and the one that built on it gave %v", failedErr, next) //nolint:errorlint // the error is only printed
@@ -100,9 +100,10 @@ func checkSameError(failedErr, next error) error {
 	return failedErr
 }
 
-// TestFault_AnySingleOperationMayFail fails each file operation of several scripts once, with an
-// I/O error and with a full disk. The environment must return a typed error, keep serving reads,
-// never retry, and have every confirmed commit after it is reopened.
+// TestFault_AnySingleOperationMayFail runs runScript with several seeds, and makes each of its file
+// operations fail in turn: with an I/O error, a full disk, and a partial write. The environment
+// must return a typed error, keep serving reads, accept no writes after a permanent failure, and
+// have every confirmed commit after it is reopened.
 func TestFault_AnySingleOperationMayFail(t *testing.T) {
 	scripts, step := 3, 1
 	if testing.Short() {
@@ -185,7 +186,8 @@ func wantUsable(t *testing.T, name string, env *storage.Env, digests []uint64) {
 	}
 }
 
-// wantFailed checks that reads still work, writes are refused, and nothing is retried.
+// wantFailed checks that reads still work, and that writes, flushes and syncs are refused, although
+// the disk would now accept them.
 func wantFailed(t *testing.T, name string, env *storage.Env, digests []uint64) {
 	t.Helper()
 	if got := envDigest(t, env); got != digests[len(digests)-1] {

@@ -19,9 +19,9 @@ import (
 //
 // A mapped view keeps one bit per page, which records that the checksum was verified since the page
 // was last written. The checksum is thus computed once rather than on every access. Readers set the
-// bit, and the flusher clears it before it writes the page. That is safe because a flush never
-// passes the oldest reader, so no reader reads that page from the file at that time. When the
-// environment fails, all bits are cleared, because the disk can no longer be trusted.
+// bit, and the flusher clears it before it writes the page. No reader can set it during that write,
+// because readers take the flushed pages from memory; see Env.flush. When the environment fails,
+// all bits are cleared, because the disk can no longer be trusted.
 type fileView struct {
 	file     *sharedFile
 	pages    int64

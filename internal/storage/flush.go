@@ -177,12 +177,12 @@ func (e *Env) sync() error {
 		first++
 	}
 	err := e.holds.retire(first, upTo)
-	// Store this only after retiring, because commits that wait for a sync also wait for the
-	// journal space.
+	// Store this only after retiring. Once synced advances, catchUp no longer makes writers wait
+	// for this sync, and they need the retired journals for reuse.
 	e.synced.Store(upTo)
 	e.counts.recordSync(e.opts.Now().Sub(started))
 	if err != nil {
-		return e.failUnlessTransient(err) // harmless: the next sync tries again
+		return e.failUnlessTransient(err) // after a transient error, the next sync tries again
 	}
 	return nil
 }
@@ -243,7 +243,8 @@ func (e *Env) catchUp() error {
 	return nil
 }
 
-// commitError converts a journal error into the error that Commit returns.
+// handleJournalError returns the error for Commit after a journal error. A shortage of space
+// requests a flush; any other error except *journal.TooLargeError fails the environment.
 func (e *Env) commitError(err error) error {
 	if _, ok := errors.AsType[*journal.TooLargeError](err); ok {
 		return err
@@ -257,8 +258,8 @@ func (e *Env) commitError(err error) error {
 }
 
 // prepareJournal prepares the next journal file. After a *DiskFullError, the commit that needs the
-// file retries and reports the error. Any other error is permanent, as it is in a commit: a later
-// sync that succeeds does not prove that the failed one lost nothing.
+// file retries and reports the error. Any other error fails the environment, as it does in a
+// commit, because retrying a failed fsync may succeed even though data was lost.
 func (e *Env) prepareJournal() error {
 	if err := e.log.Prepare(); err != nil {
 		return e.commitError(err)

@@ -47,7 +47,7 @@ const (
 	envOff       = 16               // 16 bytes, environment ID
 	sequenceOff  = 32               // u64, incremented by each header write; the higher one is newer
 	txOff        = 40               // u64, the data file holds everything up to this transaction
-	nextPageOff  = 48               // u64, number of data file pages in use
+	nextPageOff  = 48               // u64, first page that was never allocated
 	journalOff   = 56               // u64, number of the journal in which the log continues
 	offsetOff    = 64               // u64, byte offset in that journal
 	hashOff      = 72               // u64, hash of the transaction's record

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// sampleHeader is a header whose fields have distinct, nonzero values.
+// sampleHeader is a header whose stored fields have distinct, nonzero values, except for the time.
 var sampleHeader = header{
 	version: FormatVersion, env: journal.EnvID{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}, sequence: 0x1112131415161718,
 	commitState: commitState{

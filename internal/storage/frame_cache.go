@@ -191,7 +191,6 @@ func (f *frameCache) release(mark int) {
 	f.evict(f.source.cachedBytesMax)
 }
 
-// pinnedBytes returns the total size of the pinned pages.
 func (f *frameCache) pinnedBytes() int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -98,7 +98,7 @@ func TestReadTx_EnforcesPinnedPageLimit(t *testing.T) {
 	}
 }
 
-// Check walks a file of any size within the memory limit of one transaction.
+// However large the file is, Check stays within the memory limit of one transaction.
 func TestCheck_NeedsLittleMemory(t *testing.T) {
 	env := newUnmappedEnv(t, 20_000, 512<<10, 64<<10)
 	storagetest.Check(t, env)

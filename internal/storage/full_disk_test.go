@@ -52,13 +52,15 @@ func TestOpen_ReadsOnAFullDisk(t *testing.T) {
 	}
 }
 
+// isDiskFullError reports whether err is a *storage.DiskFullError. Unlike storage.IsDiskFull, it
+// also accepts one that reports another exhausted resource.
 func isDiskFull(err error) bool {
 	_, ok := errors.AsType[*storage.DiskFullError](err)
 	return ok
 }
 
-// A server that restarts on a full disk needs no additional space, not even for writes that do not
-// grow the data.
+// A server that restarts on a full disk needs no additional space to open the environment, nor to
+// commit writes that do not grow the data.
 func TestOpen_NeedsNoFreeSpace(t *testing.T) {
 	disk := memfs.New()
 	env, err := storage.Open(storagetest.Options(disk))
@@ -167,8 +169,9 @@ func TestCommit_DeletesOnAFullDisk(t *testing.T) {
 	}
 }
 
-// Running out of file descriptors or memory fails only the commit, whichever file operation it
-// hits.
+// Running out of file descriptors or memory fails only the commit or flush that it hits, whichever
+// file operation that is. The test ends the shortage after 20 failures, and expects no further
+// ones.
 func TestCommit_ResumesAfterResourceExhaustion(t *testing.T) {
 	for _, kind := range []errorfs.Kind{errorfs.Open, errorfs.Rename, errorfs.SyncDir, errorfs.Allocate, errorfs.Map} {
 		disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))

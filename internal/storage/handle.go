@@ -118,9 +118,9 @@ func (w *writer) open(name string, initial structureState) (*handle, error) {
 }
 
 // lookup returns the handle for name on behalf of a read, creating it if fewer than handlesKeptMax
-// exist. This caches the catalog lookup, which would otherwise cost as much as finding each row.
-// Missing structures get a handle too. lookup returns nil if the cache is full or the catalog is
-// corrupt.
+// exist. The handle saves the catalog lookup of each later read, which costs as much as the read
+// itself. Missing structures get a handle too. lookup returns nil if there are too many handles or
+// the catalog is corrupt.
 func (w *writer) lookup(name string) *handle {
 	h := w.findHandle(name)
 	if h != nil || len(w.handles) >= handlesKeptMax || len(name) == 0 || len(name) > NameBytesMax {

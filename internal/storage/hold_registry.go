@@ -46,7 +46,7 @@ func (h *holdRegistry) load(last TxID, firstNeeded uint64, lostCommits bool) err
 	}
 	file, err := decodeHolds(b)
 	switch {
-	case err == nil && file.env != h.env.id: // the file predates a compaction
+	case err == nil && file.env != h.env.id: // the file is from before a compaction; remove it silently
 	case err != nil, lostCommits, file.last > last:
 		h.env.opts.Logger.Warn("backup state does not match the data files; the next backup will be a full one", "dir", h.env.opts.Dir)
 	default:
@@ -84,7 +84,7 @@ func (h *holdRegistry) saveOrWarnLocked() {
 	}
 }
 
-// close saves the progress of the named holds, so that a compaction can report unshipped commits.
+// close saves the progress of the named holds, for CompactionResult.UnshippedCommits.
 func (h *holdRegistry) close() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -109,8 +109,8 @@ func (h *holdRegistry) add(start journal.Start) *LogHold {
 	return hold
 }
 
-// persist names hold, moves it to start, and makes it durable. It replaces any other hold with that
-// name.
+// persist gives hold a name, moves it to start, and saves it in the holds file. If hold replaces
+// another one with that name, the file has the name already, and is not written.
 func (h *holdRegistry) persist(hold *LogHold, name string, start journal.Start) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -184,7 +184,9 @@ func (h *holdRegistry) retire(firstNeeded uint64, synced *commitState) error {
 	defer h.mu.Unlock()
 	h.firstNeeded = firstNeeded
 	for _, hold := range h.active {
-		// a caught-up hold needs nothing before the header, even if a restart has started new files
+		// A hold that has seen every commit up to the header needs no earlier journal. Move it to
+		// the header's position, which after a restart is in a newer file than the hold's last
+		// record.
 		if hold.position.Tx == uint64(synced.tx) {
 			hold.position.Position = synced.end
 		}

@@ -27,6 +27,7 @@ type holdsFile struct {
 	holds  []savedHold
 }
 
+// exportStart identifies the commit at which an export started; see Env.DescendsFrom.
 type exportStart struct {
 	tx   TxID
 	hash uint64

@@ -31,7 +31,11 @@ const (
 )
 
 // TestEncrypted_IdleProcessHasNothingInClear writes and reads in a child process, and then searches
-// that process's memory for plaintext and the key while its environment is open but idle.
+// that process's memory for plaintext and the key while its environment is open but idle. The
+// plaintext is a random marker, repeated in every value.
+//
+// The child prints "busy" while a read transaction is open. The marker must be found then, which
+// proves that the search works. The child prints "idle" after it has closed that transaction.
 func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 	if dir := os.Getenv(idleDirEnv); dir != "" {
 		runIdleChild(t, dir)
@@ -74,7 +78,7 @@ func TestEncrypted_IdleProcessHasNothingInClear(t *testing.T) {
 }
 
 // waitForLine reads lines until one equals want, and returns "". If there is no such line, it
-// returns the output that it read.
+// returns a description of the problem, with the output that it has read.
 func waitForLine(lines *bufio.Scanner, want string) (output string) {
 	var all []string
 	for lines.Scan() {
@@ -93,8 +97,8 @@ func xorMask(b []byte) []byte {
 	return b
 }
 
-// runIdleChild runs in the child process. It fills an environment with values that contain the
-// marker, reads them, and waits.
+// runIdleChild runs in the child process. It fills an environment with values that repeat the
+// marker, in arbitrary lengths of up to about 3 KB, reads them, and waits.
 func runIdleChild(t *testing.T, dir string) {
 	t.Helper()
 	in := bufio.NewReader(os.Stdin)

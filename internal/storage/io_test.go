@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// renderEvents renders the events recorded after the given sequence number, one per line.
+// renderEvents renders the I/O events that env recorded after the given sequence number. Each line
+// has the kind, the file and the number of bytes of one event.
 func renderEvents(env *storage.Env, after uint64) string {
 	events, lost := env.IO().Since(after, iometrics.EventsMax, nil)
 	var b strings.Builder
@@ -30,7 +31,8 @@ func renderEvents(env *storage.Env, after uint64) string {
 	return b.String()
 }
 
-// Creating, committing, flushing and syncing record exactly these events.
+// Creating, committing, flushing and syncing record exactly these events. "journals/making.new" is
+// the temporary name of a journal file while it is being filled with zeros.
 func TestIO_RecordsExpectedEvents(t *testing.T) {
 	storagetest.SkipIfEncrypted(t, "encrypted environments also write page images")
 	opts := storagetest.Options(memfs.New())
@@ -87,7 +89,8 @@ Sync header.two 0
 }
 
 // The event totals must match both the environment's own statistics and the operations that the
-// disk saw.
+// disk saw. Three kinds of events do not count as written bytes: Flush and Recovery each cover
+// several file operations, which have their own events, and DataGrow only allocates space.
 func TestIO_TotalsMatchStats(t *testing.T) {
 	disk := memfs.New(memfs.Record())
 	opts := storagetest.Options(disk)
@@ -108,7 +111,7 @@ func TestIO_TotalsMatchStats(t *testing.T) {
 	for _, total := range env.IO().Totals() {
 		sums[total.Kind] = total
 	}
-	created := int64(262144) // data.new, which is written before the environment exists
+	created := int64(262144) // the initial size of the data file, which Stats.FlushedBytes does not include
 	wantTotal := func(name string, got, want int64) {
 		t.Helper()
 		if got != want || want == 0 {
@@ -120,7 +123,7 @@ func TestIO_TotalsMatchStats(t *testing.T) {
 	wantTotal("flushes", int64(sums[iometrics.Flush].Count), int64(s.Flushes))
 	wantTotal("flushed bytes", sums[iometrics.Flush].Bytes, s.FlushedBytes)
 	wantTotal("data file bytes", sums[iometrics.DataWrite].Bytes, s.FlushedBytes+created)
-	// one journal was created along with the environment
+	// MadeBytes does not include the first journal, which was created along with the environment.
 	wantTotal("zero-filled journal bytes", sums[iometrics.JournalFill].Bytes, s.Journals.MadeBytes+opts.JournalBytesMin)
 
 	var writes, syncs, written int64
@@ -152,7 +155,9 @@ func TestIO_RecordsFailures(t *testing.T) {
 	disk := errorfs.New(memfs.New())
 	env := storagetest.OpenWith(t, storagetest.Options(disk))
 	last := env.IO().Last()
-	disk.Fail(func(op errorfs.Op) error { // let reads succeed, because without a mapping a commit reads first
+	// let reads succeed: if the data file is not memory-mapped, a transaction reads pages before it
+	// commits
+	disk.Fail(func(op errorfs.Op) error {
 		if op.HasKind(errorfs.ReadAt) {
 			return nil
 		}

@@ -12,7 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// journalBytesLimit returns the limit on journal disk space that DESIGN.md promises.
+// journalBytesLimit returns the limit on journal disk space that DESIGN.md promises. The extra
+// files are the eight spare files, the first and the last file in use, and the file that is
+// prepared next.
 func journalBytesLimit(opts storage.Options) int64 {
 	const extraFiles = 8 + 3
 	return 4*opts.SyncAboveBytes + extraFiles*opts.JournalBytesMax
@@ -21,14 +23,18 @@ func journalBytesLimit(opts storage.Options) int64 {
 // hotSet rewrites the same hundred keys, a few per transaction, like an index that maintains
 // totals.
 type hotSet struct {
-	env     *storage.Env
-	limit   int64
+	env *storage.Env
+	// the most disk space, in bytes, that the journals may take
+	limit int64
+	// the most disk space that the journals have taken so far, including spare files
 	peak    int64
 	commits int
-	prev    *storage.Pending
+	// the latest commit, which has not been waited for yet
+	prev *storage.Pending
 }
 
-// commit makes one pipelined commit and checks the size of the journals.
+// commit rewrites the given number of keys in one pipelined commit: it submits the commit, and only
+// then waits for the previous one. It also checks the size of the journals.
 func (h *hotSet) commit(t *testing.T, keys int) {
 	t.Helper()
 	tx, err := h.env.Write()
@@ -56,7 +62,8 @@ func (h *hotSet) checkJournals(t *testing.T) {
 	}
 }
 
-// wantCoverage fails the test if the run was too short to be meaningful.
+// wantCoverage waits for the last commit, and fails the test if the run was too short to be
+// meaningful.
 func (h *hotSet) wantCoverage(t *testing.T) {
 	t.Helper()
 	must(t, h.prev.Wait())
@@ -107,7 +114,9 @@ func TestJournals_StayBoundedOnARealDisk(t *testing.T) {
 }
 
 // A long-running reader blocks the flush of any page that it might read from the data file.
-// Journals then grow by the amount committed, and shrink again once the reader closes.
+// Journals then grow by the amount committed, and shrink again once the reader closes. While the
+// reader is open, the test therefore raises the limit by the bytes journaled since the reader
+// started, plus 4096 for the record of the next commit.
 func TestJournals_GrowOnlyByCommitsDuringLongReader(t *testing.T) {
 	commits := 10_000
 	if testing.Short() {
@@ -145,8 +154,9 @@ func TestJournals_GrowOnlyByCommitsDuringLongReader(t *testing.T) {
 	h.wantCoverage(t)
 }
 
-// The test makes a hundred commits per second to the same pages for half an hour. So few pages
-// never trigger a flush by their size, and there is never an idle period that would trigger one.
+// The test makes a hundred commits per second to the same pages for half an hour. These pages are
+// too few to trigger a flush by their size, and there is never an idle period that would trigger
+// one.
 func TestJournals_StayBoundedUnderLightSteadyLoad(t *testing.T) {
 	duration := 30 * time.Minute
 	if testing.Short() {
@@ -154,7 +164,7 @@ func TestJournals_StayBoundedUnderLightSteadyLoad(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		opts := hotSetOptions(memfs.New(memfs.WithoutCrashes()))
-		opts.FlushEvery, opts.SyncEvery, opts.Now = 0, 0, time.Now // the defaults
+		opts.FlushEvery, opts.SyncEvery, opts.Now = 0, 0, time.Now // 0 selects the default intervals
 		h := &hotSet{env: storagetest.OpenWith(t, opts), limit: journalBytesLimit(opts)}
 		for start := time.Now(); time.Since(start) < duration; {
 			h.commit(t, 8)

@@ -12,7 +12,7 @@ import (
 const (
 	// NameBytesMax is the maximum length of the name of a tree, fixed-size tree or section set.
 	NameBytesMax = 512
-	// runBytesMax limits a single write to the data file. Merging adjacent pages saves system
+	// dataWriteBytesMax limits a single write to the data file. Merging adjacent pages saves system
 	// calls, but gains nothing above this size.
 	runBytesMax = 1 << 20
 	// flushGrowthDivisor sets the deadline of a paced flush: it must finish before new changes
@@ -28,9 +28,9 @@ const (
 	// growPagesMax is 1 GiB in pages. The data file doubles up to this size, and then grows in
 	// steps of it.
 	growPagesMax = 1 << 30 / pageBytes
-	// The space reserved for transactions that delete data is the data file size divided by
-	// deleteReserveDivisor, capped by Options.DeleteReserveBytesMax. deleteReservePagesMin is its
-	// minimum: 256 KiB, enough for the first tombstones.
+	// Deleting data can need new pages, such as for tombstones. The space reserved for that is the
+	// data file size divided by deleteReserveDivisor, but at least deleteReservePagesMin (256 KiB).
+	// Options.DeleteReserveBytesMax caps the result.
 	deleteReserveDivisor  = 8
 	deleteReservePagesMin = 32
 	// poolBytesMax is the default of Options.PoolBytesMax.
@@ -39,7 +39,7 @@ const (
 	// transaction.
 	framesKeptMax = 1 << 12
 	// lowSpaceBatchBytesMax limits a batch of encrypted pages on a full disk, so that their images
-	// fit into the preallocated file.
+	// fit into the space that an image file always has.
 	lowSpaceBatchBytesMax = doublewrite.FileBytesMin / 2
 	// txPageBytesMax is the default of Options.TxPageBytesMax: 256 MiB, or 64 MiB on 32-bit
 	// platforms.

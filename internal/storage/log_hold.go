@@ -17,19 +17,19 @@ type LogHold struct {
 	name  string // empty for the hold of an Export, which is not persisted
 
 	// The fields below are guarded by holdRegistry.mu.
-	position  journal.Start    // the hold's point; its journal offset may be earlier
+	position  journal.Start    // the hold's point; the file position may lag, and is zero after Open
 	recent    [2]journal.Start // positions after the last two records read, so that Advance need not reread them
 	endReason string           // why the hold has ended; empty while it is active
 }
 
 // HoldLog retains the log after the given point until the hold is advanced or released, even across
-// Close and crashes. On success, it replaces any hold with the same name. After Open, a persisted
-// hold retains everything that it retained before, and the caller calls HoldLog again to locate its
-// point.
+// Close and crashes. On success, it replaces any hold with the same name. File positions are not
+// persisted, so after Open a hold retains all existing journals until the caller calls HoldLog
+// again.
 //
-// HoldLog returns a *LogGoneError if the log after that point was removed or belongs to another
-// history. It may also return an error of kind fault.Invalid, an error of CanWrite, or an error
-// from writing the holds file.
+// HoldLog returns a *LogGoneError if the log after that point was removed, or if the point is not
+// in the environment's history (see DescendsFrom). It may also return an error of kind
+// fault.Invalid, an error of CanWrite, or an error from writing the holds file.
 func (e *Env) HoldLog(name string, after LogPoint) (*LogHold, error) {
 	if len(name) == 0 || len(name) > NameBytesMax {
 		return nil, invalidName(len(name))

@@ -16,6 +16,8 @@ import (
 
 func keepDefaultOptions(*storage.Options) {}
 
+// holdLog creates a hold that retains the log after the last commit, and sets b.shipped to that
+// commit.
 func (b *backupFixture) holdLog(name string) *storage.LogHold {
 	b.t.Helper()
 	b.shipped = b.env.LastCommit()
@@ -45,6 +47,8 @@ func recordsError(hold *storage.LogHold) (err error) {
 	return err
 }
 
+// Once a hold is released or advanced to the last commit, the next sync retires its journals. A new
+// hold at the old point must then fail, because that part of the log is gone.
 func TestLogHold_ReleaseRetiresJournals(t *testing.T) {
 	for name, end := range map[string]func(*backupFixture, *storage.LogHold) error{
 		"advanced": func(b *backupFixture, h *storage.LogHold) error { return h.Advance(b.env.LastCommit()) },
@@ -62,7 +66,8 @@ func TestLogHold_ReleaseRetiresJournals(t *testing.T) {
 			t.Fatalf("the hold retains %d journals with %d bytes, want at least 3 journals", b.journalsAfterSync(), hold.HeldBytes())
 		}
 		must(t, end(b, hold))
-		if b.journalsAfterSync() != 1 || hold.HeldBytes() != 0 { // no further commit is needed
+		// the journals must be retired without a further commit
+		if b.journalsAfterSync() != 1 || hold.HeldBytes() != 0 {
 			t.Errorf("%s: %d journals remain with %d bytes held, want 1 and 0", name, b.journalsAfterSync(), hold.HeldBytes())
 		}
 		_, err := b.env.HoldLog("b", b.shipped)
@@ -89,6 +94,8 @@ func TestLogHold_IsRevokedAboveLimit(t *testing.T) {
 }
 
 // The disk has space for the database and the journals between two syncs, but not for all journals.
+// The hold must be revoked so that writes keep succeeding, even if the environment is reopened on
+// the full disk.
 func TestLogHold_IsRevokedOnFullDisk(t *testing.T) {
 	for _, atOpen := range []bool{false, true} {
 		b := newBackupFixture(t, 3, memfs.New(), keepDefaultOptions)
@@ -120,9 +127,9 @@ func TestLogHold_IsRevokedOnFullDisk(t *testing.T) {
 	}
 }
 
-// The environment's files are replaced with an older copy, with or without the newer holds file. A
-// later export's start must be rejected, both before and after new commits reuse its transaction
-// ID.
+// The environment's files are replaced with a copy from before an export, with or without the newer
+// holds file. HoldLog must reject the point at which that export started (b.start), both before and
+// after new commits reuse the point's transaction ID.
 func TestHoldLog_DetectsDivergedHistory(t *testing.T) {
 	b := newBackupFixture(t, 4, memfs.New(), keepDefaultOptions)
 	b.holdLog("a")
@@ -156,6 +163,8 @@ func TestHoldLog_DetectsDivergedHistory(t *testing.T) {
 	}
 }
 
+// Whichever file operation a power cut interrupts, the log after the hold's point must be complete
+// after recovery. backupFixture.shipLog fails the test if a record is missing.
 func TestLogHold_SurvivesAPowerCutAtEachStep(t *testing.T) {
 	b := newBackupFixture(t, 5, memfs.New(memfs.Record()), keepDefaultOptions)
 	b.write(2)
@@ -257,7 +266,9 @@ func exportAll(env *storage.Env, from storage.PageNo) (count int, err error) {
 	return count, err
 }
 
-// A full Check serves as the oracle for whether a page is in use.
+// The test corrupts one page at a time. An export must report the corruption exactly if
+// storage.Check finds it, that is, if the page is in use. The error may name an earlier page, where
+// the corrupt page's overflow run starts. Pages 0 and 1 are reserved and never exported.
 func TestExport_ReportsSameCorruptionAsCheck(t *testing.T) {
 	for _, kind := range []string{"plain", "encrypted"} {
 		b := newBackupFixture(t, 8, memfs.New(), pageModes[kind])
@@ -268,7 +279,8 @@ func TestExport_ReportsSameCorruptionAsCheck(t *testing.T) {
 		unused := 0
 		for no := storage.PageNo(2); no < x.Pages(); no += storage.PageNo(ifShort(5, 1)) {
 			if _, err := exportAll(b.env, no); err != nil {
-				// starting inside a run or a section must work too
+				// an export must be able to start at any page, even inside an overflow run or a
+				// section
 				t.Fatalf("%s, from page %d on: %v", kind, no, err)
 			}
 			flip := func(file []byte) []byte { file[int(no)*page.SizeBytes+100]++; return file }
@@ -296,6 +308,8 @@ func TestExport_ReportsSameCorruptionAsCheck(t *testing.T) {
 	}
 }
 
+// After a power cut at any step of an assembly, either the data file exists and the environment is
+// complete, or the data file is missing and the assembly can be repeated.
 func TestAssembly_IsAtomicAcrossPowerCut(t *testing.T) {
 	b := newBackupFixture(t, 9, memfs.New(), keepDefaultOptions)
 	b.write(6)

@@ -8,7 +8,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
-// newMeteredFS wraps o.FS so that it records its writes and syncs in io.
+// newMeteredFS wraps o.FS so that it reports its writes and syncs to recorder.
 func newMeteredFS(o *Options, io *iometrics.Recorder) vfs.FS {
 	return meteredFS{FS: o.FS, dir: path.Clean(o.Dir), io: io}
 }

@@ -85,7 +85,8 @@ func (e *Env) open() error {
 	return e.recover()
 }
 
-// exists reports whether the data file exists. It is the last file that create puts in place.
+// exists reports whether the data file exists. It is the last file that create puts in place. With
+// Options.ReadOnly, nothing can be created, so a missing file is an error.
 func (e *Env) exists() (bool, error) {
 	_, err := e.opts.FS.Stat(e.opts.path(dataName))
 	if err == nil {

@@ -49,7 +49,7 @@ type Options struct {
 	SlowIOAfter time.Duration
 	// OldReaderAfter is how long a read transaction may stay open after its snapshot was superseded
 	// before it is logged. Such a reader retains page versions in memory and journals on disk.
-	// Small values flag legitimate exports; with large values, memory may reach its limit first.
+	// Small values flag legitimate long scans; with large ones, memory may reach its limit first.
 	// The default is 30 s; a negative value disables the message.
 	OldReaderAfter time.Duration
 	// PulseBytes is how much a long scan reads before it moves to the newest snapshot; see
@@ -57,12 +57,13 @@ type Options struct {
 	// The default is 32 MiB, or 16 MiB on 32-bit platforms.
 	PulseBytes int64
 	// MaxUnflushedBytes limits the memory of page versions that are unflushed or retained for
-	// readers. Above the limit, Write is refused. The default is 1 GiB.
+	// readers, and also the changes of one transaction. Above the limit, Write flushes first, and
+	// fails if that does not help. The default is 1 GiB.
 	MaxUnflushedBytes int64
 
-	// DeleteReserveBytesMax limits the space in the data file that is reserved for deleting
-	// transactions on a full disk; see WriteTx.UseDeleteReserve. Small files reserve less. The
-	// default is 0.
+	// DeleteReserveBytesMax limits the space in the data file that is reserved for transactions
+	// that delete data on a full disk; see WriteTx.UseDeleteReserve. Small files reserve less. By
+	// default, nothing is reserved.
 	DeleteReserveBytesMax int64
 
 	// HeldLogBytesMax limits the journals that a LogHold may retain beyond what recovery needs. A
@@ -76,7 +77,7 @@ type Options struct {
 
 	// NoMapping makes transactions read pages into their own memory instead of mapping the data
 	// file, at the cost of a system call per page. It is meant for address spaces that are too
-	// small for a mapping, and is always set on 32-bit platforms.
+	// small for a mapping. It is always set on 32-bit platforms, and with Encryption.
 	NoMapping bool
 	// TxPageBytesMax limits the pages that one transaction may pin if the file is not mapped. Reads
 	// beyond the limit fail with *PagesHeldError. The default is 256 MiB, or 64 MiB on 32-bit
@@ -97,8 +98,8 @@ type Options struct {
 	// transactions follow it. It is an administrator's last resort: the later transactions are
 	// lost, and reads may see pages that contain some of their changes.
 	IgnoreInvalidJournal bool
-	// ManualFlush disables the background goroutines. Flushing, syncing and preparing journals are
-	// then left to calls of Flush and Sync.
+	// ManualFlush disables the background goroutines. The caller then calls Flush and Sync, and a
+	// commit that needs a new journal file prepares it itself.
 	ManualFlush bool
 
 	unmetered bool // disables I/O metering, for the benchmark that measures its cost

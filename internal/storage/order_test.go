@@ -10,7 +10,9 @@ import (
 )
 
 // TestEnv_OrderOfFileOperations checks the exact sequence of file operations for commits, a flush
-// and a sync.
+// and a sync. In the trace, "a+b" is an offset and a length, and "through" marks a write that is
+// durable when it returns. The first journal holds only two records, so the third commit takes a
+// spare journal file into use.
 func TestEnv_OrderOfFileOperations(t *testing.T) {
 	disk := memfs.New(memfs.Record())
 	env := storagetest.Open(t, disk)
@@ -31,7 +33,9 @@ func TestEnv_OrderOfFileOperations(t *testing.T) {
 	record("sync", env.Sync)
 	record("sync again", env.Sync)
 	imagesAtFlush := ""
-	if storagetest.Encrypted { // only the bitmap page needs an image; the other pages are new
+	// An encrypted flush first saves images (copies) of the pages that it overwrites, to repair
+	// torn writes. Only the bitmap page needs an image here, because the other pages are new.
+	if storagetest.Encrypted {
 		imagesAtFlush = `  create env/images.one
   allocate env/images.one 0+262144
   sync env/images.one

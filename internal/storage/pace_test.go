@@ -12,8 +12,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// The flush consists of three writes of 2 ms each. It should pause while small commits keep
-// arriving, but not if commits stop, if they change a lot of data, or if memory is low.
+// A background flush should pause while small commits keep arriving, but not if commits stop, if
+// they change a lot of data, or if memory is low, which the test signals with Env.Trim. The flush
+// consists of three batches that take 2 ms each, so it must have paused if it is still running
+// after 40 ms.
 func TestFlush_PausesDuringLightWriteLoad(t *testing.T) {
 	t.Run("plain", func(t *testing.T) { testFlushPacing(t, 1, func() *storage.Encryption { return nil }) })
 	t.Run("encrypted", func(t *testing.T) {
@@ -24,8 +26,10 @@ func TestFlush_PausesDuringLightWriteLoad(t *testing.T) {
 	})
 }
 
-// testFlushPacing runs the cases for flushes that write mib MiB at a time. That is the batch size
-// of the data file: 1 MiB, or 8 MiB with encryption.
+// testFlushPacing runs the cases for flushes that write batchMiB MiB at a time. That is the batch
+// size of the data file: 1 MiB, or 8 MiB with encryption. Each case starts the flush by committing
+// slightly more than three batches, which exceeds FlushAboveBytes, and then calls its workload once
+// per millisecond.
 func testFlushPacing(t *testing.T, mib int, encryption func() *storage.Encryption) {
 	t.Helper()
 	smallCommit := func(env *storage.Env, step int) error { return put(env, "small", fmt.Sprint(step)) }

@@ -7,14 +7,14 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// pageCrypto encrypts pages as they are flushed, and keeps their images until they are durable in
-// the data file. It is owned by the holder of Env.flushMu.
+// pageCrypto encrypts pages as they are flushed. Until they are durable in the data file, it keeps
+// images (full copies) of them in separate files. It is owned by the holder of Env.flushMu.
 type pageCrypto struct {
 	keyCache *keyCache
 	nonces   *crypt.Nonces
 	images   *doublewrite.Store
 
-	// State of the current flush.
+	// State of the current flush. Its pages share one nonce, which is safe with per-page keys.
 	keys       *crypt.Keys
 	nonce      [crypt.NonceBytes]byte
 	flushed    TxID                // the last transaction written by the previous flush

@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// The fan-out of the page table is 64, which keeps the tree shallow and a copied node near half a
+// The fan-out of the page table is 64, which keeps the tree shallow and a copied leaf near half a
 // kilobyte.
 const (
 	tableBits   = 6
@@ -30,7 +30,7 @@ type pageTable struct {
 // owner.
 type ownerID uint64
 
-// A tableNode is an inner node. It uses leaves at height 1, and nodes above that.
+// A tableNode is an inner node. Its children are in leaves at height 1, and otherwise in nodes.
 type tableNode struct {
 	owner  ownerID
 	used   int // number of non-nil children

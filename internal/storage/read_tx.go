@@ -29,7 +29,7 @@ func (e *Env) Read() (*ReadTx, error) {
 		_ = e.unlockIfUnused() // the brief reference taken by acquire may have kept Close from unlocking
 		return nil, &ClosedError{Dir: e.opts.Dir}
 	}
-	// Test the mutation flag first: without it, only the writer may read pendingSnap.
+	// A deliberate bug; see package mutation. Test the flag first: reading pendingSnap is a race.
 	if mutation.Is(mutation.PublishBeforeDurable) && e.writer.pendingSnap != nil {
 		snap.readers.Add(-1)
 		snap = e.writer.pendingSnap

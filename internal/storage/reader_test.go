@@ -17,7 +17,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// put sets one key of a tree in its own transaction.
+// put sets one key of the tree named "tree", in its own transaction.
 func put(env *storage.Env, key, value string) error {
 	return env.Update(func(tx *storage.WriteTx) error {
 		tree, err := tx.WriteTree("tree")
@@ -28,6 +28,8 @@ func put(env *storage.Env, key, value string) error {
 	})
 }
 
+// get returns the value of key in the tree that put writes to, or "(none)" if the key does not
+// exist.
 func get(t testing.TB, tx storage.Tx, key string) string {
 	t.Helper()
 	tree, _ := tx.Tree("tree")
@@ -216,8 +218,8 @@ func sumAccounts(tx storage.Tx) (total uint64) {
 	return total
 }
 
-// A rollback must discard the transaction's free space hints, because the pages that it allocated
-// are free again.
+// The writer caches which parts of the file have no free pages (freespace.Hints). A rollback must
+// discard these hints, because the pages that the transaction allocated are free again.
 func TestRollback_RestoresFreePages(t *testing.T) {
 	env := storagetest.Open(t, memfs.New(memfs.WithoutCrashes()))
 	errRollback := errors.New("refused")
@@ -245,7 +247,9 @@ func TestRollback_RestoresFreePages(t *testing.T) {
 	}
 }
 
-// One transaction can keep a snapshot alive for its clones without holding the encryption keys.
+// A clone reads the snapshot of the original transaction, even after the original is closed. The
+// original reads nothing itself, so it keeps the snapshot alive without keeping the encryption keys
+// in memory.
 func TestClone_ReadsSameSnapshot(t *testing.T) {
 	for _, opts := range []storage.Options{storagetest.Options(memfs.New()), encryptedOptions(memfs.New(), crypt.AESGCM)} {
 		env := storagetest.OpenWith(t, opts)

@@ -53,7 +53,9 @@ func (e *Env) recover() (err error) {
 	e.lastOwner = recoverOwner
 	if end.Ignored != nil {
 		e.opts.Logger.Warn("ignored invalid journal", "dir", e.opts.Dir, "err", end.Ignored)
-		r.state.tx = max(r.state.tx, TxID(end.TxSeen)) // so that no page appears to come from a future transaction
+		// Pages of the ignored transactions may have been flushed. Skip their IDs; see
+		// checkNotNewer.
+		r.state.tx = max(r.state.tx, TxID(end.TxSeen))
 	}
 	r.state.end = end.Position
 	r.publish()
@@ -64,7 +66,7 @@ func (e *Env) recover() (err error) {
 		return err
 	}
 	if e.lastReplayedJournal = end.Journal; end.Ignored != nil {
-		e.lastReplayedJournal = 0 // later journals contain records too
+		e.lastReplayedJournal = 0 // unknown: later journals contain records too, and must not be reused yet
 	}
 	return e.tryInitWritable()
 }
@@ -122,7 +124,6 @@ type pageChecksum struct {
 	pages int
 }
 
-// apply applies one record.
 func (r *recovery) apply(record journal.Record) error {
 	catalog, _, err := btree.DecodeState(record.State)
 	if err != nil {

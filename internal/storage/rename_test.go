@@ -9,6 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
+// The test also checks that Rename rejects a name that is taken, and does nothing if the tree to
+// rename does not exist. An expected value of "" means that the tree or its key does not exist.
 func TestRename_MovesTreeWithUncommittedChanges(t *testing.T) {
 	env := storagetest.Open(t, memfs.New())
 	put := func(tx *storage.WriteTx, tree, value string) error {

@@ -94,7 +94,8 @@ func TestRenew_IsSafeWithConcurrentWriter(t *testing.T) {
 }
 
 // With several readers of different ages, memory holds at most one version of each page per reader,
-// plus one for the newest state. The data file uses no more pages than without readers.
+// plus one for the newest state. The data file uses no more pages than without readers. To make
+// that comparable, the test makes the same commits for every number of readers.
 func TestLongReaders_HoldOneVersionOfAPageEach(t *testing.T) {
 	commits := 4000
 	if testing.Short() {
@@ -109,8 +110,8 @@ func TestLongReaders_HoldOneVersionOfAPageEach(t *testing.T) {
 			for range n {
 				must(t, put(env, fmt.Sprintf("key %04d", random.IntN(2000)), string(make([]byte, 50+random.IntN(100)))))
 				s := env.Stats()
-				// Dead versions are released when the next snapshot is published, so allow for one
-				// extra commit.
+				// Versions that no snapshot can read are released only when the next snapshot is
+				// published, so allow for the pages of one extra commit.
 				const slack = 16 * 8192
 				if bound := int64(readers+1)*int64(s.UsedPages)*8192 + slack; s.HeldBytes > bound {
 					t.Fatalf("%d bytes held with %d readers, want at most %d", s.HeldBytes, readers, bound)
@@ -145,7 +146,9 @@ func TestLongReaders_HoldOneVersionOfAPageEach(t *testing.T) {
 	}
 }
 
-// An old reader is logged once. So is high memory use, along with the reader that causes it.
+// A reader is logged once when its snapshot has been superseded for 30 s, the default of
+// Options.OldReaderAfter. High memory use is logged once too, along with the reader that causes it.
+// After Renew, the reader is logged again if its new snapshot becomes old.
 func TestOldReader_IsLoggedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log logBuffer

@@ -63,7 +63,12 @@ func TestReport_TotalsMatchFileSizes(t *testing.T) {
 	}
 }
 
-// The details must match the page counts, and the used bytes must match a calculation by hand.
+// The details of a report must match the sizes that follow from the page layouts:
+//   - "tree" has one leaf and one overflow run.
+//   - "fixed" has one page, with a 64-byte header and ten entries of 16 bytes.
+//   - "rows" has one section of eight pages, of which only the header page and one data page are
+//     used, and one overflow run. The deleted row leaves 500 dead bytes.
+//   - The structure with the empty name is the catalog, which lists the other three.
 func TestReport_DetailsMatchPageLayout(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	env := storagetest.Open(t, disk)
@@ -72,7 +77,8 @@ func TestReport_DetailsMatchPageLayout(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		if err := tree.Put([]byte("k"), make([]byte, 10_000)); err != nil { // one leaf, a run of two pages
+		// takes one leaf, and an overflow run of two pages
+		if err := tree.Put([]byte("k"), make([]byte, 10_000)); err != nil {
 			return err
 		}
 		fixed, err := tx.WriteFixedTree("fixed", 8)
@@ -103,7 +109,7 @@ func TestReport_DetailsMatchPageLayout(t *testing.T) {
 		if err := rows.Delete(id); err != nil {
 			return err
 		}
-		_, err = rows.Insert(make([]byte, 9000)) // a run of two pages
+		_, err = rows.Insert(make([]byte, 9000)) // takes an overflow run of two pages
 		return err
 	}))
 	r, err := env.Report(true, nil)

@@ -1,7 +1,7 @@
 package storage
 
-// JournalOffset returns the number of journal bytes committed up to tx's snapshot; see
-// Env.RetainedBytes.
+// JournalOffset returns the uncompressed size of the journal records up to tx's snapshot, counted
+// from the point where recovery began in Open. See Env.RetainedBytes.
 func (tx *ReadTx) JournalOffset() int64 { return tx.snap.journalOffset }
 
 // RetainedBytes returns the uncompressed size of the journal records committed after offset, which

@@ -44,7 +44,7 @@ func randomVariant(number uint64) *variant {
 	v.CompressAboveBytes = oneOf(random, -1, 1, 4<<10)
 	v.FlushAboveBytes = oneOf[int64](random, 1, 64<<10, 64<<20)
 	v.SyncAboveBytes = oneOf[int64](random, 16<<10, 256<<10, 128<<20)
-	// the smallest barely fits the largest transaction
+	// The smallest of these limits barely fits the workload's largest transaction.
 	v.MaxUnflushedBytes = oneOf[int64](random, 448<<10, 1<<20, 1<<30)
 	v.PulseBytes = oneOf[int64](random, 1, 16<<10, 16<<20)
 	v.TxCacheBytes = oneOf[int64](random, 8<<10, 64<<10, 1<<20)
@@ -60,7 +60,8 @@ func randomVariant(number uint64) *variant {
 		v.algorithm = crypt.ChaCha20Poly1305
 	}
 	if v.algorithm != 0 {
-		// shared by all reopens, so that nonces do not repeat
+		// Every reopen of the environment reuses this value and its random generator, so that
+		// nonces do not repeat.
 		v.Encryption = storagetest.Encryption(v.algorithm, byte(number))
 	}
 	return v
@@ -69,6 +70,7 @@ func randomVariant(number uint64) *variant {
 func oneOf[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN(len(choices))] }
 
 // variantCoverage counts the events that the runs must exercise in order to be meaningful.
+// wantAllCovered names the event of each counter.
 type variantCoverage struct {
 	pipelined, rolledBack, refused, reopened, powerCuts, compacted, oldRead, renewed, flushed, synced, recycled, replayed, spilled atomic.Int64
 }
@@ -88,9 +90,14 @@ func (c *variantCoverage) wantAllCovered(t *testing.T) {
 	}
 }
 
-// TestOptions_GiveTheSameAnswer runs random histories under many combinations of options. Each step
-// must produce the same state under all of them. ROOKERY_SAME_ANSWER_RUNS sets the number of runs,
-// and ROOKERY_SAME_ANSWER_SEED the first history.
+// TestOptions_GiveTheSameAnswer checks that options do not affect results. A history is a random
+// sequence of steps, such as commits, rollbacks, flushes, power cuts and compactions, that is
+// determined by a seed. The test runs each history under several variants of the options. After the
+// same number of commits, all variants must have the same digest, which is a hash of the
+// environment's contents.
+//
+// ROOKERY_SAME_ANSWER_RUNS sets the total number of runs, each of which is one history under one
+// variant. ROOKERY_SAME_ANSWER_SEED sets the seed of the first history.
 func TestOptions_GiveTheSameAnswer(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
@@ -135,7 +142,7 @@ type variantRun struct {
 	workload *storagetest.Workload
 	pending  []*storage.Pending // commits that have not been waited for
 	readers  []oldReader
-	digests  map[int]uint64 // state by number of commits, shared by all variants of the history
+	digests  map[int]uint64 // expected digest after each number of commits, shared by all variants of the history
 	coverage *variantCoverage
 }
 
@@ -171,7 +178,8 @@ func (r *variantRun) run(steps int) {
 }
 
 // runStep performs the action that n, from 0 to 999, selects. The ranges of n give the actions'
-// probabilities.
+// probabilities. It then verifies the state, except after most commits, which must be able to stay
+// pending. From 988 on, the step only verifies.
 func (r *variantRun) runStep(n int, random *rand.Rand) {
 	switch {
 	case n < 640:
@@ -257,7 +265,9 @@ func (r *variantRun) waitPending() {
 	r.pending = nil
 }
 
-// verify waits for pending commits, and compares the state with the result under other options.
+// verify waits for pending commits, and compares the environment's digest with the expected one,
+// which the first variant to reach this number of commits recorded. At every fourth step it also
+// checks the environment's consistency.
 func (r *variantRun) verify() {
 	r.waitPending()
 	if envDigest(r.t, r.env) != r.digestAfter(r.workload.Commits()) {
@@ -275,7 +285,9 @@ func (r *variantRun) digestAfter(commits int) uint64 {
 	return r.digests[commits]
 }
 
-// beginReader opens a reader. It must see the last confirmed commit or one of the pending ones.
+// beginReader opens a reader, which must see the last commit that has been waited for, or one of
+// the pending commits. It sometimes renews the reader at once. If three readers are already open,
+// it first closes the oldest.
 func (r *variantRun) beginReader(random *rand.Rand) {
 	if len(r.readers) >= 3 {
 		r.readers[0].tx.Close()
@@ -331,6 +343,8 @@ func (r *variantRun) closeReaders() {
 	r.readers = nil
 }
 
+// closeAll waits for pending commits, closes the readers and the environment, and adds the
+// environment's statistics to r.coverage.
 func (r *variantRun) closeAll() {
 	r.waitPending()
 	r.closeReaders()

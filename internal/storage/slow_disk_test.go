@@ -91,7 +91,8 @@ func (d *slowDisk) advance(duration time.Duration) {
 	synctest.Wait()
 }
 
-// wantInstantRead checks that reading cached pages takes no time.
+// wantInstantRead checks that a read does not wait for the disk. It reads the key "cached", which
+// runOnSlowDisk has written and whose page is in memory.
 func (d *slowDisk) wantInstantRead() {
 	d.t.Helper()
 	before := time.Now()
@@ -198,6 +199,7 @@ func TestSlowDisk_SyncBlocksNoReadsOrCommits(t *testing.T) {
 }
 
 // Commits and reads continue during a slow flush, and the flushed pages are readable afterwards.
+// Only the flush's individual writes are logged as slow, not the flush as a whole.
 func TestSlowDisk_FlushBlocksNoReadsOrCommits(t *testing.T) {
 	storagetest.SkipIfEncrypted(t, "encrypted environments also write page images")
 	runOnSlowDisk(t, func(d *slowDisk) {
@@ -273,7 +275,8 @@ func TestSlowDisk_HangsThenFails(t *testing.T) {
 	})
 }
 
-// The watchdog is already running while the environment is being opened.
+// The watchdog is already running while the environment is being opened. It reports the slow write
+// that fills a new journal file, "making.new", with zeros.
 func TestSlowDisk_IsReportedDuringOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &slowDisk{t: t, log: &logBuffer{}}

@@ -99,7 +99,8 @@ func (c *snapshotChain) acquireOldest() *snapshot {
 }
 
 // publish makes s the current snapshot. garbage lists the page versions that the previous snapshot
-// contains and s does not.
+// contains and s does not. If s is a new commit, publish sets replacedAt in all snapshots of the
+// previous commit; there can be several, because flushes publish snapshots too.
 func (c *snapshotChain) publish(s *snapshot, garbage []*buffer) {
 	now := c.now()
 	c.mu.Lock()

@@ -26,9 +26,10 @@ type Stats struct {
 	JournaledBytes             int64  // bytes written for records, including padding
 	FlushedBytes, FlushedPages int64
 	FlushTime, SyncTime        time.Duration // cumulative
-	FilesGrown                 uint64
-	FramesRead                 int64 // pages and overflow runs read into memory because the file is not mapped
-	RecoveredRecords           int   // records replayed by Open
+	// FilesGrown is the number of times that the data file has grown.
+	FilesGrown       uint64
+	FramesRead       int64 // pages and overflow runs read into memory because the file is not mapped
+	RecoveredRecords int   // records replayed by Open
 	// SlowIO counts the writes and syncs, finished or not, that exceeded Options.SlowIOAfter; see
 	// Env.IO.
 	SlowIO         uint64

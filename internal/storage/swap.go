@@ -173,8 +173,8 @@ func moveJournals(opts *Options) error {
 	return opts.FS.Rename(from, opts.journalDir())
 }
 
-// removeImages removes the old environment's image files. The new one has none until its next
-// flush.
+// removeImages removes the image files in opts.Dir. A compacted environment needs none until its
+// next flush.
 func removeImages(opts *Options) error {
 	for _, name := range doublewrite.FileNames {
 		if found, err := fileExists(opts.FS, opts.path(name)); err != nil || !found {
@@ -191,13 +191,13 @@ func removeImages(opts *Options) error {
 }
 
 // syncMoves makes the renames durable. It syncs the destination directory before the source
-// directory.
+// directory, so that a crash cannot leave a file in neither.
 func syncMoves(opts *Options) error {
 	return errors.Join(opts.FS.SyncDir(opts.Dir), opts.FS.SyncDir(opts.compactPath("")))
 }
 
-// dropCopy removes a copy that will not be swapped in, and reallocates the space that the original
-// gave up for it.
+// dropCopy removes a copy that will not be swapped in, and reallocates the disk space that
+// Compaction.DiscardFreePages may have taken from the original.
 func dropCopy(opts *Options) error {
 	if err := removeCompactionFiles(opts); err != nil {
 		return err

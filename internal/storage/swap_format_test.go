@@ -7,6 +7,8 @@ import (
 	"testing"
 )
 
+// sampleMarker is an example of the file that marks a compaction's replacement environment as
+// complete. All bytes of its fields differ, so that a misplaced field is noticed.
 var sampleMarker = swapMarker{
 	old: [16]byte{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16},
 	new: [16]byte{17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 32}, sequence: 0x3132333435363738,
@@ -45,7 +47,7 @@ func FuzzDecodeSwap(f *testing.F) {
 	})
 }
 
-// docs/format/swap.md must match the constants.
+// The table in docs/format/swap.md must match the field offsets in swap_format.go.
 func TestSwapMarker_MatchesDocumentedOffsets(t *testing.T) {
 	doc, err := os.ReadFile("../../docs/format/swap.md")
 	if err != nil {

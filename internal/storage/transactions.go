@@ -35,7 +35,7 @@ type Transaction struct {
 	// or an older snapshot can read but newer ones cannot.
 	PagesHeld int
 	// HeldBytes is the uncompressed size of the journal records after the snapshot, which stay on
-	// disk because of its readers. It is 0 for a write transaction.
+	// disk because of its readers (Stats.HeldBytes is memory). It is 0 for a write transaction.
 	HeldBytes int64
 }
 

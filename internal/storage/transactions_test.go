@@ -11,7 +11,8 @@ import (
 )
 
 // Transactions lists the writer, and the readers grouped by snapshot, along with the pages that
-// each retains.
+// each retains. An expected entry without a Kind describes readers, because storage.Reading is the
+// zero value.
 func TestTransactions_AreListedWhileOpen(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
 	opts := storagetest.Options(memfs.New())
@@ -30,7 +31,7 @@ func TestTransactions_AreListedWhileOpen(t *testing.T) {
 		return tx
 	}
 	wantTransactions()
-	must(t, put(env, "key", "one")) // transaction 2
+	must(t, put(env, "key", "one")) // this is transaction 2; transaction 1 initialized the environment
 	now = now.Add(time.Second)
 	old, other := beginRead(), beginRead()
 	wantTransactions(storage.Transaction{ID: 2, Count: 2, OldestAge: time.Second})
@@ -58,7 +59,8 @@ func TestTransactions_AreListedWhileOpen(t *testing.T) {
 	now = now.Add(time.Second)
 	newest := beginRead()
 	list = env.Transactions()
-	if len(list) != 2 || list[0].PagesHeld < 1 || list[0].HeldBytes < 4096 { // one record
+	// the old readers retain the journal record of transaction 3
+	if len(list) != 2 || list[0].PagesHeld < 1 || list[0].HeldBytes < 4096 {
 		t.Fatalf("Transactions = %+v, want two, the first of which retains pages", list)
 	}
 	wantTransactions(storage.Transaction{ID: 2, Count: 2, OldestAge: 4 * time.Second, ReplacedAge: time.Second, PagesHeld: list[0].PagesHeld, HeldBytes: list[0].HeldBytes},

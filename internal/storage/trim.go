@@ -8,7 +8,6 @@ func (e *Env) Trim() {
 	notify(e.background.flushCh)
 }
 
-// drain drops all free buffers.
 func (p *bufferPool) drain() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

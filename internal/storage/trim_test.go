@@ -35,6 +35,8 @@ func putValues(t *testing.T, env *storage.Env, keys int) {
 	must(t, tx.Commit())
 }
 
+// Trim empties the buffer pool and requests a flush. That flush returns the buffers of the flushed
+// pages to the pool, so the test calls Trim a second time before it expects an empty pool.
 func TestTrim_FlushesAndEmptiesPool(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := openWithBackground(t, func(*storage.Options) {})

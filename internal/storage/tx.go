@@ -32,6 +32,6 @@ type Tx interface {
 	catalogView() btree.View
 	structure(name string) (*structureState, error) // returns nil if the structure does not exist
 	pageReader() btree.Reader
-	verifyingPages() btree.Reader // returns a reader that verifies each page of the file on every access
+	verifyingPages() btree.Reader // in a ReadTx, verifies each page of the file on every access
 	nextPage() PageNo
 }

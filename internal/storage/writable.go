@@ -9,9 +9,9 @@ import (
 
 // A recovered environment is readable immediately. Before it accepts writes, it needs a new log,
 // the recovered pages in its data file, and a header that records both, so that a later recovery
-// never depends on the same leftovers of a crash again. If the disk is too full for that, the files
-// stay as recovery found them. Every write then retries the initialization, and so does the flusher
-// periodically.
+// never reads the old log, whose end the crash may have torn. If the disk is too full for that, the
+// files stay as recovery found them. Every write then retries the initialization, and so does the
+// flusher periodically.
 
 // tryInitWritable makes a freshly recovered environment writable if possible. It logs a transient
 // error, such as a full disk, and returns nil.
@@ -68,7 +68,7 @@ func (e *Env) initWritable() (err error) {
 	}
 	upTo := e.chain.current.Load().commitState
 	upTo.end = e.log.End()
-	e.flushed.Store(&upTo) // needed even if there was nothing to flush
+	e.flushed.Store(&upTo) // even if nothing was flushed, the header must point to the new log
 	if err := e.sync(); err != nil {
 		return err
 	}

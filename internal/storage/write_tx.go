@@ -75,8 +75,9 @@ func (e *Env) Update(fn func(*WriteTx) error) error {
 // it read was never committed. Until the base is Done, Commit would wait for it.
 func (tx *WriteTx) Base() *Pending { return tx.w.pending }
 
-// Includes reports whether tx can only become durable together with the changes of earlier, which
-// must be tx itself or a transaction that has ended. It returns false if earlier is nil.
+// Includes reports whether the changes of earlier are certain to be durable if tx commits: earlier
+// is tx itself, or the pending commit that tx builds on, or already durable. earlier must be tx, a
+// transaction that has ended, or nil, for which Includes returns false.
 func (tx *WriteTx) Includes(earlier *WriteTx) bool {
 	if earlier == nil || earlier == tx {
 		return earlier == tx
@@ -124,9 +125,9 @@ func (tx *WriteTx) Tree(name string) (btree.View, bool) {
 	return lookupTree(tx, name)
 }
 
-// OpenTree returns the transaction's writable handle for the named tree, without creating the tree.
-// It returns nil if no handle is available. A lookup through the handle remembers its path, which
-// speeds up a following change to the same key.
+// OpenTree is like WriteTree, but for reads: it returns nil if the tree does not exist, too many
+// structures are open, or the catalog is corrupt. A lookup through the result remembers its path,
+// which speeds up a following change to the same key.
 func (tx *WriteTx) OpenTree(name string) *btree.Tree {
 	if h := tx.w.lookup(name); h != nil {
 		return h.tree

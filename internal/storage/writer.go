@@ -217,9 +217,9 @@ func (w *writer) checkSize() error {
 	return nil
 }
 
-// allocate makes sure that the data file has disk space for the pages that the transaction added.
-// Committed pages must always be flushable, or journals could never be recycled on a full disk.
-// allocate also maintains the delete reserve; see WriteTx.UseDeleteReserve.
+// reserveDiskSpace makes sure that the data file has disk space for the pages that the transaction
+// added. Committed pages must always be flushable, or journals could never be recycled on a full
+// disk. It also maintains the delete reserve; see WriteTx.UseDeleteReserve.
 func (w *writer) allocate() error {
 	next, data := w.space.NextPage(), w.env.data
 	if next == w.base.nextPage {
@@ -239,7 +239,8 @@ func (w *writer) allocate() error {
 	return w.env.failUnlessTransient(err)
 }
 
-// Free frees page no, or the overflow run that starts there; see btree.Pages.
+// Free frees page no, or the overflow run that starts there; see btree.Pages. A page that this same
+// transaction has created is not recorded as freed, because the log never sees it.
 func (w *writer) Free(no PageNo) error {
 	w.changes++
 	p, err := w.Page(no)

@@ -22,6 +22,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/backuptest"
 )
 
+// putCommand returns a put for a cluster-wide transaction. changeVector is the change vector with
+// which the document was loaded; "" means that the document is expected to be new.
 func putCommand(id, changeVector string) object {
 	return object{"Type": "PUT", "Id": id, "OriginalChangeVector": changeVector, "Document": object{"@metadata": object{"@collection": "Items"}}}
 }
@@ -59,20 +61,25 @@ func (n *testNode) changeVector(database, query string) string {
 }
 
 // createWithGuards creates a database with two documents that have atomic guards, as wantGuards
-// expects.
+// expects. An atomic guard is a compare-exchange value that exists for each document that a
+// cluster-wide transaction has written. It makes a later such transaction fail unless it is based
+// on the current version of the document.
 func (n *testNode) createWithGuards(database string) {
 	n.t.Helper()
 	n.createDatabase(database, 1, nil)
 	n.runClusterTx(http.StatusCreated, database, putCommand("Items/1", ""), putCommand("Items/2", ""))
 }
 
+// backUpOnce takes a backup of the given kind (see backupKinds) into folder, without a backup task.
 func (n *testNode) backUpOnce(database, kind, folder string) {
 	n.t.Helper()
 	request := object{"BackupType": kind, "LocalSettings": object{"FolderPath": folder}}
 	n.awaitCompleted(database, n.mustRequest("POST", "/databases/"+database+"/admin/backup", request))
 }
 
-// wantGuards checks that the documents from createWithGuards have working atomic guards.
+// wantGuards checks that the documents from createWithGuards have working atomic guards: a
+// cluster-wide transaction succeeds with a document's current change vector, and conflicts with an
+// outdated one or none. It deletes both documents, so it can be called only once per database.
 func (n *testNode) wantGuards(database string) {
 	n.t.Helper()
 	wantContains(n.t, n.mustRequest("GET", "/databases/"+database+"/cmpxchg?startsWith="+values.GuardPrefix, nil), "items/1", "items/2")
@@ -82,7 +89,8 @@ func (n *testNode) wantGuards(database string) {
 	n.runClusterTx(http.StatusCreated, database, deleteCommand("items/1", loaded))
 	n.runClusterTx(http.StatusConflict, database, putCommand("items/1", loaded))
 
-	loaded = n.changeVector(database, "items/2") // as a query would return it, without the guard's entry
+	// without txMode, as a query would return it: the vector has no entry for the guard's index
+	loaded = n.changeVector(database, "items/2")
 	n.runClusterTx(http.StatusCreated, database, putCommand("items/2", loaded))
 	n.runClusterTx(http.StatusConflict, database, putCommand("items/2", loaded))
 	n.runClusterTx(http.StatusCreated, database, deleteCommand("items/2", n.changeVector(database, "items/2")))
@@ -95,7 +103,9 @@ func TestRestore_KeepsAtomicGuards(t *testing.T) {
 			t.Parallel()
 			from, to := startNode(t), startNode(t)
 			from.createDatabase("Busy", 1, nil)
-			for i := range 50 { // makes this cluster's Raft log longer than the other one's
+			// make this cluster's Raft log longer, so that the guards' indexes are beyond the other
+			// cluster's log
+			for i := range 50 {
 				from.runClusterTx(http.StatusCreated, "Busy", compareExchangeCommand(fmt.Sprint("keys/", i), 0, i))
 			}
 			from.createWithGuards("Shop")
@@ -158,7 +168,10 @@ func (n *testNode) importDump(database, dump string) {
 	}
 }
 
-// Each transaction adds a document and a compare-exchange value, and overwrites a shared value.
+// After a restore to any point in a continuous backup, the documents and the compare-exchange
+// values must reflect the same cluster-wide transactions. Each transaction adds a document and a
+// compare-exchange value, and overwrites a shared value. The points are given alternately as a time
+// and as a storage transaction.
 func TestRestore_ToAnyPointKeepsTransactionsAtomic(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
 		t.Run(fmt.Sprint("encrypted=", encrypted), func(t *testing.T) {
@@ -207,8 +220,8 @@ func TestRestore_ToAnyPointKeepsTransactionsAtomic(t *testing.T) {
 	}
 }
 
-// The tombstones' change vectors have entries for cluster-wide transactions of both the original
-// and the restored database.
+// The replicas of a restored database must be able to purge tombstones whose change vectors have
+// entries for cluster-wide transactions, whether of the original or of the restored database.
 func TestRestore_TombstonesOfClusterWideWritesAreRemoved(t *testing.T) {
 	t.Parallel()
 	nodes, folder := startCluster(t, 3), t.TempDir()
@@ -237,8 +250,9 @@ func TestRestore_TombstonesOfClusterWideWritesAreRemoved(t *testing.T) {
 }
 
 // The nodes that had the Raft entry of a cluster-wide transaction are lost, but replication has
-// delivered its documents to the surviving node. After the recovery, those documents must have
-// atomic guards.
+// delivered its documents to the surviving node. After the cluster is recovered from that node,
+// those documents must have atomic guards. The test simulates the lost transaction by writing its
+// documents directly, with an index beyond the end of the Raft log.
 func TestRecover_GuardsDocumentsOfLostTransactions(t *testing.T) {
 	t.Parallel()
 	nodes := startCluster(t, 3)

@@ -33,12 +33,16 @@ func createShopWithBackup(n *testNode, kind string, encrypted bool) (source obje
 	return source
 }
 
+// withProperties returns a copy of source with the properties of extra added. Unlike mergeInto, it
+// does not modify its first argument.
 func withProperties(source, extra object) object {
 	all := maps.Clone(source)
 	maps.Copy(all, extra)
 	return all
 }
 
+// documentsPath is the route that previews or restores selected documents from a backup into an
+// existing database.
 const documentsPath = "/admin/restore/documents"
 
 func TestRestoreDocuments_PreviewsAndRestoresSelectedDocuments(t *testing.T) {
@@ -89,6 +93,8 @@ func TestRestoreDocuments_PreviewsAndRestoresSelectedDocuments(t *testing.T) {
 	}
 }
 
+// A continuous backup ships the database's journal, here called the log. A document can be
+// previewed and restored as it was at any transaction or time in that log.
 func TestRestoreDocuments_RestoresFromPointInLog(t *testing.T) {
 	t.Parallel()
 	n := startNode(t)
@@ -136,6 +142,8 @@ func TestRestoreDocuments_RejectsInvalidRequests(t *testing.T) {
 	wantContains(t, restoreOutcome("Users"), "Faulted", filepath.Base(parts[0]))
 }
 
+// While a restore is still copying the data, loading documents by ID already works, and gives the
+// same response as afterwards. Loads with includes, and writes, are refused.
 func TestRestore_ServesReadsByIDWhileCopying(t *testing.T) {
 	for _, encrypted := range []bool{false, true} {
 		disk := gatedDisk{vfs.OS(), make(chan struct{}), make(chan struct{})}

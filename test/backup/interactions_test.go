@@ -38,6 +38,8 @@ func TestRetention_KeepsBackupThatARestoreReads(t *testing.T) {
 	}
 }
 
+// The continuous backup is pinned to node B. While B is down, A's writes are in no backup, and A's
+// status must report that with the warning Unprotected.
 func TestSchedule_IsUnprotectedWhileOwnerIsDown(t *testing.T) {
 	t.Parallel()
 	var clockOffset atomic.Int64
@@ -64,6 +66,9 @@ func TestSchedule_IsUnprotectedWhileOwnerIsDown(t *testing.T) {
 	}
 }
 
+// The warning NotProven means that no backup has passed a restore drill for Backup.WarnAfterInHrs,
+// here 1 hour. A running backup postpones the warning, but by at most 24 hours. The second backup
+// is throttled to 1 byte per second, so that it never finishes.
 func TestSchedule_ReportsNotProvenWhileBackupNeverFinishes(t *testing.T) {
 	t.Parallel()
 	var clockOffset atomic.Int64
@@ -116,6 +121,8 @@ func TestRestore_KeepsIndexWithCustomAnalyzer(t *testing.T) {
 	}
 }
 
+// Retention on node A must not delete a backup that node B is reading. If B does not respond, A
+// cannot know what B reads, and deletes nothing until B has been offline for an hour.
 func TestRetention_KeepsBackupThatAnotherNodeReads(t *testing.T) {
 	t.Parallel()
 	var clockOffset atomic.Int64
@@ -143,7 +150,7 @@ func TestRetention_KeepsBackupThatAnotherNodeReads(t *testing.T) {
 	s.backUp(true)
 	wantBackups("after B has finished", 1)
 
-	tag := b.Server.NodeTag() // The nodes join concurrently, so the second one may get either tag.
+	tag := b.Server.NodeTag() // The nodes join concurrently, so the tag of node b may be B or C.
 	b.kill()
 	s.backUp(true)
 	wantBackups("while B does not respond", 2)

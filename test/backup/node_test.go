@@ -34,8 +34,9 @@ type testNode struct {
 	*node.Node
 	t    testing.TB
 	url  string
-	dir  string // DataDir
+	dir  string // the node's data directory
 	http *http.Transport
+	// log returns the node's log so far.
 	log  func() string
 	kill func() // stops the node; also called when the test ends
 }
@@ -97,6 +98,7 @@ func startCluster(t testing.TB, count int, settings ...string) []*testNode {
 	return nodes
 }
 
+// cleanup stops the node and, if the test has failed, prints the end of the node's log.
 func (n *testNode) cleanup() {
 	n.http.CloseIdleConnections()
 	if n.kill(); n.t.Failed() {
@@ -231,7 +233,8 @@ func restoreRequest(name, folder string, extra object) object {
 	return request
 }
 
-// await polls cond until it returns true. It fails the test after waitTimeout.
+// await polls cond until it returns true. After waitTimeout it fails the test, with a message in
+// which description completes the phrase "waiting until".
 func await(t testing.TB, condition string, cond func() bool) {
 	t.Helper()
 	ticker, timeout := time.NewTicker(5*time.Millisecond), time.After(waitTimeout)

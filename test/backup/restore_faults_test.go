@@ -97,6 +97,9 @@ func TestRestore_RebuildsADamagedIndex(t *testing.T) {
 	}
 }
 
+// Each call of wantRejected changes some properties of a valid request (nil removes a property),
+// and gives the expected status and parts of the error. The last restore shows that a request in
+// the form that the official clients send is accepted.
 func TestRestore_ValidatesBeforeWriting(t *testing.T) {
 	t.Parallel()
 	root, key := t.TempDir(), testKey(1)
@@ -143,8 +146,8 @@ type smallDisk struct{ vfs.FS }
 
 func (smallDisk) FreeBytes(string) (int64, bool) { return 1 << 20, true }
 
-// gatedDisk blocks every Open of the data file of the database Copy, until the test closes proceed.
-// It signals reached when an Open is blocked.
+// gatedDisk lets a test pause a restore into the database Copy. It blocks every Open of that
+// database's data file until the test closes proceed, and sends on reached when an Open is blocked.
 type gatedDisk struct {
 	vfs.FS
 	reached, proceed chan struct{}
@@ -199,8 +202,9 @@ func TestRestore_LeavesNothingWhenCanceledOrDeleted(t *testing.T) {
 }
 
 // The test simulates power cuts at points spread over one restore; ROOKERY_RESTORE_CUTS=100000
-// covers every file operation. After each cut, the database is either complete, or deleted with all
-// its files.
+// covers every file operation. After each cut and a restart, the database is either complete, or
+// deleted with all its files. The case "converted" restores an unencrypted snapshot as an encrypted
+// database.
 func TestRestore_PowerCuts(t *testing.T) {
 	seed := uint64(intFromEnv("SEED", int(time.Now().UnixNano()%1e9)))
 	for name, tt := range map[string]struct {

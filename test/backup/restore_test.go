@@ -27,12 +27,15 @@ const (
 	plaintextMarker = "Qz7pVx19LmTa4kEw"
 )
 
+// backupKinds lists the values of BackupType: "Snapshot" copies the database's pages, and "Backup"
+// is a logical backup, which is a dump.
 var backupKinds = []string{"Snapshot", "Backup"}
 
-// testKey returns a base64-encoded encryption key that consists of the byte b.
+// testKey returns a base64-encoded encryption key that consists of 32 times the byte b.
 func testKey(b byte) string { return base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{b}, 32)) }
 
-// shop is a test database with every kind of content, and a backup task that runs only on demand.
+// shop is a test database with every kind of content, and a backup task that writes to folder. The
+// task is scheduled only for February 29, so in practice it runs only when a test calls backUp.
 type shop struct {
 	*testNode
 	name, folder string
@@ -40,8 +43,9 @@ type shop struct {
 	rng          *rand.Rand
 }
 
-// newShop creates a shop. record and definition hold additional properties for the database record
-// and the backup task, and may be nil.
+// newShop creates a shop whose task takes backups of the given kind (see backupKinds). record and
+// definition hold additional properties for the database record and the backup task, and may be
+// nil.
 func newShop(n *testNode, name, folder, kind string, record, definition object) *shop {
 	n.t.Helper()
 	s := &shop{testNode: n, name: name, folder: folder, rng: rand.New(rand.NewPCG(7, uint64(len(name))))}
@@ -73,6 +77,8 @@ func (s *shop) applyRandomChanges() {
 	backuptest.ChangeCluster(s.t, s.Server.Cluster(), s.name, s.rng, 5)
 }
 
+// backUp runs the shop's backup task, for a full or an incremental backup, and waits until it has
+// completed.
 func (s *shop) backUp(full bool) {
 	s.t.Helper()
 	s.awaitCompleted(s.name, s.mustRequest("POST", fmt.Sprintf("/databases/%s/admin/backup/database?taskId=%d&isFullBackup=%t", s.name, s.task, full), nil))
@@ -129,6 +135,9 @@ func hasPlaintextMarker(t testing.TB, dir string) bool {
 	})
 }
 
+// Each source is a combination of a database and a backup that are encrypted or not. It is restored
+// three times: with the encryption of the original (Same), unencrypted (Plain), and with a new key
+// (Rekeyed).
 func TestRestore_ConvertsEncryptionForEachBackupKind(t *testing.T) {
 	databaseKey, backupKey, newKey := testKey(1), testKey(2), testKey(3)
 	sources := []struct {
@@ -186,6 +195,8 @@ func TestRestore_ConvertsEncryptionForEachBackupKind(t *testing.T) {
 	}
 }
 
+// restorePoints is part of the response of /admin/restore/points. Spans are the ranges of
+// transactions to which a continuous backup can restore, and List has the backups of all databases.
 type restorePoints struct {
 	NeedsKey  bool
 	Databases []struct {
@@ -263,7 +274,9 @@ func TestRestore_ToATransactionOrATime(t *testing.T) {
 		if !got.Time.Equal(point.Time) || got.Transaction < uint64(point.Tx) || name == "ByTx" && got.Transaction != uint64(point.Tx) || got.Timeline == "" {
 			t.Fatalf("%s: got %+v, want %+v", name, got, point)
 		}
-		if got.Transaction == uint64(point.Tx) { // otherwise the clock is too coarse to distinguish two commits
+		// a restore by time may include a later commit with the same timestamp, whose contents
+		// differ
+		if got.Transaction == uint64(point.Tx) {
 			backuptest.Equal(t, backuptest.ExactDigest(t, n.db(name)), want)
 		}
 		wantContains(t, n.mustRequest("GET", "/admin/databases?name="+name, nil), `"DatabaseState":"Normal"`,
@@ -282,6 +295,9 @@ func TestRestore_ToATransactionOrATime(t *testing.T) {
 		"nearest earlier restore point")
 }
 
+// A restore accepts logical backups that have no manifests: first exports that are named like
+// RavenDB's backup files, and then one of Rookery's own chains from which all other files were
+// removed.
 func TestRestore_AcceptsFilesWithoutManifests(t *testing.T) {
 	t.Parallel()
 	n, folder := startNode(t), filepath.Join(t.TempDir(), "2030-01-01-00-00-00.ravendb-Old-A-backup")
@@ -322,6 +338,10 @@ func TestRestore_AcceptsFilesWithoutManifests(t *testing.T) {
 	backuptest.Equal(t, backuptest.Digest(t, n.db("Bare")), backuptest.Digest(t, n.db("Shop")))
 }
 
+// A restored database removes no data until its tasks are resumed: expired documents and
+// compare-exchange values stay, and so do revisions beyond the limit of 3 that the collection Users
+// has. Resuming enables only the tasks that were enabled in the backup, so the subscription "off"
+// stays disabled.
 func TestRestore_StartsWithTasksDisabled(t *testing.T) {
 	for _, kind := range backupKinds {
 		t.Run(kind, func(t *testing.T) {
@@ -384,6 +404,9 @@ func TestRestore_StartsWithTasksDisabled(t *testing.T) {
 	}
 }
 
+// A backup that is restored with three replicas reaches all of them. Afterwards every node accepts
+// ordinary and cluster-wide writes without conflicts. The audit log records the restore, but not
+// the encryption key.
 func TestRestore_IntoThreeNodes(t *testing.T) {
 	t.Parallel()
 	nodes := startCluster(t, 3)
@@ -444,8 +467,9 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 			t.Errorf("new writes were in conflict: before %+v, after %+v", stats.Documents, after.Documents)
 		}
 		wantContains(t, a.mustRequest("GET", "/databases/"+name+"/docs?id=word", nil), `"Turn":2`)
-		// Subscriptions and clients rely on the original replica's entry in the known vector to see
-		// that the restored database has that replica's writes.
+		// The known vector is the change vector of all writes that a database has. Subscriptions
+		// and clients rely on its entry for the original replica to see that the restored database
+		// has that replica's writes.
 		if kind == "Snapshot" {
 			wantKnownReplica(t, b, name, a.db(kind).ID())
 		}
@@ -457,8 +481,8 @@ func TestRestore_IntoThreeNodes(t *testing.T) {
 }
 
 // replicatedContents returns the digest of a database without document flags. Each replica derives
-// the flags itself, and they can differ between replicas for a document whose revisions are from an
-// earlier collection.
+// the flags itself, and they can differ between replicas for a document that has revisions from
+// when it was in another collection.
 func (n *testNode) replicatedContents(name string) backuptest.Contents {
 	n.t.Helper()
 	all := backuptest.Digest(n.t, n.db(name))

@@ -20,13 +20,18 @@ import (
 )
 
 // rareSchedule is a cron expression that almost never fires: on February 29, if that is a Sunday.
+// The day of the week is written as */7, not as 0, because a date must match both day fields only
+// if one of them begins with an asterisk.
 const rareSchedule = "0 0 29 2 */7"
 
 // taskState is part of a task's entry in the response of GET /databases/{db}/admin/backups.
 type taskState struct {
-	TaskID               uint64
-	Owner                string
-	Live                 bool
+	TaskID uint64
+	Owner  string
+	// Live is true if the entry has the owner's current status rather than the last saved status.
+	Live bool
+	// LastFull is the time of the last full backup, and LastProven is when a restore drill last
+	// passed.
 	LastFull, LastProven *time.Time
 	NextFull             time.Time
 	Running              *struct{ Progress struct{ Phase string } }
@@ -44,6 +49,8 @@ func (n *testNode) taskState(database string, id uint64) taskState {
 	return tasks[slices.IndexFunc(tasks, func(t taskState) bool { return t.TaskID == id })]
 }
 
+// startFullBackup asks the backup task id for a full backup, and returns without waiting for it.
+// The response identifies the operation, for awaitOperation.
 func (n *testNode) runNow(database string, id uint64) (response string) {
 	n.t.Helper()
 	return n.mustRequest("POST", fmt.Sprintf("/databases/%s/admin/backup/database?isFullBackup=true&taskId=%d", database, id), nil)
@@ -82,7 +89,9 @@ func startSecuredNode(t *testing.T, clockOffset *atomic.Int64, first *nodetest.N
 // wantNoSecret checks that secret occurs neither in the files under dir nor in texts.
 func wantNoSecret(t *testing.T, secret, dir string, texts ...string) {
 	t.Helper()
-	var forms []string // the secret in base64, at each of the three alignments
+	// forms holds the secret as it appears inside a longer base64 text. Base64 encodes groups of
+	// three bytes, so there is one form for each offset of the secret within a group.
+	var forms []string
 	for i := range 3 {
 		forms = append(forms, base64.StdEncoding.EncodeToString([]byte(secret[i:i+(len(secret)-i)/3*3])))
 	}
@@ -104,7 +113,8 @@ func wantNoSecret(t *testing.T, secret, dir string, texts ...string) {
 
 func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 	t.Parallel()
-	// The clock offset makes a new minute start soon after the kill, unless the machine is busy.
+	// The clock offset starts the nodes' clocks 8 s before a full minute. The task that runs every
+	// minute is then due soon after the kill, unless the machine is busy.
 	var clockOffset atomic.Int64
 	clockOffset.Store(int64(time.Until(time.Now().Truncate(time.Minute).Add(2*time.Minute - 8*time.Second))))
 	a, first := startSecuredNode(t, &clockOffset, nil)
@@ -136,7 +146,9 @@ func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 	seen := map[int64]bool{}
 	for _, backup := range decode[points](t, a.mustRequest("POST", "/admin/restore/points", object{"BackupLocation": minutelyFolder})).Databases[0].Backups {
 		if minute := backup.Time.Unix() / 60; backup.Time.After(killedAt) {
-			// a task that moves again may repeat a backup that it could not record
+			// More than two claims on A and B mean that one of the two tasks has moved a second
+			// time. Its next owner may then repeat a backup that the previous owner could not
+			// record.
 			if seen[minute] && strings.Count(a.log()+b.log(), "task claimed") <= 2 {
 				t.Errorf("the minute of %v has two backups", backup.Time)
 			}
@@ -158,6 +170,12 @@ func TestSchedule_FailsOverWhenOwnerIsKilled(t *testing.T) {
 	a.mustRequest("GET", "/databases/copy/docs?id=before", nil)
 }
 
+// Node B owns two slow tasks and may run only one backup at a time, so the second backup stays in
+// the phase "Waiting" until the first ends. Through node A, the test cancels the first backup and
+// delays the second, which cancels its operation too.
+//
+// isRunningOutsidePhase(id, phase) is true if the task has a backup in progress in any phase other
+// than the given one. With the empty phase, it includes a backup that waits.
 func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
 	t.Parallel()
 	// The long election timeout keeps the tasks from moving to another node.
@@ -194,6 +212,14 @@ func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
 	}
 }
 
+// A database administrator may not define a target that runs a program, uses a secret stored on the
+// server, or is a folder outside Backup.LocalRootPath. If that setting is empty, no folder is
+// allowed. secured.Admin, the cluster's administrator, is not restricted.
+//
+// The target's password must appear in no response, log or file. The high compression threshold
+// keeps the journals uncompressed, so that wantNoSecret would find the password there. A definition
+// with the redacted password can be sent back with another schedule ("29 FEB"), but not with
+// another host ("two"), which would receive the stored password.
 func TestSchedule_RestrictsTargetsOfDatabaseAdministrators(t *testing.T) {
 	t.Parallel()
 	const put, secret = "/databases/shop/admin/periodic-backup", "canary-of-the-schedule"
@@ -247,6 +273,9 @@ func TestSchedule_RestrictsTargetsOfDatabaseAdministrators(t *testing.T) {
 	}
 }
 
+// The backup is encrypted if the encryption settings are absent or empty, and can be restored
+// without passing a key. The password of a target is not stored in plain text; the high compression
+// threshold keeps the journals uncompressed, so that wantNoSecret would find it there.
 func TestSchedule_EncryptsBackupOfEncryptedDatabaseByDefault(t *testing.T) {
 	t.Parallel()
 	const secret = "canary-of-the-schedule"
@@ -270,6 +299,12 @@ func TestSchedule_EncryptsBackupOfEncryptedDatabaseByDefault(t *testing.T) {
 	wantNoSecret(t, secret, n.dir)
 }
 
+// The database "shop" has a continuous backup that fails, because its folder is below a regular
+// file, and "bare" has no backup task. The node reports both problems, and clears those of "shop"
+// once the folder is corrected. A proven backup is one that has passed a restore drill.
+//
+// The task's log hold, which retains the journals that have not been shipped yet, is released when
+// the task is paused or deleted.
 func TestSchedule_WarnsAndReleasesLogHolds(t *testing.T) {
 	t.Parallel()
 	var clockOffset atomic.Int64

@@ -44,7 +44,9 @@ const longFault = 6 * time.Second
 // clockLayout formats the time of a fault, so that it can be found in the nodes' logs.
 const clockLayout = "15:04:05.000"
 
-// TestChaos is described in the package comment.
+// TestChaos injects random faults while every node receives writes to both databases. It then
+// checks that the replicas are equal, that no acknowledged write is lost, and that each task has
+// one owner.
 func TestChaos(t *testing.T) {
 	if *binaryFlag == "" {
 		t.Skip("no -binary: see make chaos")
@@ -88,8 +90,9 @@ func TestChaos(t *testing.T) {
 	logDecisions(t, c)
 }
 
-// prepareDatabases creates movingDB. It gives both databases an expiration task, and the document
-// that holds the counters.
+// prepareDatabases creates movingDB on nodes A and B, and allows the observer to replace its
+// replicas. It gives both databases an expiration task, and the document countersID, whose counters
+// the writers increment.
 func prepareDatabases(t *testing.T, c *nodes.Cluster) {
 	t.Helper()
 	mustDo := func(request string, body any) {
@@ -106,8 +109,8 @@ func prepareDatabases(t *testing.T, c *nodes.Cluster) {
 	}
 }
 
-// forceReplacement isolates node A until its replica has been replaced. This way, even the shortest
-// run replaces a replica that has writes which no other node has.
+// forceReplacement isolates node A until node C has replaced it in the group of movingDB. This way,
+// even the shortest run replaces a replica that has writes which no other node has.
 func forceReplacement(t *testing.T, c *nodes.Cluster) {
 	t.Helper()
 	t.Logf("%s isolate A until C has replaced it", time.Now().Format(clockLayout))
@@ -125,6 +128,9 @@ func forceReplacement(t *testing.T, c *nodes.Cluster) {
 
 // injectFaults injects one fault after another for the duration total, often before the cluster has
 // recovered from the previous fault. All faults have ended when it returns.
+//
+// A third of the faults end with the breaking of all connections, so that the bytes that a
+// partition has held back are lost rather than delivered late.
 func injectFaults(t *testing.T, c *nodes.Cluster, random *rand.Rand, total time.Duration) {
 	t.Helper()
 	for n, start := 0, time.Now(); time.Since(start) < total; n++ {

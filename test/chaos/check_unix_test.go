@@ -23,6 +23,10 @@ type replicaContents struct {
 
 // checkDatabase waits until the database group is complete, and its replicas are equal and match
 // the acknowledged writes.
+//
+// It also fails the test if the run was vacuous, because no put, no delete, or none of a writer's
+// increments was acknowledged. The increments are not required for movingDB, where a writer's node
+// may have had no replica.
 func checkDatabase(t *testing.T, c *nodes.Cluster, db string, writers []*writer) {
 	t.Helper()
 	var got replicaContents
@@ -79,6 +83,8 @@ func completeGroupMembers(ctx context.Context, c *nodes.Cluster, node int, db st
 	return topology.Members, nil
 }
 
+// readReplica reads the documents and counters of db from one node. It sorts the documents and the
+// entries of each change vector, so that the digest does not depend on their order on that node.
 func readReplica(ctx context.Context, c *nodes.Cluster, db string, node int) (replicaContents, error) {
 	var docs struct {
 		Results []struct {
@@ -116,7 +122,9 @@ func readReplica(ctx context.Context, c *nodes.Cluster, db string, node int) (re
 	return got, nil
 }
 
-// check compares the replica with the acknowledgments that the writers received.
+// check compares the replica with the acknowledgments that the writers received. An unacknowledged
+// write may or may not have been applied, so a counter may exceed its acknowledged increments by at
+// most the unacknowledged ones. All expiring documents must have been deleted.
 func (r replicaContents) check(writers []*writer) error {
 	var problems []string
 	for _, w := range writers {

@@ -58,8 +58,9 @@ func measureLeaderChange(t *testing.T, c *nodes.Cluster) time.Duration {
 
 type savedDocument struct{ Number int }
 
-// measureLongestSave returns the longest latency of a save while the node that receives the saves
-// becomes unreachable.
+// measureLongestSave returns the longest latency of a save during a failover of the Go client. Four
+// goroutines save documents through one client for 1.5 s. After 0.5 s, the first node of the
+// database's topology, to which the client sends its saves, becomes unreachable.
 func measureLongestSave(t *testing.T, c *nodes.Cluster) time.Duration {
 	t.Helper()
 	store, err := client.Open(t.Context(), client.Config{URLs: c.PublicURLs(), Database: nodes.Database})

@@ -57,7 +57,9 @@ func TestSubscriptionKills(t *testing.T) {
 
 	var gaps []time.Duration
 	for i := range *killsFlag {
-		owner := nodes.Tag((c.Leader() + i) % nodes.Count) // the leader, every third time
+		// Each node is the owner in turn, counted from the leader, so that every third kill hits
+		// the leader.
+		owner := nodes.Tag((c.Leader() + i) % nodes.Count)
 		c.WaitUntil("the subscription is assigned", func() error {
 			return store.Subscriptions().Update(ctx, client.Subscription{Name: name, Query: "from Orders", MentorNode: owner})
 		})
@@ -89,22 +91,26 @@ func TestSubscriptionKills(t *testing.T) {
 // deliveryLog compares the written documents with the documents that a worker receives. Each
 // document is written once.
 type deliveryLog struct {
-	mu                   sync.Mutex // guards the fields below
-	written              map[string]bool
-	delivered            map[string]bool
-	confirmed            map[string]bool
-	batch                []string // IDs in the latest batch
-	arrivals             []arrival
+	mu        sync.Mutex // guards the fields below
+	written   map[string]bool
+	delivered map[string]bool
+	confirmed map[string]bool
+	batch     []string // IDs in the latest batch
+	arrivals  []arrival
+	// repeatedBeforeConfirm counts the repeated deliveries of unconfirmed documents, which are
+	// allowed.
 	repeated             int
 	repeatedAfterConfirm []string // documents that were delivered again after their confirmation
 }
 
+// arrival records when a batch reached the worker, and the tag of the node that sent it.
 type arrival struct {
 	node string
 	at   time.Time
 }
 
-// write writes up to 500 documents per second to a node.
+// writeDocuments writes up to 500 documents per second to a node until ctx is done, and adds the
+// acknowledged ones to l.written.
 func (l *deliveryLog) write(ctx context.Context, c *nodes.Cluster, node int) {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
@@ -126,6 +132,7 @@ func (l *deliveryLog) write(ctx context.Context, c *nodes.Cluster, node int) {
 	}
 }
 
+// recordBatch is the worker's handler. It records the arrival of b and the documents in it.
 func (l *deliveryLog) handle(_ context.Context, b *client.Batch[json.RawMessage]) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -141,6 +148,8 @@ func (l *deliveryLog) handle(_ context.Context, b *client.Batch[json.RawMessage]
 	return nil
 }
 
+// recordConfirmation marks the documents of the latest batch as confirmed. The worker calls it when
+// the server has confirmed the worker's acknowledgment of that batch.
 func (l *deliveryLog) confirm(int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -149,6 +158,7 @@ func (l *deliveryLog) confirm(int) {
 	}
 }
 
+// missedIDsLocked returns the IDs of the documents that were written but not delivered.
 func (l *deliveryLog) missedIDs() (ids []string) {
 	for id := range l.written {
 		if !l.delivered[id] {
@@ -158,8 +168,8 @@ func (l *deliveryLog) missedIDs() (ids []string) {
 	return ids
 }
 
-// awaitBatch waits for the first batch that arrives later than after, from a node for which isFrom
-// returns true.
+// awaitBatch waits for the first batch that arrives after the time since, from a node for which
+// isFrom returns true. It then discards all recorded arrivals.
 func (l *deliveryLog) awaitBatch(c *nodes.Cluster, after time.Time, isFrom func(node string) bool) (found arrival) {
 	c.WaitUntil("a batch arrives", func() error {
 		l.mu.Lock()
@@ -174,8 +184,12 @@ func (l *deliveryLog) awaitBatch(c *nodes.Cluster, after time.Time, isFrom func(
 	return found
 }
 
-// killOwner kills the owner, and returns the time from the kill until the next batch. Before it
-// returns, it restarts the node and waits for it to rejoin.
+// killOwner waits until the node with the tag owner delivers batches, kills it, and returns the
+// time from the kill until the first batch from another node.
+//
+// Before it returns, it restarts the node and waits until the node owns the subscription again, and
+// until a write to each node reaches both other replicas. The next kill therefore hits a healthy
+// cluster.
 func (l *deliveryLog) killOwner(t *testing.T, c *nodes.Cluster, owner string) time.Duration {
 	t.Helper()
 	l.awaitBatch(c, time.Now(), func(node string) bool { return node == owner })
@@ -186,7 +200,8 @@ func (l *deliveryLog) killOwner(t *testing.T, c *nodes.Cluster, owner string) ti
 	gap := next.at.Sub(killed).Round(time.Millisecond)
 	t.Logf("%s killed (the leader was %s): %s took over after %v", owner, leader, next.node, gap)
 	c.Restart(node)
-	// the subscription moves back to its mentor
+	// The restarted node is the subscription's MentorNode, its preferred owner, so the subscription
+	// moves back to it.
 	l.awaitBatch(c, time.Now(), func(node string) bool { return node == owner })
 	for node := range nodes.Count {
 		c.WaitUntil("all replicas are connected", func() error {

@@ -16,7 +16,9 @@ const (
 	writeInterval = 25 * time.Millisecond
 	// writeTimeout is how long a writer waits for a paused node.
 	writeTimeout = 2 * time.Second
-	countersID   = "counters"
+	// countersID is the ID of the document that holds one counter per writer, named after the tag
+	// of the writer's node.
+	countersID = "counters"
 	// expiringPrefix is the ID prefix of the documents that the expiration task must delete.
 	expiringPrefix = "expiring/"
 )
@@ -41,6 +43,9 @@ type writer struct {
 	ackedIncrements, unackedIncrements int // increments of the writer's counter
 }
 
+// run sends one command per writeInterval until ctx is done, and records the outcomes. Of every ten
+// commands, one deletes the latest document, one increments the writer's counter, one stores a
+// document that expires in 2 s, and the others store an ordinary document.
 func (w *writer) run(ctx context.Context) {
 	ticker := time.NewTicker(writeInterval)
 	defer ticker.Stop()

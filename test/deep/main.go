@@ -70,7 +70,8 @@ func selectParts(names []string) ([]part, error) {
 	}), nil
 }
 
-// prioritize returns the changed parts in their order, followed by the others, rotated.
+// prioritize returns the changed parts in their order, followed by the unchanged parts. The list of
+// unchanged parts starts at the index rotation, modulo its length, and wraps around.
 func prioritize(all []part, changed map[string]bool, rotation uint64) []part {
 	var first, rest []part
 	for _, p := range all {
@@ -121,7 +122,8 @@ func runParts(ctx context.Context, out io.Writer, all []part, deadline time.Time
 }
 
 // fitsBefore reports whether p, started at now, finishes before the deadline even if it takes a
-// quarter longer than usual. The zero deadline means no limit.
+// quarter longer than usual. A part that needs an installation never fits before a deadline. The
+// zero deadline means no limit, so that every part fits.
 func (p part) fitsBefore(now, deadline time.Time) bool {
 	return deadline.IsZero() || !p.needsInstall && !now.Add(p.duration+p.duration/4).After(deadline)
 }

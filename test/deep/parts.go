@@ -2,7 +2,8 @@ package main
 
 import "time"
 
-// part is a group of tests that can be run alone.
+// part is a group of tests that can be run alone. The part counts as changed, and runs earlier
+// under -within, if a file that it covers has changed recently.
 type part struct {
 	name        string
 	description string   // what a successful run shows; printed by -list
@@ -18,7 +19,8 @@ type part struct {
 	needsInstall bool
 }
 
-// binaryPackage is the package that tests of the whole program cover.
+// binaryPackage is the main package of the rookery binary. A part that tests the whole program
+// lists it, and so covers every package that the binary imports.
 const binaryPackage = "./cmd/rookery"
 
 // parts lists the parts in the order in which they run. The linter is first because every change

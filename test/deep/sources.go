@@ -65,8 +65,12 @@ func (r *repository) gitFiles(ctx context.Context, args ...string) ([]string, er
 	return strings.FieldsFunc(out, func(c rune) bool { return c == 0 || c == '\n' }), err
 }
 
-// hasChanged reports whether a file that p covers has changed recently: a file of its packages,
-// including their tests, of a package of this module that they import, or of its other paths.
+// hasChanged reports whether a file that p covers has changed recently. p covers its packages with
+// their tests, the packages of this module that they import, and p.paths.
+//
+// It runs "go list" twice. The first run (-deps -test) lists all that the packages and their tests
+// import; the tests of these dependencies are not covered. The second run lists only p.packages,
+// and marks their tests as covered.
 func (r *repository) hasChanged(ctx context.Context, p part) (bool, error) {
 	packages := map[string]bool{}
 	for _, withTests := range []bool{false, true} {
@@ -89,10 +93,13 @@ func (r *repository) hasChanged(ctx context.Context, p part) (bool, error) {
 	return slices.ContainsFunc(coveredFiles(r.files, packages, p.paths), func(name string) bool { return r.changed[name] }), nil
 }
 
-// coveredFiles returns the files that belong to paths or to packages. The value for a package in
-// packages is true if its tests count. A package owns the files below it, such as testdata, down to
-// the next package. The root package and docs own only their Go files: the binary embeds the
-// manual, but editing a page does not call for long tests.
+// coveredFiles returns the files that belong to paths or to packages, and go.mod and go.sum.
+// packages is keyed by directory, and its value is true if the package's tests and testdata are
+// covered too.
+//
+// A package owns the files below it, such as testdata, down to the next package. The root package
+// and docs own only their Go files: the binary embeds the manual, but editing a page does not call
+// for long tests.
 func coveredFiles(files []string, packages map[string]bool, paths []string) []string {
 	packageDirs := map[string]bool{}
 	for _, name := range files {

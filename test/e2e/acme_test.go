@@ -21,6 +21,11 @@ func awaitTrustedCertificate(t *testing.T, pebble *acmetest.Pebble, s *server, n
 	})
 }
 
+// The test runs "rookery cert acme" four times. Without a way to prove control of the name, the
+// command fails and prints a DNS record to create. With --http, it obtains a certificate. The third
+// run orders nothing, because that certificate is still valid. The fourth obtains a wildcard
+// certificate through a DNS hook, and the running server loads the new file.
+//
 // Pebble is the ACME test authority of Let's Encrypt, not the storage engine of that name.
 func TestPebble_CommandWritesAFileForTheServer(t *testing.T) {
 	pebble, dir := acmetest.Start(t), filepath.Join(t.TempDir(), "public")
@@ -49,6 +54,8 @@ func TestPebble_CommandWritesAFileForTheServer(t *testing.T) {
 	}
 }
 
+// The server orders its own certificate, with the HTTP challenge instead of the DNS hook. After a
+// kill, it uses the same certificate and does not order another.
 func TestPebble_ServerOrdersOnce(t *testing.T) {
 	pebble, dir := acmetest.Start(t), t.TempDir()
 	args := append(pebble.Arguments("db.test"), "--ServerUrl=https://127.0.0.1:0", "--Security.Certificate.Dns.Exec=",

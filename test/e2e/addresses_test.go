@@ -7,8 +7,9 @@ import (
 	"testing"
 )
 
-// All nodes restart with new addresses at the same time. The address of one node is enough to find
-// the others, whether it comes from --join or from an operator.
+// All nodes restart with new addresses at the same time, so no node knows where the others are. In
+// the first round, B and C get A's new address from --join, which is enough for them to find each
+// other too. In the second round, an operator reports the new addresses with "cluster move".
 func TestCluster_MovesToNewAddresses(t *testing.T) {
 	c := startCluster(t, 3)
 	for _, useJoin := range []bool{true, false} {
@@ -49,8 +50,8 @@ func TestCluster_MovesToNewAddresses(t *testing.T) {
 	}
 }
 
-// occupyAddress listens on the former address of a node, and closes every connection, as an
-// unrelated process might.
+// occupyAddress listens on the former address of a node, so that the restarted node cannot get the
+// same port again. It closes every connection, as an unrelated process might.
 func occupyAddress(t *testing.T, address string) {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", address)

@@ -32,7 +32,7 @@ func build32(t *testing.T) string {
 }
 
 // The 32-bit binary stores and serves documents, and keeps acknowledged writes when it is killed.
-// It and the native binary can read each other's data.
+// The 32-bit and the native binary can read each other's data.
 func TestServer_WorksAs32BitProgram(t *testing.T) {
 	bin32 := build32(t)
 	dir := t.TempDir()
@@ -61,7 +61,8 @@ func TestServer_WorksAs32BitProgram(t *testing.T) {
 	}
 }
 
-// wantUserAndCount reads the user by ID and by a query, and checks the total number of documents.
+// wantUserAndCount checks that the document users/1 is found by ID and by a query, and that the
+// database has count documents in total.
 func wantUserAndCount(t *testing.T, s *server, count int) {
 	t.Helper()
 	if got, _ := loadValueFrom(t, s, "Peak", "users/1"); got != "Ada" {

@@ -36,7 +36,7 @@ func fetchClusterStatus(t *testing.T, s *server) (status clusterStatus) {
 }
 
 // isHealthy reports whether the status shows three responsive nodes, each with the given number of
-// documents, and all six links between them connected and without lag.
+// documents, and all six replication links (one per direction) connected and without lag.
 func (c *clusterStatus) isHealthy(documents int) bool {
 	replicas, links := 0, 0
 	for _, n := range c.Nodes {
@@ -60,7 +60,8 @@ func (c *clusterStatus) isHealthy(documents int) bool {
 }
 
 // Every node reports on the whole cluster: which nodes are up, what each replica has, and what the
-// replica on a stopped node is missing.
+// replica on a stopped node is missing. The writes alternate between B and C, the last two servers,
+// because A is stopped for part of the test.
 func TestCluster_EveryNodeReportsClusterStatus(t *testing.T) {
 	c := startCluster(t, 3)
 	write := func(prefix string) {

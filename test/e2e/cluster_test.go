@@ -20,7 +20,8 @@ type testCluster struct {
 	servers []*server
 }
 
-// startCluster starts a cluster of n processes, with the database Kills on all of them.
+// startCluster starts a cluster of n processes, with a database named "Kills" on all of them. The
+// nodes get the tags A, B, C and so on, in the order of c.servers.
 func startCluster(t *testing.T, n int) *testCluster {
 	t.Helper()
 	c := &testCluster{t: t}
@@ -67,7 +68,8 @@ func (r httpResponse) field(t *testing.T, names ...string) json.RawMessage {
 	return text
 }
 
-// listDocuments returns a node's documents as JSON text.
+// listDocuments returns, as JSON text, the documents with the ID prefix "docs/" in a node's replica
+// of the database "Kills".
 func listDocuments(t *testing.T, s *server) string {
 	t.Helper()
 	return string(s.mustRequest(t, "GET", "/databases/Kills/docs?startsWith=docs/&pageSize=1000000", "").body)
@@ -211,7 +213,8 @@ func TestCluster_MovesADatabase(t *testing.T) {
 	}
 }
 
-// Only one node at a time deletes expired documents. When it fails, another one takes over.
+// Only one node at a time deletes expired documents. When that node is killed, another node takes
+// over.
 func TestCluster_OneNodeExpiresDocuments(t *testing.T) {
 	c := startCluster(t, 3)
 	c.waitUntil("all replicas are connected", func(s *server) bool {
@@ -246,6 +249,10 @@ func TestCluster_OneNodeExpiresDocuments(t *testing.T) {
 
 // A node that must delete its replica may have writes that no other node has. They are not lost,
 // even if all other replicas are down.
+//
+// The database is on A and B; C has no replica, and only provides the quorum. B receives writes
+// while A is down, and is then removed from the group. It keeps its files until A is back and has
+// the writes. The test removes A from c.servers and later appends it, so the order ends as B, C, A.
 func TestCluster_RemovedReplicaHandsOverItsWrites(t *testing.T) {
 	c := startCluster(t, 3)
 	a, b := c.servers[0], c.servers[1]
@@ -278,7 +285,8 @@ func TestCluster_RemovedReplicaHandsOverItsWrites(t *testing.T) {
 	}
 }
 
-// A node can rejoin right after its removal, even if it has not learned of the removal yet.
+// A node can rejoin right after its removal, even if it has not learned of the removal yet. It gets
+// the next unused tag, not its former one.
 func TestCluster_RemovedNodeRejoinsImmediately(t *testing.T) {
 	c := startCluster(t, 3)
 	a, b := c.servers[0], c.servers[1]

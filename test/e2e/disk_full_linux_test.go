@@ -12,23 +12,29 @@ import (
 
 const (
 	smallDiskSize = "64m"
-	// ackedBytesMax is more than a round can really store: this many random letters compress to
-	// five eighths, which still exceeds the disk.
-	ackedBytesMax  = 128 << 20
-	fillWriters    = 4
-	fillTimeout    = 60 * time.Second // far longer than filling takes
-	resumeTimeout  = 5 * time.Second  // from freeing space until the first successful write
-	keptPerRound   = 5                // documents of each round that are kept for all later rounds
-	keptBytesMax   = 4 << 10
+	// ackedBytesMax detects a server that acknowledges writes without storing them. No round can
+	// really store this much: random letters compress to about five eighths of their size at best,
+	// which is still more than smallDiskSize.
+	ackedBytesMax = 128 << 20
+	fillWriters   = 4
+	fillTimeout   = 60 * time.Second // far longer than filling takes
+	resumeTimeout = 5 * time.Second  // from freeing space until the first successful write
+	keptPerRound  = 5                // documents of each round that are kept for all later rounds
+	// keptBytesMax is the size of the largest value that is kept for later rounds.
+	keptBytesMax = 4 << 10
+	// fillPayloadMax is the length in bytes of the longest text that randomText returns.
 	fillPayloadMax = 256 << 10
 	// the database is recreated if less space than this is free at the start of a round
 	recreateBelowBytes = 28 << 20
 )
 
 // A full disk makes writes fail, but loses no data. Once there is space again, writes resume
-// without intervention: in the server that saw the disk fill up, in one that was killed and
-// restarted with free space, and in one that was started on the full disk. ROOKERY_DISK_LOOPS sets
-// the number of rounds.
+// without intervention.
+//
+// The rounds cycle through four scenarios (see runRound): the server keeps running; it is killed
+// and started on the full disk; the same, but killed while writes are in flight; it is killed and
+// started after space was freed. ROOKERY_DISK_LOOPS sets the number of rounds. The default of 3
+// does not reach the last scenario.
 func TestServer_SurvivesFullDisk(t *testing.T) {
 	rounds := countFromEnv(t, "ROOKERY_DISK_LOOPS", 3)
 	const seed = 11
@@ -61,7 +67,7 @@ type diskFullTest struct {
 	acked      map[string]string // value of the field V, by document ID
 	sizeBytes  int               // bytes acknowledged in this round
 	refused    []string          // IDs of this round's writes that got an error response
-	unanswered map[string]string // this round's writes that got no response
+	unanswered map[string]string // values of this round's writes that got no response, by document ID
 
 	refusals  int
 	recreated int // how often the database was recreated because it had grown
@@ -132,8 +138,9 @@ func (f *diskFullTest) startOnFullDisk(t *testing.T) {
 	f.disk.free(t)
 }
 
-// writeUntilFull runs the writers until refusedWriters of them have had a write rejected. If that
-// is less than the number of writers, it then kills the server.
+// writeUntilFull runs fillWriters writers, each of which stops at its first refused write, and
+// waits until refusalsToAwait of them have stopped. If that is less than fillWriters, it then kills
+// the server while the other writers are still active.
 func (f *diskFullTest) writeUntilFull(t *testing.T, round, refusedWriters int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), fillTimeout)
@@ -204,7 +211,9 @@ func wantDiskFull(t *testing.T, request string, resp httpResponse) {
 	t.Helper()
 	var body struct {
 		Type, Message string
-		Problem       string `json:"type"` // keeps the case-insensitive decoder from putting "type" into Type
+		// The response has both "Type" and "type". This field keeps the case-insensitive decoder
+		// from putting "type" into Type.
+		Problem string `json:"type"`
 	}
 	resp.decode(t, &body)
 	if resp.status != 500 || !strings.HasSuffix(body.Type, ".DiskFullException") || !strings.Contains(body.Message, "disk full") {
@@ -265,7 +274,7 @@ func (f *diskFullTest) wantAllAcked(t *testing.T) {
 	}
 }
 
-// deleteRound deletes most documents of a round, to make space for the next one.
+// deleteRoundDocuments deletes most documents of a round, to make space for the next round.
 func (f *diskFullTest) deleteRound(t *testing.T, round int) {
 	t.Helper()
 	kept, prefix := 0, fmt.Sprintf("full/%d-", round)

@@ -48,14 +48,18 @@ var setupScripts = map[string]string{
 
 // exampleScript holds the examples of one help text. They run in order, in one shell.
 type exampleScript struct {
+	// command is the subcommand whose help has the examples, such as "cluster token". It is empty
+	// for the help of rookery itself.
 	path  string
 	lines []string
 }
 
+// listedCommand matches a line in the list of subcommands of a help text, and captures the name.
 var listedCommand = regexp.MustCompile(`(?m)^  ([a-z-]+) +[A-Z]`)
 
-// collectExamples returns the examples of a command and of its subcommands. It omits a help text
-// whose examples only repeat lines of a parent command, which are passed in inherited.
+// collectExamples returns the examples of a command and of its subcommands. inherited holds the
+// example lines of the parent commands; a help text whose examples only repeat such lines is
+// omitted.
 func collectExamples(t *testing.T, path string, inherited []string) (all []exampleScript) {
 	t.Helper()
 	_, help := runBinary(t, append(strings.Fields(path), "--help")...)
@@ -75,8 +79,8 @@ func collectExamples(t *testing.T, path string, inherited []string) (all []examp
 	return all
 }
 
-// Every example in every help text succeeds. It runs against the demo or, as needed, against a
-// cluster, a secured server, or the files of a stopped server.
+// Every example in every help text succeeds. It runs against the server of "rookery demo" or, as
+// needed, against a cluster, a secured server, or the files of a stopped server.
 func TestExamples_AllHelpExamplesSucceed(t *testing.T) {
 	for _, program := range []string{"bash", "curl", "jq", "openssl", "timeout"} {
 		if _, err := exec.LookPath(program); err != nil {
@@ -95,6 +99,9 @@ func TestExamples_AllHelpExamplesSucceed(t *testing.T) {
 	}
 }
 
+// run starts the servers that the examples need, replaces the documented addresses with the
+// addresses of these servers, and runs the examples in bash. It refuses an example that would
+// connect to any host other than 127.0.0.1.
 func (s exampleScript) run(t *testing.T) {
 	t.Helper()
 	dir := t.TempDir()
@@ -116,10 +123,12 @@ lines:
 			t.Fatalf("%s: this test has no such server", line)
 		}
 		if longRunningExample.MatchString(line) {
-			rewritten = "timeout 2 " + rewritten + " || [ $? = 124 ]" // 124 means that it was still running
+			// timeout exits with 124 if the command was still running
+			rewritten = "timeout 2 " + rewritten + " || [ $? = 124 ]"
 		}
 		if strings.Contains(line, "node replace") {
-			// the command requires a node that the cluster knows to be down
+			// "node replace" requires a node that the cluster knows to be down, so kill the node
+			// and retry until the cluster has noticed.
 			rewritten = "kill -9 " + spare + "; until " + rewritten + "; do sleep 0.2; done"
 		}
 		script += rewritten + "\n"
@@ -141,9 +150,9 @@ lines:
 	}
 }
 
-// setUp starts the servers that the examples need, and returns the URL of the first. spare depends
-// on the command: for "cluster" it is the URL of a server to add, and for the other cluster
-// commands the process ID of a node to kill.
+// setUp starts the servers that the examples need, and returns the URL of the first. spareURLOrPID
+// is set only for the commands that need a cluster. For "cluster" it is the URL of a server that
+// the examples add to the cluster, and for the others the process ID of a node that may be killed.
 func (s exampleScript) setUp(t *testing.T, dir string) (url, spare string) {
 	t.Helper()
 	text, data := strings.Join(s.lines, "\n"), filepath.Join(dir, "data")
@@ -161,7 +170,8 @@ func (s exampleScript) setUp(t *testing.T, dir string) (url, spare string) {
 				t.Fatal(err)
 			}
 		}
-		// credentials imply https
+		// The address has no scheme, which tests that the command chooses https when it is given a
+		// certificate.
 		createSampleDatabase(strings.TrimPrefix(url, "https://")+"/Northwind", "--cert", filepath.Join(dir, "admin.pfx"))
 	case slices.Contains([]string{"cluster", "cluster recover", "node", "database replica"}, s.path):
 		c := startCluster(t, 3)

@@ -20,8 +20,9 @@ var update = flag.Bool("update", false, "rewrite the output in README.md and doc
 // their output.
 var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)```\n(?:```text\n(.*?)```\n)?")
 
-// volatileOutput matches output that differs between runs: database IDs, timestamps, durations and
-// Raft indexes.
+// volatileOutput matches output that differs between runs: database IDs in change vectors,
+// timestamps, durations and Raft indexes. It captures the etag of a change vector, which is the
+// same in every run.
 var volatileOutput = regexp.MustCompile(`A:(\d+)-[\w+/]{22}|\d{4}-\d\d-\d\dT[\d:.]+Z|\b\d+ ms\b|"RaftCommandIndex":\d+`)
 
 // blockTimeout is far longer than the commands of one block take.
@@ -45,7 +46,7 @@ func TestGuides_CommandsPrintDocumentedOutput(t *testing.T) {
 	t.Run("README.md", func(t *testing.T) { runGuide(t, s, "../../README.md") })
 	for _, path := range guides {
 		if filepath.Base(path) == "failover.md" {
-			continue // this guide is a session with the demo, and the demo's tests run it
+			continue // it is an interactive session with "rookery demo", and the tests of that command run it
 		}
 		t.Run(filepath.Base(path), func(t *testing.T) {
 			s.createDatabase(t, "Northwind")
@@ -102,7 +103,8 @@ func runGuide(t *testing.T, s *server, path string) {
 	}
 }
 
-// normalizeOutput masks the parts of text that differ between runs.
+// normalizeOutput replaces each part of text that differs between runs with an ellipsis. The etags
+// in change vectors are kept.
 func normalizeOutput(text string) string {
 	return strings.TrimSpace(volatileOutput.ReplaceAllString(text, "…$1"))
 }

@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// TestEncrypted_IdleServerHasNoKeyInMemory scans all memory of a server that has used its keys and
-// is now idle.
+// An idle server that has used its keys has neither the database key nor the master key anywhere in
+// its memory. To know the database key, the test generates and stores it in advance; the first
+// start of the server only creates the data directory for that.
 func TestEncrypted_IdleServerHasNoKeyInMemory(t *testing.T) {
 	dir := t.TempDir()
 	stopServer(t, startServer(t, dir))
@@ -47,7 +48,9 @@ func TestEncrypted_IdleServerHasNoKeyInMemory(t *testing.T) {
 	stopServer(t, s)
 }
 
-// findInMemory returns the mapping of process pid that contains needle, or "" if there is none.
+// findInMemory returns the line of /proc/PID/maps for the first mapping of process pid that
+// contains needle, or "" if there is none. It skips mappings that are unreadable or larger than 1
+// GiB.
 func findInMemory(t *testing.T, pid int, needle string) string {
 	t.Helper()
 	maps, err := os.Open(fmt.Sprintf("/proc/%d/maps", pid))

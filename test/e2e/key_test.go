@@ -11,12 +11,14 @@ import (
 	"time"
 )
 
-// encryptionArgs allows a server to create encrypted databases although it has no TLS, and the
-// machine may not permit locking memory.
+// encryptionArgs allows a server to create encrypted databases without TLS, and even on a machine
+// that does not permit locking memory.
 var encryptionArgs = []string{
 	"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true",
 }
 
+// plaintextMarker is the content of the document in an encrypted database. The tests search for it
+// in responses, where it must appear, and in the database's files, where it must not.
 const plaintextMarker = "Clark Kent is Superman"
 
 // runWithInput runs the binary with the given standard input and additional environment variables.
@@ -54,6 +56,8 @@ func createEncryptedDatabase(t *testing.T, s *server, name string) {
 	s.mustRequest(t, "PUT", "/databases/"+name+"/docs?id=a", `{"Secret":"`+plaintextMarker+`"}`)
 }
 
+// wantDocumentReadable checks that the server returns, decrypted, the document that
+// createEncryptedDatabase stored in the database name.
 func wantEncryptedDocument(t *testing.T, s *server, name string) {
 	t.Helper()
 	if resp := s.mustRequest(t, "GET", "/databases/"+name+"/docs?id=a", ""); !bytes.Contains(resp.body, []byte(plaintextMarker)) {
@@ -87,13 +91,15 @@ func findFilesContaining(t *testing.T, dir string, needle []byte) (found []strin
 	return found
 }
 
+// isKey reports whether text is a 32-byte key in base64, with an optional final newline.
 func isKey(text string) bool {
 	key, err := base64.StdEncoding.DecodeString(strings.TrimSuffix(text, "\n"))
 	return err == nil && len(key) == 32
 }
 
 // The key of a database can be printed on request, and storing it again recovers a database whose
-// key file is lost.
+// key file is lost. The offline commands check, compact and salvage also work on the encrypted
+// database, and the data directory never holds the key or the document in plaintext.
 func TestKey_PrintAndStoreRoundTrip(t *testing.T) {
 	dir := t.TempDir()
 	s := startServer(t, dir, encryptionArgs...)
@@ -195,8 +201,9 @@ func TestKey_RotateReplacesMasterKey(t *testing.T) {
 	}
 }
 
-// The master key is rotated from one in the environment to one in a file. During the transition,
-// both keys work.
+// The master key is rotated from one in the environment to one in a file. Both keys open the
+// database between "key rotate --to" and "key rotate --finish", and afterwards only the new key
+// does.
 func TestKey_RotateExternalMasterKey(t *testing.T) {
 	dir, file := t.TempDir(), filepath.Join(t.TempDir(), "next.key")
 	old, next := strings.TrimSpace(mustRun(t, "", nil, "key", "generate")), mustRun(t, "", nil, "key", "generate")

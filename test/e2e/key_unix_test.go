@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// masterKeyProgram writes a shell script that supplies the master key, and returns the setting that
-// selects it.
+// masterKeyProgramFlag writes script to an executable file, and returns the flag that makes the
+// server run this file to get its master key.
 func masterKeyProgram(t *testing.T, script string) string {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "keeper")
@@ -20,8 +20,12 @@ func masterKeyProgram(t *testing.T, script string) string {
 	return "--Security.MasterKey.Exec=" + name
 }
 
-// The encrypted database loads if the program supplies the master key. If the program fails, only
-// that database is unavailable, and the error gives the reason.
+// The encrypted database loads if the program supplies the master key. The working program also
+// checks that it gets its configured argument, and the request LoadMasterKey on its standard input.
+//
+// If the program fails, only the encrypted database is unavailable, and the error gives the reason.
+// A key in base64 has 44 characters, so the last three cases print one character too few, 44
+// invalid characters, and a well-formed but wrong key.
 func TestMasterKey_IsLoadedFromProgram(t *testing.T) {
 	dir := t.TempDir()
 	key := strings.TrimSpace(mustRun(t, "", nil, "key", "generate"))

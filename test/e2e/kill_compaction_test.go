@@ -72,7 +72,9 @@ func killCompaction(t *testing.T, dir string, delay time.Duration) {
 	_ = cmd.Wait()
 }
 
-// compactionState describes what a killed compaction left in the database's directory.
+// compactionState describes what a killed compaction left in the database's directory, for the
+// test's log. A compaction first copies the database into the subdirectory "compact", and then
+// creates the marker file "swap" while it replaces the old files with the copy.
 func compactionState(dir string) string {
 	exists := func(name string) bool {
 		_, err := os.Stat(filepath.Join(dir, name))

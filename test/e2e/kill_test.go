@@ -111,8 +111,9 @@ func (h *writeHistory) writeUntilKilled(t *testing.T, s *server, loop, writes in
 	}
 }
 
-// write performs one write, chosen by n: either a new document, or a batch that updates the
-// writer's pair of documents. It returns false once the server has exited.
+// write performs write number n of writer w. Every fourth write is a batch that updates the
+// writer's pair of documents, and the others store a new document. It returns false if the write
+// was not acknowledged, which is expected once the server has been killed.
 func (h *writeHistory) write(ctx context.Context, t *testing.T, s *server, loop, w, n int) bool {
 	t.Helper()
 	if n%4 == 3 {
@@ -160,14 +161,16 @@ func (h *writeHistory) writeBatch(ctx context.Context, t *testing.T, s *server, 
 	return true
 }
 
+// set stores value under id in m, which is one of h's maps, while it holds h.mu.
 func (h *writeHistory) set(m map[string]string, id, value string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	m[id] = value
 }
 
-// checkIteration verifies the documents of this iteration, all pairs, and a sample of older
-// documents.
+// checkAfterRestart verifies the documents that were written in the given loop, all pairs, and a
+// sample of older documents. A write that was in flight at the kill must be either complete or
+// absent.
 func (h *writeHistory) checkIteration(t *testing.T, s *server, loop int, rng *rand.Rand) {
 	t.Helper()
 	prefix := fmt.Sprintf("kills/%d-", loop)

@@ -13,7 +13,7 @@ const serverCount = 12
 const serverLimitMiB = 512
 
 // A dozen servers run on one machine, each with one CPU and little memory. All of them accept
-// writes at the same time, and stay responsive.
+// writes at the same time, and the resident size of each stays within serverLimitMiB.
 func TestServer_TwelveServersShareOneMachine(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs the real binary")

@@ -9,6 +9,9 @@ import (
 
 // A standalone server with data from an earlier release becomes the first node of a cluster without
 // a restart, and its databases can get replicas.
+//
+// The data is a fixture of test/released. In its archive, "stopped" is the data directory of a
+// server that was shut down cleanly, and "small" is one of that server's databases.
 func TestCluster_FormsFromServerOfEarlierRelease(t *testing.T) {
 	dir := t.TempDir()
 	if out, err := exec.Command("tar", "-xzf", "../released/testdata/3894add/data.tar.gz", "-C", dir).CombinedOutput(); err != nil {

@@ -22,17 +22,19 @@ const (
 	importReaders   = 2
 	importBatchDocs = 500 // documents per request
 	importDocBytes  = 500 // approximate bytes of text per document
-	oomTimeout      = 3 * time.Second
+	// oomTimeout is how long starveMemory waits for the server to run out of memory and exit.
+	oomTimeout = 3 * time.Second
 )
 
-// A server under a kernel memory limit imports many documents from several clients while others
-// read, and does not crash. The limit is then lowered below its needs in the middle of the import.
-// The server exits, but loses no acknowledged write.
+// A server under a kernel memory limit stores many documents, which several clients send in batches
+// while others read, and does not crash. The limit is then lowered below the server's needs in the
+// middle of an endless load. The server exits, but loses no acknowledged write.
 //
 // The limit is RLIMIT_DATA, which covers private writable memory and needs no privileges. It
 // excludes mapped files, which the kernel can evict, but still counts memory that the process has
-// released to the system. A server that is configured for 128 MiB therefore needs a higher limit,
-// and the test checks its resident memory instead.
+// released to the system. A server that is configured for 128 MiB therefore gets a kernel limit of
+// 256 MiB, and the test checks its resident anonymous memory (memory that no file backs) against
+// the configured limit.
 //
 // ROOKERY_SMALL_RUN may name a command that confines the server more strictly, such as systemd-run
 // with a memory limit. ROOKERY_IMPORT_DOCUMENTS sets the number of documents, and
@@ -93,11 +95,12 @@ type importLoad struct {
 	server *server
 	acked  [importWriters]atomic.Int64 // number of acknowledged batches per writer; batches are numbered from 0
 	peak   atomic.Int64                // highest anonymous memory of the server so far, in bytes
-	// how often the server ran out of memory, and how often it had to be killed
+	// oomExits counts how often the server exited after its limit was lowered, and killed how often
+	// it survived and had to be killed.
 	oomExits, killed int
 }
 
-// count returns the number of acknowledged documents.
+// ackedDocuments returns the number of acknowledged documents.
 func (l *importLoad) count() int64 {
 	var batches int64
 	for w := range l.acked {
@@ -136,8 +139,8 @@ func (l *importLoad) run(t *testing.T, documents int, crash func()) {
 	readers.Wait()
 }
 
-// put writes the next batch of writer w. It returns false if the write fails, which also fails the
-// test unless the connection failed and crashExpected is set.
+// putNextBatch writes the next batch of writer w. It returns false if the write fails, which also
+// fails the test unless the connection failed and crashExpected is set.
 func (l *importLoad) put(ctx context.Context, t *testing.T, w int, crashExpected bool) bool {
 	t.Helper()
 	number := l.acked[w].Load()
@@ -211,8 +214,9 @@ func (l *importLoad) starveMemory(t *testing.T, round int) {
 	}
 }
 
-// wantAckedBatches checks that the last acknowledged batch of each writer is stored, that no batch
-// is partial, and that each writer has stored at most one batch that was not acknowledged.
+// wantAckedBatches checks a sample of the documents in each writer's last acknowledged batch. It
+// also checks the total number of documents, which must consist of whole batches: all acknowledged
+// ones, and at most importWriters more, which were in flight when the server exited.
 func (l *importLoad) wantAckedBatches(t *testing.T) {
 	t.Helper()
 	for w := range l.acked {

@@ -10,14 +10,19 @@ import (
 	"time"
 )
 
-// memoryStats is the part of the memory statistics that the tests use.
+// memoryStats is the part of the memory statistics that the tests use. Sizes are in bytes.
 type memoryStats struct {
+	// Resident is all memory of the process that is in RAM, and Anonymous is the part that no file
+	// backs. Explained is the sum of the parts that the server can account for, which should be
+	// close to Resident.
 	Resident, Explained, Anonymous int64
-	TimesGivenBack                 int
-	Limit                          struct {
+	// TimesGivenBack counts how often the server has released memory to the system.
+	TimesGivenBack int
+	Limit          struct {
 		Bytes  int64
 		Source string
 	}
+	// Profile holds storage thresholds that the server derives from its memory limit.
 	Profile   struct{ FlushAbove, MaxUnflushed int64 }
 	DataFiles []struct{ Path string }
 }
@@ -29,8 +34,8 @@ func (s *server) memoryStats(t *testing.T) memoryStats {
 	return stats
 }
 
-// putLarge writes large documents from several clients at once, and returns the peak anonymous
-// memory during the writes.
+// putLarge writes documents of 4 MiB to the database "Peak" from several clients at once, the given
+// number from each client. It returns the peak anonymous memory during the writes, in bytes.
 func (s *server) putLarge(t *testing.T, clients, documents int) (peak int64) {
 	t.Helper()
 	text := strings.Repeat("x", 4<<20)
@@ -149,7 +154,9 @@ func TestServer_WorksWithinLittleMemory(t *testing.T) {
 	}
 }
 
-// putBatch writes small documents in one request.
+// putBatch writes count documents of about 1 KB to the database "Peak" in one request. Their IDs
+// are small/<client>-<batch>-<i>, so calls with a different client or batch write different
+// documents.
 func (s *server) putBatch(t *testing.T, client, number, count int) {
 	t.Helper()
 	var body strings.Builder

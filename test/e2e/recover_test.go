@@ -8,8 +8,13 @@ import (
 	"testing"
 )
 
-// Two of three nodes are lost. The third is recovered as a single-node cluster and accepts writes,
-// and the others then rejoin it.
+// Two of three nodes, A and B, are lost. C is stopped too, because "cluster recover" works on its
+// files. C is recovered as a single-node cluster and accepts writes, and the others then rejoin it
+// and move their old database files to the directory Former.
+//
+// The database "There" is only on B, so the command's preview must list it as lost. The test
+// shortens two phrases of that preview before it compares them. A group of three members is
+// recognized by the six quotation marks around their tags.
 func TestCluster_RecoversFromTheLossOfItsMajority(t *testing.T) {
 	c := startCluster(t, 3)
 	c.servers[1].mustRequest(t, "PUT", "/admin/databases?name=There&replicationFactor=1", `{"DatabaseName":"There","Topology":{"Members":["B"]}}`)

@@ -42,8 +42,9 @@ func readSalvagedDump(t *testing.T, name string) map[string]string {
 	return found
 }
 
-// fillAndKillServer fills a database and kills the server. It returns the JSON that the server had
-// returned for each document.
+// fillAndKillServer starts a server, fills the database "Wreck", and kills the server. It returns
+// the JSON that the server had returned for each document that still exists, by ID. Before the
+// kill, it also checks that salvage refuses a database that is in use.
 func fillAndKillServer(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	s := startServer(t, dir)
@@ -74,6 +75,10 @@ func fillAndKillServer(t *testing.T, dir string) map[string]string {
 
 // With the headers destroyed, salvage recovers every document that a killed server had
 // acknowledged. With pages destroyed, it recovers the documents on the intact pages.
+//
+// The last two arguments of wantSalvaged are the expected exit code and the number of the 270
+// documents that may be missing. salvage exits with 0 if nothing was damaged, with 1 if it found
+// damage, and with 2 if it failed.
 func TestSalvage_RecoversFromDamagedFiles(t *testing.T) {
 	dir, out := t.TempDir(), t.TempDir()
 	want := fillAndKillServer(t, dir)

@@ -60,7 +60,8 @@ func markSmokeTest(t *testing.T) {
 	}
 }
 
-// binaryCommand returns a command that runs the binary with args.
+// binaryCommand returns a command that runs the binary with args. Under -short, it skips the test
+// unless markSmokeTest has marked it.
 func binaryCommand(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
 	name, _, _ := strings.Cut(t.Name(), "/")
@@ -74,7 +75,8 @@ func binaryCommand(t *testing.T, args ...string) *exec.Cmd {
 	return exec.Command(bin, args...)
 }
 
-// runBinary runs the binary, and returns its exit code and combined output.
+// runBinary runs the binary, and returns its exit code and combined output. A process that is still
+// running after startTimeout is killed, and its exit code is -1.
 func runBinary(t *testing.T, args ...string) (int, string) {
 	t.Helper()
 	cmd := binaryCommand(t, args...)
@@ -158,6 +160,8 @@ func launch(t *testing.T, cmd *exec.Cmd) *server {
 	return s
 }
 
+// Write appends p to s.output. It receives the standard output and the standard error of the
+// process.
 func (s *server) Write(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

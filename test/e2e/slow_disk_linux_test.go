@@ -16,10 +16,12 @@ import (
 )
 
 const (
-	throttledBytesPerSecond = 8 << 10          // the write rate of the slow disk
-	stallingBytes           = 1 << 20          // size of a document that takes many seconds to write at that rate
-	warningTimeout          = 20 * time.Second // far longer than it takes to report a slow disk
-	cachedReads             = 200              // documents that are read repeatedly
+	throttledBytesPerSecond = 8 << 10 // the write rate of the slow disk
+	// stallingBytes is the size that is requested from randomText for the document that stalls.
+	// randomText caps it at fillPayloadMax, which still takes many seconds to write at that rate.
+	stallingBytes  = 1 << 20
+	warningTimeout = 20 * time.Second // far longer than it takes to report a slow disk
+	cachedReads    = 200              // documents that are read repeatedly
 )
 
 // throttle is a blkio cgroup that limits the write rate to one disk.
@@ -52,7 +54,7 @@ func newThrottle(t *testing.T, dir string) throttle {
 	return cgroup
 }
 
-// limit sets the group's write rate in bytes per second; 0 means no limit.
+// setWriteRate limits the rate at which the cgroup may write to the disk; 0 means no limit.
 func (g throttle) limit(bytes int) error {
 	return os.WriteFile(filepath.Join(g.dir, "blkio.throttle.write_bps_device"), fmt.Appendf(nil, "%s %d", g.device, bytes), 0)
 }
@@ -101,7 +103,7 @@ func TestServer_ServesReadsAndWarnsOnSlowDisk(t *testing.T) {
 	}
 }
 
-// put stores one document.
+// putValue stores a document with value in its field V in the database "Peak".
 func (s *server) put(t *testing.T, id, value string) {
 	t.Helper()
 	resp, err := s.request(t.Context(), "PUT", "/databases/Peak/docs?id="+id, fmt.Sprintf(`{"V":%q}`, value))
@@ -111,8 +113,9 @@ func (s *server) put(t *testing.T, id, value string) {
 }
 
 // readWhileSlow reads documents until the server has reported the slow disk both in the log and as
-// a hint. It returns the read latencies, and the time until each report. It fails the test if the
-// write finishes first.
+// a performance hint, or until warningTimeout. It returns the read latencies, and the time from
+// stallStart until each report, which is 0 if there was no report. It fails the test if the stalled
+// write finishes first, which it sees from a value in writeDone.
 func (s *server) readWhileSlow(t *testing.T, stallStart time.Time, written chan time.Duration) (reads []time.Duration, logged, hinted time.Duration) {
 	t.Helper()
 	for i := 0; (logged == 0 || hinted == 0) && time.Since(stallStart) < warningTimeout; i++ {
@@ -134,6 +137,7 @@ func (s *server) readWhileSlow(t *testing.T, stallStart time.Time, written chan 
 	return reads, logged, hinted
 }
 
+// measure returns how long fn takes.
 func measure(fn func()) time.Duration {
 	start := time.Now()
 	fn()

@@ -45,8 +45,8 @@ func TestSmall_StorageSuiteWithinLittleMemory(t *testing.T) {
 	}
 }
 
-// buildSuite compiles the tests of a package. This is a separate step because compiling needs more
-// memory than the limit.
+// buildSuite compiles the tests of a package, and returns the path of the test binary. This is a
+// separate step because compiling needs more memory than the limit.
 func buildSuite(t *testing.T, name, root string) string {
 	t.Helper()
 	suite := filepath.Join(t.TempDir(), "suite")
@@ -59,8 +59,8 @@ func buildSuite(t *testing.T, name, root string) string {
 }
 
 // runWithMemoryLimit runs a program with GOMEMLIMIT derived from limit, and returns its peak
-// resident size. The kernel includes this process's size at the time of the fork, so this process
-// must stay small.
+// resident size in bytes. The kernel counts the size of the test process at the time of the fork
+// toward the child's peak, so the test process must stay small.
 func runWithMemoryLimit(t *testing.T, limit int64, dir string, args ...string) (peak int64) {
 	t.Helper()
 	args = append(strings.Fields(os.Getenv("ROOKERY_SMALL_RUN")), args...)

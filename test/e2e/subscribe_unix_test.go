@@ -11,15 +11,18 @@ import (
 	"time"
 )
 
-// Whether it is interrupted or its output is closed, rookery subscribe exits cleanly and deletes
-// its temporary subscription.
+// Whether it is interrupted or its output is closed, "rookery subscribe" exits cleanly and deletes
+// its temporary subscription. The test reads only the first line of the output, which must have the
+// document notes/1 or books/1.
 func TestSubscribe_EndsCleanly(t *testing.T) {
 	s := startServer(t, t.TempDir())
 	s.createDatabase(t, "shop")
 	s.mustRequest(t, "PUT", "/databases/shop/docs?id=notes/1", `{"@metadata":{"@collection":"Notes"}}`)
 	s.mustRequest(t, "PUT", "/databases/shop/docs?id=books/1", `{"@metadata":{"@collection":"Books"}}`)
 	s.mustRequest(t, "PUT", "/databases/shop/docs?id=books/2", `{"Text":"`+strings.Repeat("more than a pipe holds ", 100_000)+`","@metadata":{"@collection":"Books"}}`)
-	for _, query := range []string{"from Notes", "from Books"} { // the command is idle, or blocked in a write
+	// After the first line, the command is idle with "from Notes". With "from Books", it is blocked
+	// while it writes books/2, which does not fit into the pipe.
+	for _, query := range []string{"from Notes", "from Books"} {
 		for _, interrupt := range []bool{true, false} {
 			t.Run(fmt.Sprintf("%s, Ctrl-C: %t", query, interrupt), func(t *testing.T) {
 				cmd := binaryCommand(t, "subscribe", s.url+"/shop", query)

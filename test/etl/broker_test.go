@@ -18,12 +18,15 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-// brokerChange returns a change to orders/n, with change vector A:n, that loads body to target.
+// brokerChange returns a change to the document "orders/<n>" that loads body to target. Its change
+// vector is "A:<n>", which becomes the ID of the message.
 func brokerChange(t *testing.T, n int, target, body string) load.Change {
 	t.Helper()
 	return load.Change{ID: fmt.Sprint("orders/", n), ChangeVector: fmt.Sprint("A:", n), Rows: []load.Row{newRow(t, target, body)}}
 }
 
+// beginDestination creates a destination, and calls its Begin with term 1, as the owner of a task
+// would.
 func beginDestination(t *testing.T, driver load.Driver, o load.Options) load.Destination {
 	t.Helper()
 	d, err := driver(o)
@@ -53,6 +56,8 @@ func wantUnavailable(t *testing.T, err error, part string) {
 	}
 }
 
+// openConsumer opens a consumer of queues on the connection of o. stored holds, by queue, the
+// offsets that a queue sink would have saved; it is nil for a new sink.
 func openConsumer(t *testing.T, driver consume.Driver, o load.Options, stored map[string]consume.Offsets, queues ...string) consume.Consumer {
 	t.Helper()
 	c, err := driver(consume.Options{Connection: o.Connection, Queues: queues, Name: "reader", Node: o.Node})
@@ -62,7 +67,8 @@ func openConsumer(t *testing.T, driver consume.Driver, o load.Options, stored ma
 	return c
 }
 
-// receiveUntil receives messages up to the one with the ID last, and returns them without markers.
+// receiveUntil receives messages up to the one with the ID last, and returns them. It omits the
+// entries that only advance an offset (consume.Message.Marker).
 func receiveUntil(t *testing.T, c consume.Consumer, last string) (messages []consume.Message) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), outside.WaitTimeout)
@@ -85,6 +91,8 @@ func messageIDs(messages []consume.Message) string {
 	return strings.Join(ids, " ")
 }
 
+// wantMessages checks that the next messages of c have the given IDs, which are separated by
+// spaces. It returns the messages.
 func wantMessages(t *testing.T, c consume.Consumer, ids string) []consume.Message {
 	t.Helper()
 	got := receiveUntil(t, c, ids[strings.LastIndex(ids, " ")+1:])
@@ -107,6 +115,8 @@ type brokerTask struct {
 	Details     struct{ Status, Reason string }
 }
 
+// taskStatus returns the status of the named task as node reports it. It returns an error if the
+// task has no owner.
 func taskStatus(t *testing.T, c *nodes.Cluster, node int, name string) (brokerTask, error) {
 	t.Helper()
 	var got struct{ Tasks []brokerTask }
@@ -137,9 +147,12 @@ func awaitValue(t *testing.T, c *nodes.Cluster, node int, id string, atLeast int
 	return value
 }
 
-// testSinkCountsAcrossKills checks that a sink counts every message once, while first its owner is
-// killed, then all nodes, and then the owner again. publish sends the messages with the numbers in
-// the range [from, to].
+// testSinkCountsAcrossKills checks that a queue sink counts every message exactly once, while first
+// the node that owns it is killed, then all nodes, and then the owner again. publish sends the
+// messages with the numbers in the range [from, to].
+//
+// The sink's script keeps the count in the document "count", and the latest message number in
+// "last". Its empty loop slows it down, so that each kill happens while messages remain.
 func testSinkCountsAcrossKills(t *testing.T, connectionString nodes.Object, queue string, publish func(from, to int)) {
 	t.Helper()
 	const perRound = 6000
@@ -185,8 +198,12 @@ func testSinkCountsAcrossKills(t *testing.T, connectionString nodes.Object, queu
 	}
 }
 
-// testRoundTrip sends documents to a queue by ETL, twice, and checks that a sink counts each of
-// them once as they come back.
+// testRoundTrip sends documents to a queue by ETL, and checks that a queue sink adds the value of
+// each to a sum exactly once. Resetting the ETL task sends the first two documents again, and the
+// sink must ignore these duplicates.
+//
+// Finally a document is deleted. The sink's script recognizes the delete as a tombstone (Kafka), or
+// by the property Id in the message's body (RabbitMQ).
 func testRoundTrip(t *testing.T, connectionString nodes.Object, queue string) {
 	t.Helper()
 	c := startNodes(t)

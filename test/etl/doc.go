@@ -1,7 +1,9 @@
-// Package etl tests the ETL destinations against real servers on loopback.
+// Package etl tests the ETL destinations and queue sinks against real servers on loopback. Kafka is
+// the exception: its broker runs in the test's process.
 //
 // Start at harness_test.go. "make etl" installs the servers, and sets ROOKERY_ETL to their
-// directory; without it, the tests are skipped. Each destination is tested for the same cases: a
-// repeated batch, fencing of a former owner, a rejected document, a lost commit, an outage, and one
-// run through the real binary.
+// directory; without it, the tests are skipped. Each destination is tested for those of the
+// following cases that apply to it: a repeated batch, fencing of a former owner of the task, a
+// rejected document, a connection that breaks during a commit, an outage, and one run through the
+// real binary.
 package etl

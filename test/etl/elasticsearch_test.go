@@ -65,6 +65,8 @@ func newSearchIndex(t *testing.T) searchIndex {
 	return index
 }
 
+// request sends a request directly to the server, bypassing the proxy, and decodes the response
+// into dst, which may be nil.
 func (index searchIndex) request(method, path, body string, dst any) error {
 	request, _ := http.NewRequestWithContext(index.t.Context(), method, "http://"+index.proxy.Server+path, strings.NewReader(body))
 	request.Header.Set("Content-Type", "application/json")
@@ -80,7 +82,8 @@ func (index searchIndex) request(method, path, body string, dst any) error {
 }
 
 // newDestination returns a destination on which Begin has been called, as a new owner of the task
-// would.
+// would. The script is a placeholder that is never run: the destination only checks whether the
+// transform has one.
 func (index searchIndex) newDestination() load.Destination {
 	index.t.Helper()
 	o := load.Options{Targets: []string{index.name}, Node: testNode()}
@@ -93,7 +96,8 @@ func (index searchIndex) newDestination() load.Destination {
 	return d
 }
 
-// change returns a change with one row for each total. Without totals, it is a delete.
+// change returns a change of the document id with one row for each of totals, the JSON value of the
+// row's field Total. Without totals, the change is a delete.
 func (index searchIndex) change(id string, totals ...string) load.Change {
 	c := load.Change{ID: id, Replaces: true, Deleted: len(totals) == 0}
 	for _, total := range totals {
@@ -102,6 +106,8 @@ func (index searchIndex) change(id string, totals ...string) load.Change {
 	return c
 }
 
+// checkContents returns an error unless the index has exactly the entries in want. Each entry is
+// written as "<document ID>=<Total>", and the entries are sorted and separated by spaces.
 func (index searchIndex) checkContents(want string) error {
 	var found struct {
 		Hits struct {
@@ -123,6 +129,9 @@ func (index searchIndex) checkContents(want string) error {
 	return nil
 }
 
+// A change replaces all entries of its document, whatever the case of the ID, and leaves those of
+// the document with the similar ID "orders/1 2" alone. The cases differ in how the index maps the
+// field DocumentId before the task begins.
 func TestElasticsearch_ReplacesEntriesIdempotently(t *testing.T) {
 	for name, mapping := range map[string]string{
 		"new": "", "without the field": `{}`,
@@ -146,6 +155,8 @@ func TestElasticsearch_ReplacesEntriesIdempotently(t *testing.T) {
 	}
 }
 
+// The versions of the entries derive from the time of Begin, not from the term, so the destination
+// that began first is the former owner.
 func TestElasticsearch_FormerOwnerChangesNothing(t *testing.T) {
 	index := newSearchIndex(t)
 	former, owner := index.newDestination(), index.newDestination()
@@ -170,6 +181,8 @@ func TestElasticsearch_RefusesOneDocument(t *testing.T) {
 	must(t, index.checkContents("orders/1=1 orders/2=4"))
 }
 
+// The first failure drops the response to the bulk request, which the proxy recognizes by the
+// version type "external_gte". The second is an outage of the server.
 func TestElasticsearch_ResumesAfterLostResponseAndOutage(t *testing.T) {
 	index := newSearchIndex(t)
 	d := index.newDestination()

@@ -52,6 +52,8 @@ func kafkaOptions(broker *kfake.Cluster, options ...string) load.Options {
 	return o
 }
 
+// kcat runs kcat, an independent command-line client for Kafka, on the topic "t" of broker, and
+// returns its output. With -P it produces the lines of input, and with -C it consumes.
 func kcat(t *testing.T, broker *kfake.Cluster, input string, args ...string) string {
 	t.Helper()
 	cmd := serverCommand(t, "kcat", nil, append([]string{"-F", "/dev/null", "-q", "-b", broker.ListenAddrs()[0], "-t", "t"}, args...)...)
@@ -61,6 +63,8 @@ func kcat(t *testing.T, broker *kfake.Cluster, input string, args ...string) str
 	return string(output)
 }
 
+// kcat reads the records of the destination: a put, and a delete, which is a tombstone. The
+// consumer then reads these two records and a third, with the key "k", that kcat has produced.
 func TestKafka_InteroperatesWithKcat(t *testing.T) {
 	broker := startKafka(t)
 	o := kafkaOptions(broker, "compression.type=zstd")
@@ -101,6 +105,10 @@ func TestKafka_FencesOlderProducerUntilItBeginsAgain(t *testing.T) {
 	wantMessages(t, openConsumer(t, kafka.NewConsumer, o, nil, "t"), "A:1 A:3 A:4 A:5")
 }
 
+// A consumer sees no record of a batch that failed, not even those for the topic "t". A missing
+// topic whose name the script computed ("computed") is the fault of the document, which is refused.
+// A missing topic that the script names literally ("absent", in Options.Targets) makes the
+// destination unavailable.
 func TestKafka_RefusedBatchIsInvisible(t *testing.T) {
 	broker := startKafka(t)
 	must(t, broker.CreateTopic("small", 1, map[string]string{"max.message.bytes": "1000"}))
@@ -118,6 +126,8 @@ func TestKafka_RefusedBatchIsInvisible(t *testing.T) {
 	wantMessages(t, openConsumer(t, kafka.NewConsumer, o, nil, "t"), "A:6")
 }
 
+// The broker drops the first request to commit a transaction (EndTxn). The batch is loaded again,
+// and a consumer sees its record only once.
 func TestKafka_ResumesAfterLostCommit(t *testing.T) {
 	broker := startKafka(t, kfake.AllowAutoTopicCreation(), kfake.DefaultNumPartitions(1))
 	o := kafkaOptions(broker)
@@ -151,6 +161,10 @@ func TestKafka_ReportsOutage(t *testing.T) {
 	})
 }
 
+// A consumer starts at the first of these that is set: the stored offsets, Offsets.Start, the
+// committed offset of its consumer group, auto.offset.reset, and the beginning of the topic.
+// Offsets that were stored for another topic of the same name (Offsets.Log) are ignored, and an
+// offset beyond the end of the topic is an error.
 func TestKafka_ConsumerStartsAtStoredOrConfiguredOffset(t *testing.T) {
 	broker := startKafka(t)
 	produce := func(ids ...string) {
@@ -194,7 +208,8 @@ func TestKafka_ConsumerFailsWhenItsOffsetIsOutOfRange(t *testing.T) {
 		return response, nil, true
 	})
 	c := openConsumer(t, kafka.NewConsumer, kafkaOptions(broker), nil, "t")
-	_, err := c.Receive(t.Context()) // receives the marker for the start offset
+	// The first batch has only the marker that records the start offset (consume.Message.Marker).
+	_, err := c.Receive(t.Context())
 	must(t, err)
 	_, err = c.Receive(t.Context())
 	wantUnavailable(t, err, "OFFSET_OUT_OF_RANGE")

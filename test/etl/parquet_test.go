@@ -15,7 +15,9 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-// queryCurrentSales runs the query from the manual in DuckDB.
+// queryCurrentSales runs the query from the manual in DuckDB, on the Parquet files under dir. The
+// query returns the rows of the latest version of each document that is not deleted. The result has
+// them as "<ID>,<Company>,<Freight>", separated by spaces.
 func queryCurrentSales(t *testing.T, dir string) (string, error) {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/etl-parquet.md")
@@ -26,6 +28,13 @@ func queryCurrentSales(t *testing.T, dir string) (string, error) {
 	return strings.Join(strings.Fields(string(out)), " "), err
 }
 
+// The arguments of orderChange are the document's ID, its modification time in microseconds, the
+// value of its partition, and the freight of each row. A change without rows is a delete. Document
+// a moves to a partition whose value contains a slash, c is deleted, and d is deleted and created
+// again.
+//
+// The script is a placeholder that is never run: the destination only checks whether the transform
+// has one.
 func TestParquet_DuckDBFindsTheCurrentRows(t *testing.T) {
 	skipWithoutServers(t)
 	dir := t.TempDir()

@@ -32,6 +32,8 @@ var epmdServer = outside.Server{Name: "epmd", Command: func(t *testing.T, dir, p
 	return outside.Unprivileged(t, dir, serverCommand(t, "epmd", nil, "-address", "127.0.0.1", "-port", port))
 }}
 
+// rabbitServer is a RabbitMQ server that accepts messages of up to 100,000 bytes. Its user "all"
+// has all permissions, and its user "none" has no permissions.
 var rabbitServer = outside.Server{Name: "RabbitMQ", Signal: syscall.SIGTERM, Command: func(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
 	for name, text := range map[string]string{
@@ -86,6 +88,9 @@ func declareRabbitQueue(t *testing.T, ch *amqp.Channel, args amqp.Table) string 
 	return q.Name
 }
 
+// The destination declares its queue, and sends a repeated batch with the same message ID. A
+// consumer receives messages again until it acknowledges them, and reports an error once the queue
+// is deleted.
 func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
 	ch, address := openRabbitChannel(t)
 	name := newName()
@@ -123,8 +128,9 @@ func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
 	wantUnavailable(t, c.Open(t.Context(), nil), "does not exist")
 }
 
-// If a script reads two queues and one of them cannot be read, the messages of the other must not
-// be returned to their queue and delivered again.
+// If a queue sink reads two queues and one of them cannot be read, the messages of the other must
+// not be returned to their queue and delivered again. The failing queue is missing, is a stream,
+// has an exclusive consumer, or is deleted after Open.
 func TestRabbitMQ_FailingQueueCausesNoRedelivery(t *testing.T) {
 	ch, address := openRabbitChannel(t)
 	stream := declareRabbitQueue(t, ch, amqp.Table{"x-queue-type": "stream"})
@@ -186,6 +192,9 @@ func TestRabbitMQ_RefusesAStream(t *testing.T) {
 	wantUnavailable(t, c.Open(t.Context(), nil), "is a stream")
 }
 
+// A document is refused if its message has no route, exceeds the server's size limit, or goes to a
+// missing exchange whose name the script computed ("computed"). A missing exchange that the script
+// names literally ("absent") makes the destination unavailable, and a full queue makes it busy.
 func TestRabbitMQ_RefusesUndeliverableMessages(t *testing.T) {
 	ch, address := openRabbitChannel(t)
 	exchange, queue, full := newName(), declareRabbitQueue(t, ch, nil), declareRabbitQueue(t, ch, amqp.Table{"x-max-length": 1, "x-overflow": "reject-publish"})

@@ -11,8 +11,13 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
+// Check returns a report of the missing tables and privileges, with the statements that add them.
 // The test runs every statement that the report suggests. Afterwards, the report lists nothing as
 // missing.
+//
+// The arguments of wantReport are the options, the expected guarantee, a part of the report's Note
+// ("" for no note), and a part of each entry of its Missing list. In SQL text, mustExec replaces
+// NAME with the name of the task's user.
 func TestSQL_CheckNamesWhatIsMissing(t *testing.T) {
 	forEachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db := s.newDatabase(t)
@@ -62,6 +67,8 @@ func TestSQL_CheckNamesWhatIsMissing(t *testing.T) {
 	})
 }
 
+// Only the connection string determines how the destination connects. The PG environment variables,
+// which PostgreSQL clients usually obey, would each change a result below if they had any effect.
 func TestSQL_ConnectsAccordingToConnectionString(t *testing.T) {
 	for _, s := range []*sqlServer{postgresServer, mariaServer} {
 		db := s.newDatabaseWithTables(t, "CREATE TABLE v (id text)")

@@ -15,6 +15,9 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
+// sqlScript is the task's transform. It loads a document with the ID prefix "once/" to the
+// insert-only table log, and any other document to orders, with one row in items for each of its
+// Values.
 const sqlScript = `
 if (id(this).startsWith('once/')) loadToLog({Value: this.Value});
 else {
@@ -23,7 +26,10 @@ else {
 }`
 
 // Clients put, change and delete documents while the task's owner is killed twice. Documents with
-// the prefix "once/" are written only once, and go to an insert-only table.
+// the prefix "once/" are written only once, and go to an insert-only table, where a batch that is
+// loaded twice would leave duplicate rows.
+//
+// The document bad/1 violates a constraint, so it must be listed as a dead letter of the step Load.
 func TestSQL_SurvivesKilledOwners(t *testing.T) {
 	for _, s := range []*sqlServer{postgresServer, mariaServer} {
 		t.Run(s.Name, func(t *testing.T) {
@@ -73,13 +79,18 @@ CREATE TABLE items (id varchar(99), value int, FOREIGN KEY (id) REFERENCES order
 	}
 }
 
+// orderPutCommand returns a batch command that stores a document in the collection Orders, with the
+// fields Value and Values.
 func sqlOrderPut(id string, value int, values ...int) nodes.Object {
 	return nodes.Put(id, nodes.Object{"Value": value, "Values": append([]int{}, values...), "@metadata": nodes.Object{"@collection": "Orders"}})
 }
 
+// defineSQLTask stores three documents, of which bad/1 violates the CHECK constraint of the table
+// orders, and creates the ETL task "dw", which loads into db.
 func defineSQLTask(t *testing.T, c *nodes.Cluster, db *sqlDatabase) {
 	t.Helper()
-	// retried, because the request needs the newest cluster version
+	// The request needs the newest cluster version, which a cluster that has just started may not
+	// have reached yet, so it is retried.
 	c.WaitUntil("the connection string is stored", func() error {
 		return c.Do(t.Context(), 0, "PUT admin/connection-strings",
 			nodes.Object{"Name": "dw", "Type": "Sql", "FactoryName": db.factory, "ConnectionString": db.connectionString()},
@@ -123,6 +134,7 @@ func startSQLWrites(t *testing.T, c *nodes.Cluster) (stop func()) {
 	return stop
 }
 
+// awaitTaskOwner waits until the ETL task "dw" has an owner, and returns the index of that node.
 func sqlTaskOwner(t *testing.T, c *nodes.Cluster) (owner int) {
 	t.Helper()
 	c.WaitUntil("the task has an owner", func() error {

@@ -29,12 +29,15 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
+// sqlPassword is the password of the task's user. It has spaces, a semicolon and a quote, to test
+// the quoting in connection strings.
 const sqlPassword = "not a; real 'secret"
 
 // sqlServer describes a test server: PostgreSQL or MariaDB.
 type sqlServer struct {
 	*outside.Server
-	driver                   load.Driver
+	driver load.Driver
+	// factory is the FactoryName of a connection string, which selects the driver.
 	factory                  string
 	sslModeOff, commitMarker string // the SSL Mode that disables TLS, and the bytes of a COMMIT on the wire
 	// admin connects as the superuser. The function that it returns runs statements, and returns
@@ -88,6 +91,9 @@ func postgresPrepare(t *testing.T, dir string) {
 	writeServerFile(t, dir, "data/pg_hba.conf", "host all postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n")
 }
 
+// postgresCommand returns the command that runs the server with TLS (-l), and without fsync (-F)
+// and Unix sockets (-k ""). Its time zone is not UTC, so that the tests notice if a task depends on
+// it.
 func postgresCommand(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
 	return outside.Unprivileged(t, dir,
@@ -136,7 +142,9 @@ func mariaPrepare(t *testing.T, dir string) {
 	writeServerFile(t, dir, "server.key", key)
 }
 
-// mariaCommand starts the server with the laxest settings, which an ETL task has to override.
+// mariaCommand returns the command that runs the server with settings that would corrupt values
+// unless the ETL task overrides them in its session: no strict mode, no backslash escapes, and a
+// time zone other than UTC.
 func mariaCommand(t *testing.T, dir, port string) *exec.Cmd {
 	t.Helper()
 	return outside.Unprivileged(t, dir, serverCommand(t, "mariadbd", nil, "--no-defaults", "--datadir="+dir+"/data", "--bind-address=127.0.0.1", "--port="+port,
@@ -187,6 +195,7 @@ type sqlDatabase struct {
 	t     *testing.T
 	name  string
 	proxy *outside.Proxy
+	// adminQuery runs statements as the superuser, bypassing the proxy; see sqlServer.admin.
 	query func(text string) ([]string, error)
 }
 
@@ -221,6 +230,7 @@ func forEachSQLServer(t *testing.T, test func(t *testing.T, s *sqlServer)) {
 	}
 }
 
+// byDialect returns forPostgres if s is the PostgreSQL server, and otherwise forMaria.
 func (s *sqlServer) byDialect(forPostgres, forMaria string) string {
 	if s == postgresServer {
 		return forPostgres
@@ -229,7 +239,7 @@ func (s *sqlServer) byDialect(forPostgres, forMaria string) string {
 }
 
 // mustExec executes statements as the superuser, and returns the rows of the last one. It replaces
-// NAME with the name of the database and its user.
+// the word NAME in text with db.name, which is the name of both the database and its user.
 func (db *sqlDatabase) mustExec(text string) []string {
 	db.t.Helper()
 	rows, err := db.query(strings.ReplaceAll(text, " NAME", " "+db.name))
@@ -278,6 +288,7 @@ type sqlOwner struct {
 	resume     load.Resume
 }
 
+// newOwner returns an owner of the task with the given term, on which begin has been called.
 func (db *sqlDatabase) newOwner(term uint64, o load.Options) *sqlOwner {
 	db.t.Helper()
 	owner := &sqlOwner{Destination: db.open(o), t: db.t, checkpoint: load.Checkpoint{Term: term}}
@@ -285,6 +296,8 @@ func (db *sqlDatabase) newOwner(term uint64, o load.Options) *sqlOwner {
 	return owner
 }
 
+// begin calls Begin with the owner's term, as a task does when it starts and after a failure. It
+// keeps the result in o.resume, and returns the position that the database has stored.
 func (o *sqlOwner) begin() (position string) {
 	o.t.Helper()
 	var err error
@@ -293,6 +306,8 @@ func (o *sqlOwner) begin() (position string) {
 	return o.resume.Position
 }
 
+// send loads changes as the next batch. position represents the task's position in the change feed
+// after the batch: the destination commits this string with the rows, and does not interpret it.
 func (o *sqlOwner) send(position string, changes ...load.Change) error {
 	o.t.Helper()
 	o.checkpoint.Number, o.checkpoint.Position = o.checkpoint.Number+1, position

@@ -15,21 +15,27 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
+// shopSchema has a parent table, a child table with a foreign key, and the table log. The task only
+// inserts into log, so its rows show how often each change was loaded.
 const sqlShop = `CREATE TABLE orders (id varchar(100) PRIMARY KEY, total int NOT NULL DEFAULT 7 CHECK (total >= 0), note varchar(5));
 CREATE TABLE items (id varchar(100), product varchar(20) NOT NULL, FOREIGN KEY (id) REFERENCES orders (id));
 CREATE TABLE log (n serial, id varchar(100), total int)`
 
+// shopOrderChange returns a change that loads one row into each table of shopSchema.
 func sqlOrder(t *testing.T, id string, total int) load.Change {
 	t.Helper()
 	return sqlChange(t, id, `Items {"Product":"tea"}`, fmt.Sprintf(`Orders {"Total":%d}`, total), fmt.Sprintf(`Log {"Total":%d}`, total))
 }
 
+// newShop creates a database with shopSchema, and returns it with options that declare its tables.
 func (s *sqlServer) newShop(t *testing.T) (*sqlDatabase, load.Options) {
 	t.Helper()
 	db := s.newDatabaseWithTables(t, sqlShop)
 	return db, db.options("orders", "items", "log")
 }
 
+// wantRetryable checks that err contains text, and is an error after which the task would wait and
+// retry: neither a refusal of documents nor load.ErrFenced.
 func wantRetryable(t *testing.T, err error, text string) {
 	t.Helper()
 	if _, refused := errors.AsType[*load.RefusedError](err); err == nil || refused || errors.Is(err, load.ErrFenced) || !strings.Contains(err.Error(), text) {
@@ -107,7 +113,8 @@ func TestSQL_TransformsBeginConcurrently(t *testing.T) {
 	})
 }
 
-// The owner hangs inside its transaction, while it reads an attachment.
+// The owner hangs inside its transaction, while it reads an attachment. A new owner can begin
+// nevertheless, and the former owner's batch then fails and leaves no row.
 func TestSQL_TakesOverFromAFrozenOwner(t *testing.T) {
 	forEachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db := s.newDatabaseWithTables(t, "CREATE TABLE log (id text, file "+s.byDialect("bytea", "blob")+")")
@@ -131,6 +138,10 @@ func TestSQL_TakesOverFromAFrozenOwner(t *testing.T) {
 	})
 }
 
+// The test first drops the response to a COMMIT. It then cuts the connection in each turn of a
+// batch, where a turn is one request or one response (see outside.Cut). After a failure it does
+// what the task does: it calls Begin, and sends the batch again unless its position was stored. The
+// table log must have each batch exactly once.
 func TestSQL_LoadsOnceWhereverAConnectionIsCut(t *testing.T) {
 	forEachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db, o := s.newShop(t)
@@ -158,6 +169,9 @@ func TestSQL_LoadsOnceWhereverAConnectionIsCut(t *testing.T) {
 	})
 }
 
+// An outage, a stored position that has changed between two batches, a missing table, column or
+// privilege, and a lock timeout all make the task retry. None of them refuses a document or moves
+// the position. Starting and ending an outage at once only drops the idle connection.
 func TestSQL_RetriesErrorsNotCausedByDocuments(t *testing.T) {
 	forEachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db, o := s.newShop(t)
@@ -210,7 +224,11 @@ func TestSQL_RefusesDocuments(t *testing.T) {
 	forEachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db, o := s.newShop(t)
 		owner := db.newOwner(1, o)
-		// wantsDocumentNamed is true if the error must identify the document.
+		// wantRejected sends a batch of three changes, of which the second (index 1) has the given
+		// rows, and expects a refusal whose message contains text. If mustNameDocument is false,
+		// the refusal may omit which change is at fault. That is the case for the errors that
+		// MariaDB reports, whereas PostgreSQL names the failing row. "uplicate" matches both
+		// "duplicate" and "Duplicate".
 		wantRejected := func(wantsDocumentNamed bool, text string, rows ...string) {
 			t.Helper()
 			err := owner.send("bad", sqlChange(t, "o/1", `Orders {"Total":1,"Note":"a\nb"}`), sqlChange(t, "o/2", rows...), sqlOrder(t, "o/3", 3))
@@ -242,6 +260,8 @@ func TestSQL_RefusesDocuments(t *testing.T) {
 	})
 }
 
+// Each case gives the type of a column, a JSON value, and the text that a SELECT then returns.
+// Values keep all the precision that their column can hold, and timestamps are converted to UTC.
 func TestSQL_WritesValuesWithoutLoss(t *testing.T) {
 	forEachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db := s.newDatabaseWithTables(t, "CREATE TABLE v (id text)")
@@ -309,6 +329,9 @@ func TestSQL_SendsAttachments(t *testing.T) {
 	})
 }
 
+// Like document IDs, the IDs of rows are equal if they differ only in case: "USERS/ann" replaces
+// "users/Ann". IDs that differ in an accent or an emoji are distinct, even if the collation of the
+// column treats them as equal.
 func TestSQL_ComparesIDsLikeDocumentIDs(t *testing.T) {
 	forEachSQLServer(t, func(t *testing.T, s *sqlServer) {
 		db := s.newDatabaseWithTables(t, s.byDialect("CREATE EXTENSION citext; CREATE TABLE v (id citext, n int)", "CREATE TABLE v (id varchar(99), n int, KEY (id))"))

@@ -23,9 +23,11 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
+// hosts lists the network addresses of the nodes. The tag of a node is its host in upper case.
 var hosts = []string{"a", "b", "c"}
 
-// fault is the manner in which a node fails the client's requests.
+// fault is the way in which the client's requests to a node fail. It does not affect the traffic
+// between nodes, which testCluster.network controls.
 type fault int
 
 const (
@@ -53,10 +55,12 @@ type testCluster struct {
 // testNode is a server with its disk, which outlives restarts.
 type testNode struct {
 	*server.Server
-	disk     *memfs.FS
+	disk *memfs.FS
+	// faultyFS wraps disk. The server uses it, so that a test can inject errors and stalls.
 	faultyFS *errorfs.FS
-	starts   uint64
-	stop     func()
+	// starts counts the starts of the node, so that each gets a different random seed.
+	starts uint64
+	stop   func()
 }
 
 // newCluster starts a cluster in which every node has the document accounts/1. The test must run in
@@ -81,6 +85,7 @@ func newCluster(t *testing.T) *testCluster {
 	return c
 }
 
+// start starts the node host. If the node has run before, it restarts on its existing disk.
 func (c *testCluster) start(host string) *server.Server {
 	cfg, _, err := config.Parse(append([]string{
 		"--DataDir=data", "--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true",
@@ -123,6 +128,11 @@ func (c *testCluster) healAndSettle() {
 	<-time.After(10 * time.Second)
 }
 
+// RoundTrip passes a request of the client to a node's handler, and applies the node's fault.
+//
+// faultCrash and faultReset affect only a write, which has the header Rookery-Write-Id. The node
+// runs the write and gets 10 ms to replicate it, but the response is lost. The node is then down
+// after faultCrash, and healthy after faultReset.
 func (c *testCluster) RoundTrip(req *http.Request) (*http.Response, error) {
 	host := req.URL.Host
 	c.mu.Lock()
@@ -167,7 +177,7 @@ func (c *testCluster) mustDo(host, method, path, body string) string {
 }
 
 // wantEverywhere heals the cluster, and checks that every node's response to a GET of path contains
-// want.
+// want. path is relative to the database "shop".
 func (c *testCluster) wantEverywhere(path, want string) {
 	c.t.Helper()
 	c.healAndSettle()

@@ -8,7 +8,8 @@ import (
 )
 
 const (
-	shopPath   = "/databases/shop"
+	shopPath = "/databases/shop"
+	// solverPath is the route that configures how the database resolves conflicts.
 	solverPath = "/admin/replication/conflicts/solver?name=shop"
 )
 
@@ -16,6 +17,8 @@ func (c *testCluster) setBalance(host string, n int) {
 	c.mustDo(host, "PUT", shopPath+firstAccountPath, fmt.Sprintf(`{"Balance":%d,"@metadata":{"@collection":"Accounts"}}`, n))
 }
 
+// Each node, cut off from the others, sets a different bit of the balance and adds an attachment.
+// The script combines the bits, so a balance of 7 shows that all three versions were merged.
 func TestConflict_ScriptMergesThreeVersionsWithAttachments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -34,6 +37,8 @@ func TestConflict_ScriptMergesThreeVersionsWithAttachments(t *testing.T) {
 	})
 }
 
+// A deletes a document while B changes it, and automatic resolution is off. A put on any of the
+// nodes then resolves the conflict, and the document keeps its attachment everywhere, even on A.
 func TestConflict_OverruledDeleteKeepsAttachments(t *testing.T) {
 	for _, resolver := range hosts {
 		synctest.Test(t, func(t *testing.T) {
@@ -52,6 +57,7 @@ func TestConflict_OverruledDeleteKeepsAttachments(t *testing.T) {
 	}
 }
 
+// Resolving a conflict stores the conflicting versions as revisions. Only 1,024 of them are kept.
 func TestConflict_RevisionsAreBounded(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: creates more than a thousand conflicts")

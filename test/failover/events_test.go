@@ -20,6 +20,8 @@ func (c *testCluster) eventTexts(host, part string) (texts []string) {
 	return texts
 }
 
+// wantLogged checks that the event log of a node has exactly the given number of events that
+// contain part.
 func (c *testCluster) wantLogged(host, part string, times int) {
 	c.t.Helper()
 	if got := len(c.eventTexts(host, part)); got != times {
@@ -27,7 +29,8 @@ func (c *testCluster) wantLogged(host, part string, times int) {
 	}
 }
 
-// wantBrokenLinks checks which links a node reports as broken, each written as in "B>C".
+// wantBrokenLinks checks which links a node reports as broken. "B>C" means that B cannot connect to
+// C, although C is up.
 func (c *testCluster) wantBrokenLinks(host string, want ...string) {
 	c.t.Helper()
 	var got []string
@@ -77,7 +80,7 @@ func TestEvents_AreLoggedOnEveryNode(t *testing.T) {
 			c.wantLogged(host, "Node C is back", 1)
 		}
 
-		// Each election is logged, even if they follow each other faster than a node polls for
+		// Each election is logged, even if elections follow each other faster than a node polls for
 		// changes.
 		first := c.leadership("a").Term
 		for range 3 {

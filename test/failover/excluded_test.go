@@ -16,7 +16,14 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
-// Node A restarts on an old copy of its disk, so the cluster excludes it.
+// Node A restarts on an old copy of its disk, so the cluster excludes it: the other nodes refuse
+// its connections. An excluded node refuses writes, which would reach no other node, and fails
+// health checks. It also refuses the reads of a client (recognized by the header
+// Raven-Client-Version), so that the client fails over. Other reads and exports still work.
+//
+// The later restarts on oldCopy do not roll the disk back again, because the node has kept writing
+// to that copy. They show that the node remembers its exclusion, until it is removed and added
+// again.
 func TestExcludedNode_RefusesWritesUntilItRejoins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -7,7 +7,8 @@ import (
 	"testing/synctest"
 )
 
-// hiLoRange is the response of GET /hilo/next.
+// hiLoRange is the response of GET /hilo/next: a range of numbers from which a client generates IDs
+// such as "orders/<number>-<ServerTag>".
 type hiLoRange struct {
 	Low, High int
 	ServerTag string
@@ -32,6 +33,9 @@ func (ids issuedIDs) requestRange(c *testCluster, host string) hiLoRange {
 	return r
 }
 
+// A client that closes returns the unused rest of its range: "last" is the last number that it
+// used, and "end" is the end of the range. A node of a cluster must ignore this, because another
+// node may have issued that range.
 func TestHiLo_ReturnedRangeRepeatsNoID(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -54,6 +58,8 @@ func TestHiLo_ReturnedRangeRepeatsNoID(t *testing.T) {
 	})
 }
 
+// A replica that has lost its files does not know which ranges it has issued. Until it has caught
+// up with a majority, it gives each range a random tag instead of the node's tag.
 func TestHiLo_LostReplicaRepeatsNoID(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -62,7 +68,7 @@ func TestHiLo_LostReplicaRepeatsNoID(t *testing.T) {
 		ids.requestRange(c, "c")
 		c.healAndSettle()
 
-		// Roll the node's replica back to the oldest possible state.
+		// Delete the node's replica, which is the most extreme rollback.
 		n.stop()
 		must(t, n.disk.RemoveAll("data/Databases"))
 		c.network.Cut("c")

@@ -18,7 +18,8 @@ func (c *testCluster) isolate(host string) {
 	<-time.After(30 * time.Second)
 }
 
-// wantResponse sends a request, and checks the response status and that the body contains text.
+// wantResponse sends a request such as "GET /databases" directly to a node, bypassing all faults.
+// It checks the response status, and that the body contains text.
 func (c *testCluster) wantResponse(host, request, body string, status int, text string) {
 	c.t.Helper()
 	method, path, _ := strings.Cut(request, " ")
@@ -29,6 +30,9 @@ func (c *testCluster) wantResponse(host, request, body string, status int, text 
 	}
 }
 
+// An isolated node cannot create an auto-index through the cluster. It still returns the results of
+// a query at once, with a warning. After the partition heals, every node has the auto-index, and
+// the warning ends.
 func TestCutOff_QueriesScanAndWarn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -75,7 +79,9 @@ func TestCutOff_RefusesRequestsThatNeedAQuorum(t *testing.T) {
 	})
 }
 
-// Two replicas with different documents can have the same counts and etags.
+// Two replicas with different documents can have the same counts and etags. The ETag of a query
+// result must differ between them nevertheless, or a client that fails over would keep its cached
+// result from the other node.
 func TestCutOff_CachedQueriesDoNotMatchOnAnotherNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

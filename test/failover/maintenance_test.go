@@ -28,6 +28,8 @@ func (c *testCluster) wantDrain(host, tag string, safe bool, texts ...string) {
 	}
 }
 
+// wantMembers checks the members of the database name. want is their tags in order of preference,
+// such as "BCA".
 func (c *testCluster) wantMembers(name, want string) {
 	c.t.Helper()
 	if got := strings.Join(c.members(name), ""); got != want {
@@ -35,6 +37,9 @@ func (c *testCluster) wantMembers(name, want string) {
 	}
 }
 
+// Draining prepares a node for being stopped. The node gives up the leadership, and moves to the
+// end of each group's members, so that clients prefer other nodes. It is not safe to stop while
+// clients still write to it, or while the other nodes would be left without a majority.
 func TestDrain_MovesLeaderAndClientsAndWaitsForWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -47,7 +52,8 @@ func TestDrain_MovesLeaderAndClientsAndWaitsForWrites(t *testing.T) {
 		c.wantMembers("shop", "BCA")
 		c.wantDrain("b", "A", true, `{"Name":"shop","State":"Replicated"}`, `{"Name":"solo","State":"OnlyHere"}`)
 
-		// makes A win an election; as it is draining, it must hand the leadership on
+		// This request makes A win an election. Because A is draining, it must hand the leadership
+		// on.
 		c.mustDo("a", "POST", "/admin/cluster/timeout", "")
 		c.healAndSettle()
 		c.wantResponse("a", "GET /admin/cluster/log", "", http.StatusOK, `"Role":"Follower"`)
@@ -62,7 +68,7 @@ func TestDrain_MovesLeaderAndClientsAndWaitsForWrites(t *testing.T) {
 		<-time.After(10 * time.Second)
 		c.wantDrain("a", "A", false, "lose its majority; unreachable or draining: C")
 		c.healAndSettle()
-		<-time.After(time.Minute) // wait until the observer trusts C again
+		<-time.After(time.Minute) // wait until C is no longer marked as away
 		c.wantDrain("c", "A", true)
 
 		c.mustDo("a", "POST", "/admin/cluster/drain?nodeTag=B", "")
@@ -119,7 +125,9 @@ func TestReplace_RefillsRebuiltNodeRepeatedly(t *testing.T) {
 				written++
 			}
 		}
-		// The second round does not wait for the refill, so the third replaces a node that has not
+		// Each round replaces A with an empty node under the same tag. The first round loses
+		// "solo", which only A had. The first and third rounds then write to B until A is a member
+		// again. The second round does not wait for that, so the third replaces a node that has not
 		// received any data.
 		for _, waitsForRefill := range []bool{true, false, true} {
 			if slices.Contains(c.members("shop"), "A") {
@@ -147,6 +155,7 @@ func TestReplace_RefillsRebuiltNodeRepeatedly(t *testing.T) {
 	})
 }
 
+// members returns the tags of the members of the database name, as node B knows them.
 func (c *testCluster) members(name string) []string {
 	d, _ := c.nodes["b"].Cluster().State().Database(name)
 	return d.Topology.Members

@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 )
 
+// C cannot be removed while it has a write to the database "two" that B lacks. The lock that
+// protects the database against deletion does not prevent the removal.
 func TestRemoveNode_WaitsForItsWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

@@ -19,13 +19,16 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
+// shortTimeouts makes the observer act within seconds. The last setting shortens the time until a
+// replica is replaced, so a test that wants no replacement uses only the first three.
 var shortTimeouts = []string{
 	"--Cluster.StatsStabilizationTimeInSec=1", "--Cluster.TimeBeforeRotatingPreferredNodeInSec=1",
 	"--Cluster.TimeBeforeMovingToRehabInSec=2", "--Cluster.TimeBeforeAddingReplicaInSec=4",
 }
 
 // runObserverTest runs a test on three nodes. B and C have the database "shop", with an index and
-// dynamic node distribution.
+// the document accounts/1. Dynamic node distribution is enabled, which allows the observer to
+// replace a replica with one on A.
 func runObserverTest(t *testing.T, settings []string, test func(c *testCluster)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -67,8 +70,9 @@ func (c *testCluster) restartAndHeal(host string) {
 	c.setFault(host, healthy)
 }
 
-// formatGroup formats the database group as node A sees it: the members, followed by promotables
-// (+), rehabs (~) and leaving replicas (-).
+// formatGroup formats the database group as node A sees it: the members in order of preference,
+// followed by promotables (+), rehabs (~) and leaving replicas (-), which are out of the group but
+// not deleted yet. For example, "C +A ~B" has the member C, the promotable A and the rehab B.
 func (c *testCluster) formatGroup() string {
 	d, _ := c.nodes["a"].Cluster().State().Database("shop")
 	text := strings.Join(d.Topology.Members, "")
@@ -135,7 +139,7 @@ func (c *testCluster) hasFiles(host string) bool {
 }
 
 // startWriter starts a client that creates five accounts per second. stop stops it, and returns the
-// total number of accounts.
+// total number of accounts, including accounts/1, which existed before.
 func (c *testCluster) startWriter() (stop func() int) {
 	store, err := client.Open(c.t.Context(), client.Config{URLs: []string{"http://a"}, Database: "shop", HTTPClient: &http.Client{Transport: c}})
 	must(c.t, err)
@@ -164,7 +168,9 @@ func (c *testCluster) startWriter() (stop func() int) {
 // unreplicated writes, and deletes its replica.
 func TestObserver_ReplacesALostNode(t *testing.T) {
 	runObserverTest(t, shortTimeouts, func(c *testCluster) {
-		for range 200 { // gives B a higher etag than its future new replica will reach
+		// These writes raise B's etag above any that B's next replica, at the end of the test, will
+		// reach.
+		for range 200 {
 			c.putAccount("b", "accounts/1")
 		}
 		stop := c.startWriter()
@@ -266,8 +272,8 @@ func TestObserver_KeepsFilesOfUnreadableReplica(t *testing.T) {
 	})
 }
 
-// A replica that is removed while its disk is full is deleted once there is space again, without a
-// restart.
+// A replica that is removed from its group while its node's disk is full is deleted once there is
+// space again, without a restart.
 func TestObserver_DeletesLeavingReplicaAfterFullDisk(t *testing.T) {
 	runObserverTest(t, nil, func(c *testCluster) {
 		faults := c.nodes["a"].faultyFS
@@ -288,7 +294,9 @@ func TestObserver_DeletesLeavingReplicaAfterFullDisk(t *testing.T) {
 	})
 }
 
-// A replica is promoted even though, under constant writes, it is never completely up to date.
+// A replica is promoted even though, under constant writes, it is never completely up to date. The
+// test writes every 20 ms, adds the replica after 120 writes, and allows 300 more (6 s) for the
+// promotion.
 func TestObserver_PromotesUnderLoad(t *testing.T) {
 	runObserverTest(t, nil, func(c *testCluster) {
 		for i := 0; c.formatGroup() != "BCA"; i++ {
@@ -305,7 +313,8 @@ func TestObserver_PromotesUnderLoad(t *testing.T) {
 	})
 }
 
-// The size of a majority does not shrink when members move to rehab.
+// The size of a majority does not shrink when members move to rehab. With B in rehab, C is the only
+// member, but a write that waits for a majority still needs B's confirmation.
 func TestObserver_RehabsCountForAMajority(t *testing.T) {
 	runObserverTest(t, shortTimeouts[:3], func(c *testCluster) {
 		c.stopWithUnreplicatedWrite("b")
@@ -321,8 +330,9 @@ func TestObserver_RehabsCountForAMajority(t *testing.T) {
 	})
 }
 
-// With the default timeouts, longer and longer outages of B lead to no change, rotation, rehab and
-// replacement. Each case gives the length of the outage, and the group during and after it.
+// With the default timeouts, longer and longer outages of B lead to no change, rotation (B moves to
+// the end of the members), rehab and replacement. Each case gives the length of the outage, and the
+// group during and after it.
 func TestObserver_ReplacesLostNodeWithDefaultTimeouts(t *testing.T) {
 	if testing.Short() {
 		t.Skip("twenty virtual minutes take some seconds")

@@ -6,8 +6,10 @@ import (
 	"testing/synctest"
 )
 
-// feature describes a database feature: its part of the database record, a write that uses it, and
-// what every replica must return afterwards.
+// feature describes a database feature for checkFeaturePair. record is its part of the database
+// record, as JSON properties with a leading comma. method, path and body are a write that uses the
+// feature; they are empty if the puts of the document "a" are enough. Afterwards, every replica's
+// response to a GET of readPath must contain want.
 type feature struct {
 	name, record       string
 	method, path, body string
@@ -55,6 +57,13 @@ func TestReplication_ConvergesForEachPairOfFeatures(t *testing.T) {
 	}
 }
 
+// checkFeaturePair creates a database with both features, and the document "a" with the value
+// "first". It then cuts A off. A and B each set the value to "last", which causes a conflict, and
+// each makes the write of one feature. After healing, every node must show the effects of both
+// features, and the same document.
+//
+// An encrypted database needs its key on every node in advance; the test uses an arbitrary 32 bytes
+// in base64.
 func (c *testCluster) checkFeaturePair(pair ...feature) {
 	const db = "/databases/pair"
 	record := `{"DatabaseName":"pair"` + pair[0].record + pair[1].record + "}"

@@ -19,12 +19,17 @@ func TestReplica_HandsOverAttachments(t *testing.T) {
 		if got := c.mustDo("a", "GET", "/databases/shop/attachments?id=accounts/1&name=note", ""); got != "only on C" {
 			t.Errorf("the attachment on A is %q, want the content written on C", got)
 		}
-		// would be refused if the old replica still existed
+		// Adding C again would be refused if its old replica had not been deleted.
 		c.mustDo("a", "PUT", "/admin/databases/node?name=shop&node=C", "")
 	})
 }
 
 // A new, empty replica must not be mistaken for the previous replica on the same node.
+//
+// The 20 writes to "hot" raise the etag of C's first replica, and the new replica's 25 writes pass
+// through the same etags. These writes must reach the other nodes, and must not be given the
+// generated ID of the first user; the ID is the first property of the response. The 28 documents
+// are these 25, the first user, "hot" and accounts/1.
 func TestReplica_AddedAgainLosesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

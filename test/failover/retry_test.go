@@ -16,6 +16,7 @@ const (
 	likesPath        = "/counters?docId=accounts/1"
 )
 
+// deposit loads accounts/1 and adds 1 to its balance, so that saving the session sends a put.
 func deposit(ctx context.Context, s *client.Session) error {
 	a, _, err := client.Load[account](ctx, s, "accounts/1")
 	if err == nil {
@@ -36,12 +37,16 @@ func incrementLikes(_ context.Context, s *client.Session) error {
 	return s.Counters("accounts/1").Increment("likes", 1)
 }
 
-// writeCases lists kinds of change, each with the response that a node gives if the change was
-// applied exactly once.
+// writeCases lists kinds of change. If the change was applied exactly once, a node's response to a
+// GET of path contains want.
 var writeCases = map[string]struct {
-	change       func(context.Context, *client.Session) error
-	path, want   string
-	isIdempotent bool // applying the change on two nodes has the same result as applying it once
+	change     func(context.Context, *client.Session) error
+	path, want string
+	// isIdempotent is true if applying the change on two nodes that have not seen each other's
+	// attempt has the same result as applying it once. That holds even for the patch, because both
+	// nodes produce the same document, and replication keeps one of the two. Counter increments add
+	// up instead, and generated IDs differ.
+	isIdempotent bool
 }{
 	"put":    {deposit, firstAccountPath, `"Balance":1,`, true},
 	"create": {createAccount("accounts/2"), "/stats", `"CountOfDocuments":2,`, true},
@@ -95,6 +100,8 @@ func TestRetry_RepeatsUnreplicatedWriteOnlyIfIdempotent(t *testing.T) {
 	}
 }
 
+// The increment has not been replicated, so repeating it on another node would count it twice. The
+// client retries on A, which has the receipt.
 func TestRetry_ReturnsToANodeWhoseConnectionBroke(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -154,7 +161,9 @@ func TestRetry_AppliesOnceAfterReplicaWaitTimesOut(t *testing.T) {
 		s := c.store.SessionWith(client.SessionOptions{Replicas: 2, ReplicasTimeout: time.Second})
 		must(t, incrementLikes(t.Context(), s))
 		c.network.Cut("c")
-		for _, f := range []fault{healthy, faultDown} { // b has the receipt, but must also wait for c
+		// The first attempt times out on a. The second fails over to b, which has the receipt, but
+		// must also wait for c.
+		for _, f := range []fault{healthy, faultDown} {
 			c.setFault("a", f)
 			if err := s.SaveChanges(t.Context()); !isError[*client.TimeoutError](err) {
 				t.Fatalf("got %v, want a timeout", err)

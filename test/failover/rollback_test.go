@@ -21,6 +21,10 @@ func (c *testCluster) restartOn(host string, disk *memfs.FS) {
 	c.start(host)
 }
 
+// Node C stores 20 orders and deletes a document. It is then rolled back to an older disk, and
+// accepts more writes while it is cut off, with etags that it has used before. After healing, the
+// nodes must have the writes from both before and after the rollback. The deleted document must
+// stay deleted, although A and B have purged its tombstone.
 func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 	const afterRollback = 30
 	tests := []struct {
@@ -28,7 +32,8 @@ func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 		// snapshot returns the disk that node C is rolled back to.
 		snapshot func(c *testCluster) *memfs.FS
 		// isRefused is set if the cluster refuses the node, which then sends its writes but
-		// receives none.
+		// receives none. Nodes count their starts, so the others recognize a disk that predates C's
+		// last start as a copy.
 		isRefused bool
 	}{
 		{name: "disk snapshot", snapshot: func(c *testCluster) *memfs.FS { return copyDisk(c.t, c.nodes["c"].disk) }},
@@ -40,8 +45,8 @@ func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 		{name: "disk snapshot without the latest Raft entry", snapshot: func(c *testCluster) *memfs.FS {
 			disk := copyDisk(c.t, c.nodes["c"].disk)
 			c.mustDo("a", "PUT", "/databases/shop/cmpxchg?index=0&key=later", `{"Object":1}`)
-			// Restart B too: node C has to accept this start of B, although the rolled-back disk
-			// has no record of it.
+			// Restart B too. B's count of its starts is then higher than the one that C's
+			// rolled-back disk remembers, and C must accept B nevertheless.
 			c.restartOn("b", c.nodes["b"].disk)
 			c.healAndSettle()
 			return disk
@@ -102,6 +107,8 @@ func TestRolledBackNode_LosesNoAcknowledgedWrite(t *testing.T) {
 	}
 }
 
+// An ordinary restart does not start a new epoch: the replica keeps writing under the same ID, so
+// change vectors do not grow.
 func TestRestartedNode_KeepsItsChangeVectorEntry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -118,7 +125,9 @@ func TestRestartedNode_KeepsItsChangeVectorEntry(t *testing.T) {
 	})
 }
 
-// A single replica has no peer that could notice its rollback, but a subscription's position does.
+// A single replica has no peer that could notice its rollback. The saved position of a subscription
+// reveals the rollback instead, so the subscription does not skip the new writes, which reuse old
+// etags.
 func TestRolledBackReplica_SubscriptionMissesNoNewWrite(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -150,9 +159,10 @@ func TestRolledBackReplica_SubscriptionMissesNoNewWrite(t *testing.T) {
 	})
 }
 
-// The destination of an ETL task stores its own position, and the node cannot consult it before a
-// write. A rollback could therefore go unnoticed, so a database with ETL starts an epoch at each
-// restart.
+// The destination of an ETL task stores the task's position itself, and a restarted node accepts
+// writes before it can compare that position with its own etag. A rollback could therefore go
+// unnoticed, so a database with ETL starts an epoch at each restart. Each epoch adds an entry to
+// the change vector.
 func TestRestart_StartsEpochOnlyWithETL(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -18,6 +18,8 @@ func countAccounts(t *testing.T, s *client.Session) (int, string, error) {
 	return len(all), stats.NodeTag, err
 }
 
+// wantCount checks that a query in s finds want accounts, and is served by the node with the tag
+// wantNode.
 func wantCount(t *testing.T, s *client.Session, want int, wantNode string) {
 	t.Helper()
 	if n, node, err := countAccounts(t, s); n != want || node != wantNode || err != nil {
@@ -25,6 +27,8 @@ func wantCount(t *testing.T, s *client.Session, want int, wantNode string) {
 	}
 }
 
+// saveAccount creates the document accounts/2 with the client, and returns the session that saved
+// it.
 func saveAccount(t *testing.T, c *testCluster) *client.Session {
 	t.Helper()
 	s := c.store.Session()
@@ -33,6 +37,9 @@ func saveAccount(t *testing.T, c *testCluster) *client.Session {
 	return s
 }
 
+// B has missed a write, and A then goes down. The session that made the write skips B and reads
+// from C, and so does a session that was given its position. An unrelated session reads stale data
+// from B.
 func TestSession_SkipsANodeThatLacksItsWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -93,7 +100,9 @@ func TestTransact_StartsOverOnTheNextNode(t *testing.T) {
 	})
 }
 
-// A compaction preserves all the state that replication and retries keep in the database.
+// A compaction preserves all the state that replication and retries keep in the database. An
+// increment has an uncertain outcome, and is retried on B after a compaction there. It must be
+// counted once, and a later write must still reach all nodes.
 func TestCompact_PreservesReplicationStateAndReceipts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)

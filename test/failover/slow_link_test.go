@@ -29,8 +29,9 @@ func (c *testCluster) timeMajorityWrite() time.Duration {
 }
 
 // majorityWritesDuring sends a request to A, and performs majority writes until 15 seconds after
-// its response. It returns the longest latency of those writes, and every state of the database
-// group that it observed.
+// its response. It returns the longest latency of those writes, and the successive states of the
+// database group, each as formatGroup writes it, in brackets. "[ABC]" means that the group never
+// changed.
 func (c *testCluster) majorityWritesDuring(request, body string) (longest time.Duration, groupStates string) {
 	c.t.Helper()
 	start := time.Now()
@@ -55,6 +56,7 @@ func (c *testCluster) majorityWritesDuring(request, body string) (longest time.D
 	}
 }
 
+// joinFormatted formats each number from 0 to count-1 with format, and joins the results.
 func joinFormatted(count int, format, separator string) string {
 	list := make([]string, count)
 	for i := range list {
@@ -67,6 +69,8 @@ func bulkInsertBody(count int) string {
 	return "[" + joinFormatted(count, `{"Id":"load/%d","Type":"PUT","Document":{"@metadata":{"@collection":"Load"}}}`, ",") + "]"
 }
 
+// A bulk load is throttled while the majority lags. Other writes therefore get their majority
+// within seconds, and no replica moves to rehab.
 func TestSlowLink_LoadKeepsTheMajority(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: writes many documents")
@@ -94,6 +98,8 @@ func TestSlowLink_LoadKeepsTheMajority(t *testing.T) {
 	})
 }
 
+// One of C's two links is far too slow for a bulk load on A. C gets the writes over its other link,
+// relayed by B if necessary, and remains a member.
 func TestSlowLink_KeepsReplicaThatHasAnIndirectPath(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: writes many documents")

@@ -28,7 +28,8 @@ func (c *testCluster) taskStatus(host, database, name string) job.TaskStatus {
 	return task
 }
 
-// wantSameTasks checks that all nodes list the same tasks, and that the list contains want.
+// wantSameTasks checks that all nodes list the same tasks, and that the list contains want. It
+// compares only the part of the responses after the property HasLeader.
 func (c *testCluster) wantSameTasks(want string) {
 	c.t.Helper()
 	_, first, _ := strings.Cut(c.mustDo("a", "GET", "/admin/cluster/tasks", ""), `"HasLeader"`)
@@ -39,7 +40,9 @@ func (c *testCluster) wantSameTasks(want string) {
 	}
 }
 
-// With -v, the test logs how long the task had no owner.
+// When the owner of the expiration task is cut off, another node claims the task and continues its
+// count of processed documents, while the former owner stops deleting. After healing, the task
+// returns to its preferred node. With -v, the test logs how long the takeover took.
 func TestTask_MovesWhenOwnerIsLost(t *testing.T) {
 	// lost is the owner that is cut off, and other a node that stays connected; a is the leader.
 	for lost, other := range map[string]string{"a": "b", "c": "a"} {
@@ -76,8 +79,10 @@ func TestTask_MovesWhenOwnerIsLost(t *testing.T) {
 	}
 }
 
-// Two nodes independently run the same background passes, in a database that would leave any
-// conflict unresolved.
+// Two nodes that are cut off each run expiration, refresh and a time series rollup, as if both
+// owned those tasks. Automatic conflict resolution is off, so any conflict between their writes
+// would remain visible. The rollup's values are the first, last, minimum, maximum, sum and count of
+// the two entries.
 func TestTask_TwoOwnersDoNoHarm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t)
@@ -109,8 +114,9 @@ func TestTask_TwoOwnersDoNoHarm(t *testing.T) {
 	})
 }
 
-// A conflict on which the script fails is skipped, until the task is restarted or gets a new
-// script.
+// A conflict on which the resolution script fails is skipped. The task tries it again when it is
+// restarted from the beginning or gets a new script, but not when it is restarted from its current
+// position.
 func TestTask_RestartsConflictResolution(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const name = "ConflictResolution"

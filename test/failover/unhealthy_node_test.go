@@ -52,12 +52,14 @@ func (c *testCluster) leadership(host string) cluster.Leadership {
 	return c.nodes[host].Cluster().Leadership()
 }
 
-// leaders returns the concatenated names of the nodes that consider themselves the leader.
+// leaders returns the hosts of the nodes that consider themselves the leader, concatenated. With
+// one leader, the result is that leader's host.
 func (c *testCluster) leaders() string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(hosts), func(host string) bool { return c.leadership(host).Role != raft.Leader }), "")
 }
 
-// wantLeaderChangeReason checks that the latest leader change that a node has seen contains want.
+// wantLeaderChangeReason checks that a node's description of the latest leader change contains
+// want.
 func (c *testCluster) wantLeaderChangeReason(host, want string) {
 	c.t.Helper()
 	changes := c.nodes[host].Cluster().LeaderChanges(0)
@@ -66,7 +68,8 @@ func (c *testCluster) wantLeaderChangeReason(host, want string) {
 	}
 }
 
-// propose commits a command to the Raft log through the given node.
+// propose commits a command that changes nothing to the Raft log, through the given node. It fails
+// if that takes longer than within.
 func (c *testCluster) propose(host string, within time.Duration) error {
 	ctx, cancel := context.WithTimeout(c.t.Context(), within)
 	defer cancel()
@@ -86,6 +89,10 @@ func (c *testCluster) save(id string, document any) (time.Duration, error) {
 	return time.Since(start), err
 }
 
+// Each case stalls the writes of the leader A to some of its files: all of them, those of the Raft
+// log (System), or those of the databases. The function work then starts a write that hangs, if
+// any. A hands over its leadership, unless it is blocked in a write to the Raft log, in which case
+// the others elect a new leader. A must not lead again until its disk recovers.
 func TestDiskStall_LeaderIsReplacedWithinTwoSeconds(t *testing.T) {
 	run := func(name, files, reason string, work func(c *testCluster)) {
 		t.Run(name, func(t *testing.T) {
@@ -171,6 +178,9 @@ func TestDiskStall_MakesClientFailOver(t *testing.T) {
 
 type note struct{ Text []byte }
 
+// While only A's disk is full, A still serves reads, and a save succeeds because the client fails
+// over. With all disks full, a save fails. Once there is space, A accepts writes again, and the
+// client returns to it.
 func TestFullDisk_ServesReadsAndRecoversByItself(t *testing.T) {
 	synctest.Test(withFixedElectionTimeouts(t), func(t *testing.T) {
 		c := newCluster(t)
@@ -197,6 +207,8 @@ func TestFullDisk_ServesReadsAndRecoversByItself(t *testing.T) {
 	})
 }
 
+// The follower C loses and regains its connections every two seconds, in various ways. A must
+// remain the leader in the same term.
 func TestFlapping_CausesNoElection(t *testing.T) {
 	run := func(name string, disconnect func(c *testCluster) (reconnect func())) {
 		t.Run(name, func(t *testing.T) {

@@ -33,7 +33,9 @@ type faultyConn struct {
 	net.Conn
 	isSilent func() bool
 	closed   chan struct{}
-	close    func()
+	// signalClosed closes the channel closed, which ends a blocked Read. It may be called
+	// repeatedly.
+	close func()
 }
 
 func (c *faultyConn) Read(p []byte) (int, error) {
@@ -57,6 +59,8 @@ func (c *faultyConn) Close() error {
 	return c.Conn.Close()
 }
 
+// connectByPipes serves each node over in-memory pipes, and returns a new client that uses them. Of
+// the faults, only faultDown and faultSilent affect this client.
 func (c *testCluster) connectByPipes() (*pipeCluster, *client.Store) {
 	pc := &pipeCluster{testCluster: c, pipes: map[string]*node.Pipe{}, conns: map[string][]net.Conn{}}
 	for _, host := range hosts {
@@ -104,7 +108,8 @@ func (c *pipeCluster) closeConns(host string) {
 	}
 }
 
-// failNode cuts a node off from the others, and applies f to the client's connections.
+// failNode cuts a node off from the other nodes, and applies f to the client's connections. If f is
+// healthy, the client can still reach the node.
 func (c *pipeCluster) failNode(host string, f fault) {
 	c.network.Cut(host)
 	if c.setFault(host, f); f == faultDown {
@@ -112,10 +117,14 @@ func (c *pipeCluster) failNode(host string, f fault) {
 	}
 }
 
+// The owner of a subscription fails after the worker's first batch. The worker must get the next
+// document from another node within the time limit of the case, and must not get the first one
+// again. Each entry of got is a document ID, and whether it came from the original owner.
+//
 // With -v, the test logs how long the worker received no batch.
 func TestWorker_FailsOverWhenOwnerIsLost(t *testing.T) {
 	for _, tt := range []struct {
-		name, owner string // a is the leader
+		name, owner string // owner is the host of the subscription's owner; a is also the cluster's leader
 		fault       fault
 		within      time.Duration
 	}{
@@ -169,8 +178,10 @@ func TestQueue_BooksOnceAcrossAFailoverOnlyIfClusterWide(t *testing.T) {
 	}
 	for _, tt := range []struct {
 		session client.SessionOptions
-		delayed bool // the payment is delayed, and its refresh is an ordinary write
-		want    int  // number of nodes on which a transaction has booked the payment
+		// delayed makes the payment due only after a second. The server then releases it by a
+		// refresh, which is an ordinary write, not a cluster-wide one.
+		delayed bool
+		want    int // number of nodes on which a transaction has booked the payment
 	}{
 		{client.SessionOptions{}, false, 2},
 		{client.SessionOptions{Replicas: client.Majority, ReplicasTimeout: time.Second}, false, 2},

@@ -67,8 +67,9 @@ func (c *testCluster) wantUnknownOutcome(host, request, body string, header ...s
 	}
 }
 
-// writeSample is a request that writes to a database. {db} is the name of the database, {vector}
-// the change vector of a revision of items/1, and {recording} a recording of transactions.
+// writeSample is an example of a request that writes to a database. Its strings may contain
+// placeholders: {db} is the name of the database, {vector} the change vector of a revision of
+// items/1, and {recording} a recording of transactions.
 type writeSample struct{ route, query, body string }
 
 const (
@@ -81,7 +82,9 @@ func writeSamples() []writeSample {
 		{"PUT /docs", "?id=items/2", itemDoc},
 		{"PATCH /docs", "?id=items/1", `{"Patch":{"Script":"this.N++"}}`},
 		{"DELETE /docs", "?id=items/2", ""},
-		{"DELETE /docs", "?id=items/2", ""}, // a repeat changes nothing, and must still wait
+		// A repeated delete changes nothing, but must still wait for the majority, which may lack
+		// the first delete.
+		{"DELETE /docs", "?id=items/2", ""},
 		{"POST /bulk_docs", "", `{"Commands":[` + putItem + `]}`},
 		{"POST /bulk_docs", "?numberOfReplicasToWaitFor=0", `{"Commands":[` + putItem + `]}`},
 		{"POST /bulk_docs", "", `{"TransactionMode":"ClusterWide","Commands":[{"Id":"wide","Type":"PUT","Document":{}}]}`},
@@ -107,7 +110,7 @@ func writeSamples() []writeSample {
 	}
 }
 
-// path returns the sample's method, and its path as written in the route table.
+// methodAndPath returns the sample's method, and its path as written in the route table.
 func (s writeSample) path() (method, path string) {
 	method, path, _ = strings.Cut(s.route, " ")
 	if path == "/admin/restore/documents" {
@@ -152,7 +155,8 @@ func routesWithoutSample() map[string]string {
 	}
 }
 
-// serverRoutePrefixes covers the routes outside a database that write no documents.
+// serverRoutePrefixes lists the path prefixes of the routes that are outside a database and write
+// no documents, and therefore need no writeSample.
 const serverRoutePrefixes = `/admin/cluster/ /admin/certificates /admin/join-tokens /admin/api-keys /admin/secret
 	/admin/databases /admin/logs/ /admin/operations/ /admin/configuration/server-wide/ /admin/backup /admin/analyzers
 	/admin/sorters /admin/compact /admin/console /admin/replication/conflicts/solver /admin/restore/points
@@ -194,8 +198,10 @@ func TestWriteConcern_EveryRouteIsClassified(t *testing.T) {
 	})
 }
 
-// prepareSampleDatabases creates two databases on A and B: one with everything that writeSamples
-// needs, and an empty one. It returns a replacer for the placeholders in the samples.
+// prepareWriteSampleDatabases creates two databases on A and B, both with the write concern
+// Majority. The database name has everything that writeSamples needs. The database name+"-empty" is
+// for the route that creates the Northwind sample data, which needs an empty database. It returns a
+// replacer for the placeholders in the samples.
 func (c *testCluster) prepareSampleDatabases(name string) *strings.Replacer {
 	c.t.Helper()
 	for _, name := range []string{name, name + "-empty"} {
@@ -233,7 +239,8 @@ func TestWriteConcern_EveryWriteWaitsForTheMajority(t *testing.T) {
 		c.isolate("b") // A and C are still a majority of the cluster
 		sendSamples(broken, c.wantUnknownOutcome)
 
-		// Requests that write no documents need no other replica.
+		// Requests that write no documents need no other replica. The last of them resets the
+		// database's settings, after which a write needs no majority either.
 		c.wantAcknowledged("a", "GET /databases/broken/stats", "")
 		c.wantAcknowledged("a", "PUT /databases/broken/cmpxchg?key=k&index=0", `{"Object":1}`)
 		c.wantAcknowledged("a", "PATCH /databases/broken/docs?id=wide&test=true", `{"Patch":{"Script":"this.N++"}}`)

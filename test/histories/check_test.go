@@ -10,9 +10,9 @@ import (
 )
 
 // parseHistory parses a history of operations that are separated by ";". For example, "x=1 y:1,2
-// x<3" reads 1 from x, reads the list y, and writes 3 to x. Each operation starts after the
-// previous one has ended, unless it contains "&", which makes the two concurrent. "!" marks a
-// conflict, "?" an unknown outcome, and "." a final read.
+// x<3" reads 1 from x, reads the list [1 2] from y, and writes 3 to x; "a<-5" writes -5 to a. Each
+// operation starts after the previous one has ended, unless it contains "&", which makes the two
+// concurrent. "!" marks a conflict, "?" an unknown outcome, and "." a final read.
 func parseHistory(text string) (history []histories.Op) {
 	var now time.Duration
 	number := func(s string) int { n, _ := strconv.Atoi(s); return n }

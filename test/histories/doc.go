@@ -1,9 +1,13 @@
 // Package histories checks what the clients of a cluster observed against the guarantees in
 // docs/isolation.md.
 //
-// A history is a list of Op (history.go). Each kind of workload has a checker: registers.go
-// (linearizability, using Porcupine), lists.go (list-append, using test/isolation), bank.go and
-// set.go. The workloads are modeled on Jepsen's. test/simulation also uses the register checker.
+// A history is a list of operations (Op, in history.go). A workload is a pattern of operations,
+// modeled on those of Jepsen, and each kind has a checker:
+//   - registers.go: reads and compare-and-swap writes of single values, checked for linearizability
+//     with Porcupine. test/simulation uses this checker too.
+//   - lists.go: transactions that read lists and append to them, checked by test/isolation.
+//   - bank.go: transfers between accounts, which must keep the total.
+//   - set.go: additions to a set, none of which may be lost or duplicated.
 //
 // "make histories" runs TestHistories (run_unix_test.go). The clients of all workloads
 // (workloads_unix_test.go) use three real processes, which are killed, paused and partitioned

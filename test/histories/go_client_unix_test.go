@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
+// element is the document that holds one element of a set.
 type element struct{ Value int }
 
 // openStore returns a Go client that reads from the nodes in turn, and so mostly not from the node

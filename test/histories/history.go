@@ -25,16 +25,19 @@ const (
 // never is the end time of an operation that got no response.
 const never = time.Duration(math.MaxInt64)
 
-// Op is one operation or transaction, as its client saw it. Each checker defines the meaning of its
-// reads and writes.
+// Op is one operation or transaction, as its client saw it. Reads, Lists and Writes hold, by key,
+// the numbers that it read, the lists that it read, and the numbers that it wrote. Each checker
+// defines their exact meaning.
 type Op struct {
-	Client     string
-	Node       string
-	Group      string        // operations of different groups share no keys
+	Client string
+	Node   string
+	// Group names the set of keys that the operation works on; it is unrelated to a database group.
+	// Operations of different groups share no keys, so each group is checked separately.
+	Group      string
 	Begin, End time.Duration // since the start of the run
 	Outcome    Outcome
 	Reads      map[string]int   `json:",omitempty"`
-	Lists      map[string][]int `json:",omitempty"` // lists that were read
+	Lists      map[string][]int `json:",omitempty"`
 	Writes     map[string]int   `json:",omitempty"`
 	// Final marks a read of the whole group, after all other clients have stopped.
 	Final bool `json:",omitempty"`

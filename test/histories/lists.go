@@ -10,6 +10,9 @@ import (
 
 // CheckLists checks that a list-append history is strictly serializable. Each transaction reads the
 // lists in Lists, and appends the unique values in Writes to them.
+//
+// A transaction with an unknown outcome counts as committed if one of its values was read, and
+// otherwise as aborted. It has no end time, because it may have taken effect at any later time.
 func CheckLists(history []Op) []Anomaly {
 	return checkGroups(history, func(ops []Op, found findings) {
 		seen := collectObserved(ops)
@@ -40,6 +43,8 @@ func CheckLists(history []Op) []Anomaly {
 	})
 }
 
+// toTxn converts op to a transaction for isolation.Check, with the logical times begin and end. The
+// reads precede the appends.
 func toTxn(op Op, begin, end int) isolation.Txn {
 	txn := isolation.Txn{
 		Name: fmt.Sprintf("(%s on %s at %.6f)", op.Client, op.Node, op.Begin.Seconds()), Aborted: op.Outcome != OK, Begin: begin, End: end,

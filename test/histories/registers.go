@@ -42,6 +42,9 @@ func CheckRegisters(history []Op) []Anomaly {
 // registers is the state of the model. It is never modified in place.
 type registers map[string]int
 
+// step reports whether op can happen when the registers are r, and returns the registers after it.
+// If a register differs from what op read, op cannot have succeeded. If all are equal, op cannot
+// have been a conflict, and its writes apply. An unknown outcome is possible in both cases.
 func (r registers) step(op Op) (possible bool, next registers) {
 	for key, value := range op.Reads {
 		if r[key] != value {
@@ -57,7 +60,8 @@ func (r registers) step(op Op) (possible bool, next registers) {
 }
 
 // resolveUnknown resolves unknown outcomes where possible, because each remaining one can double
-// the search space.
+// the search space. An operation whose value was read becomes OK, and one whose value was never
+// read is dropped. An operation that only deletes stays unknown.
 func resolveUnknown(ops []Op) (resolved []Op) {
 	seen := collectObserved(ops)
 	for _, op := range ops {
@@ -75,7 +79,8 @@ func resolveUnknown(ops []Op) (resolved []Op) {
 }
 
 // explainFailure reports the last operations of the longest valid linearization, and the operation
-// that cannot follow them.
+// that cannot follow them: of the remaining operations, the one that ended first. orders holds
+// Porcupine's partial linearizations, as indexes into ops.
 func explainFailure(ops []Op, orders [][]int, found findings) {
 	const kind, shown = "not linearizable", 5
 	longest := slices.MaxFunc(append(orders, nil), func(a, b []int) int { return cmp.Compare(len(a), len(b)) })

@@ -43,29 +43,34 @@ const (
 // testRun is the state of one run of TestHistories.
 type testRun struct {
 	*nodes.Cluster
-	t          *testing.T
-	store      *client.Store
-	seed       uint64
-	startedAt  time.Time
+	t         *testing.T
+	store     *client.Store
+	seed      uint64
+	startedAt time.Time
+	// lastNumber is the number that uniqueNumber returned last.
 	lastNumber atomic.Int64
 	retried    atomic.Int64 // requests that were sent to another node because they got no response
 	repeated   atomic.Int64 // requests that were sent to another node to compare the responses
-	active     []*workloadRun
-	faults     bytes.Buffer // log of the injected faults, with their times
+	// active lists the workloads whose clients are still running.
+	active []*workloadRun
+	faults bytes.Buffer // log of the injected faults, with their times
 }
 
 // workloadRun is a running workload and its recorded history.
 type workloadRun struct {
 	workload
-	stop    func() // stops the clients and waits for them
+	stop func() // stops the clients and waits for them
+	// steps counts the steps that all clients of the workload have started.
 	steps   atomic.Int64
-	written atomic.Int64 // acknowledged writes
+	written atomic.Int64
 
 	mu      sync.Mutex // guards history while clients run
 	history []histories.Op
 }
 
-// TestHistories is described in the package comment.
+// TestHistories runs all workloads at once, and injects each fault in turn. It then checks the
+// workloads whose writes need not survive the loss of a node, on all three nodes. The others keep
+// running while the leader is lost permanently, and are checked on the two remaining nodes.
 func TestHistories(t *testing.T) {
 	if *binaryFlag == "" {
 		t.Skip("no -binary: see make histories")
@@ -126,8 +131,8 @@ func (r *testRun) start(w workload, nth int) *workloadRun {
 	return run
 }
 
-// injectFault keeps a fault active for a random time, from less than one election to several, and
-// then waits for progress. Most faults hit the leader.
+// injectFault keeps a fault active for a random time, which ranges from less than an election takes
+// to the time of several elections, and then waits for progress. Most faults hit the leader.
 func (r *testRun) injectFault(f nodes.Fault, random *rand.Rand) {
 	description, endFault := r.Inject(f, random)
 	length := time.Duration(200+random.IntN(2800)) * time.Millisecond
@@ -152,6 +157,7 @@ func (r *testRun) loseNode(node int) {
 	r.awaitProgress()
 }
 
+// awaitProgress waits until each active workload has had writesMin more writes acknowledged.
 func (r *testRun) awaitProgress() {
 	before := map[*workloadRun]int64{}
 	for _, w := range r.active {
@@ -167,8 +173,8 @@ func (r *testRun) awaitProgress() {
 	})
 }
 
-// finish stops the selected workloads, reads their final state on the given nodes, and checks their
-// histories.
+// stopAndCheck stops the selected workloads, reads their final state on the given nodes, and checks
+// their histories.
 func (r *testRun) finish(isSelected func(*workloadRun) bool, readNodes ...int) {
 	var stopped, rest []*workloadRun
 	for _, w := range r.active {
@@ -193,8 +199,9 @@ func (r *testRun) finish(isSelected func(*workloadRun) bool, readNodes ...int) {
 	}
 }
 
-// check appends the final reads to a history, and checks it. It repeats both steps until the
-// history passes or the workload's convergence time is over.
+// readFinalAndCheck appends to a workload's history a final read of each group on each of
+// readNodes, and runs the workload's checker. While the checker finds anomalies, it replaces these
+// reads with new ones and checks again, for up to w.convergeTimeout.
 func (r *testRun) check(w *workloadRun, readNodes []int) []histories.Anomaly {
 	recorded := len(w.history)
 	for deadline := time.Now().Add(w.convergeTimeout); ; <-time.After(200 * time.Millisecond) {
@@ -211,6 +218,7 @@ func (r *testRun) check(w *workloadRun, readNodes []int) []histories.Anomaly {
 	}
 }
 
+// groupName returns the name of the key group (histories.Op.Group) that the given step works on.
 func (w *workloadRun) group(step int64) string {
 	return fmt.Sprintf("%s/%03d", w.name, step/groupSteps)
 }

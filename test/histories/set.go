@@ -27,6 +27,9 @@ func CheckSet(history []Op) []Anomaly {
 
 func sortedElements(read Op) []int { return slices.Sorted(slices.Values(read.Lists[SetKey])) }
 
+// checkElements compares one final read with the additions in ops. It removes from counts each
+// element that an acknowledged or unknown addition explains, so the elements that remain are
+// unexpected.
 func checkElements(ops []Op, final Op, found findings) {
 	counts := map[int]int{}
 	for _, element := range final.Lists[SetKey] {

@@ -22,9 +22,13 @@ type workloadClient struct {
 	random *rand.Rand
 	node   int    // receives the next request
 	group  string // key group of the current step
-	final  bool
+	// isFinalReader is set for the client that makes the final reads (histories.Op.Final).
+	final bool
 }
 
+// runSteps performs steps of the workload until ctx is done, and switches to another node after an
+// error. The injected faults can cause timeouts and unavailability, but not the status 400 or 500,
+// which fails the test.
 func (c *workloadClient) runSteps(ctx context.Context) {
 	for ctx.Err() == nil {
 		c.group = c.run.group(c.run.steps.Add(1))
@@ -51,8 +55,9 @@ func (c *workloadClient) maybeSwitchNode() {
 	}
 }
 
-// withRequestTimeout returns the context for one request. Some requests wait long enough to get a
-// response from a node that was paused or cut off.
+// withRequestTimeout returns the context for one request. Most requests give up quickly, so that
+// the client moves on to a node that responds. One in five waits long enough to get a response from
+// a node that was paused or cut off, and so do the final reads.
 func (c *workloadClient) withRequestTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
 	if c.final || c.random.IntN(5) == 0 {
 		return context.WithTimeout(ctx, 4*time.Second)
@@ -73,12 +78,15 @@ func (c *workloadClient) pickKeys(n int) (picked []string) {
 	return picked
 }
 
+// beginOp returns an empty operation that starts now. The caller fills in its reads and writes, and
+// passes it to record.
 func (c *workloadClient) begin() histories.Op {
 	return histories.Op{
 		Client: c.name, Group: c.group, Final: c.final, Begin: c.now(), Reads: map[string]int{}, Lists: map[string][]int{}, Writes: map[string]int{},
 	}
 }
 
+// record ends op now with the given outcome, and appends it to the workload's history.
 func (c *workloadClient) record(op histories.Op, outcome histories.Outcome) {
 	if op.End, op.Outcome = c.now(), outcome; op.Node == "" {
 		op.Node = nodes.Tag(c.node)
@@ -139,7 +147,8 @@ func (c *workloadClient) sendRaftRequest(ctx context.Context, op histories.Op, s
 	return nil
 }
 
-// load reads documents with one request, as a cluster-wide session does.
+// load reads the documents with the given keys in the current group with one request, as a
+// cluster-wide session does. It records no operation.
 func (c *workloadClient) load(ctx context.Context, keys []string) ([]nodes.Document, error) {
 	ctx, cancel := c.withRequestTimeout(ctx)
 	defer cancel()

@@ -13,17 +13,19 @@ import (
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
-// workload defines what a group of clients does, and how their history is checked.
+// workload defines what several concurrent clients do, and how their history is checked.
 type workload struct {
 	name            string
-	step, read      action // read reads all keys of a group
+	step, read      action // step is the action that each client repeats, and read reads all keys of a key group.
 	check           func([]histories.Op) []histories.Anomaly
-	survivesLoss    bool          // must survive the permanent loss of one node
+	survivesLoss    bool          // acknowledged writes must survive the permanent loss of one node
 	convergeTimeout time.Duration // how long final reads may be stale
 }
 
+// action performs one or two operations as the given client, and records them.
 type action func(context.Context, *workloadClient) error
 
+// replicationTimeout is how long the replicas may take to converge after ordinary writes.
 const replicationTimeout = 30 * time.Second
 
 var workloads = []workload{
@@ -61,7 +63,9 @@ func readLists(ctx context.Context, c *workloadClient) error {
 	return nil
 }
 
-// appendToLists writes every list that it reads, which makes a cluster-wide session serializable.
+// appendToLists appends a unique number to one or two lists in a cluster-wide transaction. Such a
+// transaction detects concurrent changes only in the documents that it writes. appendToLists writes
+// every list that it reads, which makes it serializable.
 func appendToLists(ctx context.Context, c *workloadClient) error {
 	op, picked := c.begin(), c.pickKeys(1+c.random.IntN(2))
 	docs, err := c.load(ctx, picked)
@@ -104,6 +108,8 @@ func (c *workloadClient) nextValue(old int) int {
 	return c.uniqueNumber()
 }
 
+// compareAndSwapDocuments reads one or two documents, and then overwrites or deletes them in a
+// cluster-wide transaction, which fails if they have changed.
 func swapDocuments(ctx context.Context, c *workloadClient) error {
 	picked := c.pickKeys(1 + c.random.IntN(2))
 	docs, err := c.loadNumbers(ctx, picked)
@@ -123,6 +129,7 @@ func swapDocuments(ctx context.Context, c *workloadClient) error {
 	return c.save(ctx, op, commands)
 }
 
+// transfer moves a random amount between two accounts in a cluster-wide transaction.
 func transfer(ctx context.Context, c *workloadClient) error {
 	op, accounts, amount := c.begin(), c.pickKeys(2), 1+c.random.IntN(100)
 	docs, err := c.load(ctx, accounts)
@@ -151,7 +158,8 @@ func readValues(ctx context.Context, c *workloadClient) error {
 	return err
 }
 
-// getValues reads and records the compare-exchange values of the group.
+// getAndRecordValues reads the compare-exchange values of the group, and records this as a read. It
+// returns them by key.
 func (c *workloadClient) getValues(ctx context.Context) (map[string]compareExchangeValue, error) {
 	ctx, cancel := c.withRequestTimeout(ctx)
 	defer cancel()
@@ -171,6 +179,8 @@ func (c *workloadClient) getValues(ctx context.Context) (map[string]compareExcha
 	return values, nil
 }
 
+// compareAndSwapOneValue reads the compare-exchange values, and then overwrites or deletes one of
+// them unless it has changed.
 func swapValue(ctx context.Context, c *workloadClient) error {
 	values, err := c.getValues(ctx)
 	if err != nil {
@@ -193,7 +203,8 @@ func swapValue(ctx context.Context, c *workloadClient) error {
 	})
 }
 
-// swapValues changes two compare-exchange values in one transaction.
+// compareAndSwapTwoValues reads the compare-exchange values, and then overwrites two of them in one
+// transaction unless either has changed.
 func swapValues(ctx context.Context, c *workloadClient) error {
 	values, err := c.getValues(ctx)
 	if err != nil {

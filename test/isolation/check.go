@@ -66,8 +66,8 @@ func (c *checker) findWriters() {
 	}
 }
 
-// forEachRead calls fn for each read of a committed transaction. The list excludes the
-// transaction's own appends.
+// forEachRead calls fn for each read of a committed transaction. reader is the index of the
+// transaction, and list is what it read, without its own appends.
 func (c *checker) forEachRead(fn func(reader int, key string, list []int)) {
 	for i, t := range c.txns {
 		if t.Aborted {
@@ -84,8 +84,9 @@ func (c *checker) forEachRead(fn func(reader int, key string, list []int)) {
 	}
 }
 
-// checkValues checks every number that was read. It must come from a committed transaction (G1a),
-// and the list must not end in an intermediate write of that transaction (G1b).
+// checkValues checks every number that was read. It must come from a committed transaction
+// (otherwise AbortedRead). The last number of a list must also be the last that its transaction
+// appended to that list, not an intermediate write (otherwise DirtyRead).
 func (c *checker) checkValues() {
 	c.forEachRead(func(reader int, key string, list []int) {
 		for i, v := range list {
@@ -102,8 +103,8 @@ func (c *checker) checkValues() {
 
 func lastElement(list []int) int { return list[len(list)-1] }
 
-// findOrders uses the longest list of each key as the order of its writes. All other reads must be
-// prefixes of it.
+// findOrders takes the longest list that was read from each key as the order of its writes.
+// findLostUpdatesAndDisorder then checks that all other reads are prefixes of it.
 func (c *checker) findOrders() {
 	c.forEachRead(func(_ int, key string, list []int) {
 		if len(list) >= len(c.order[key]) {
@@ -112,11 +113,15 @@ func (c *checker) findOrders() {
 	})
 }
 
-// findLostUpdates reports two transactions that read the same version of a list and both appended
-// to it. For a set, that is not a lost update. If the reads of a key contradict each other without
-// a lost update, it reports Disorder.
+// findLostUpdatesAndDisorder reports two transactions that read the same version of a list and both
+// appended to it. Sets (see SetPrefix) are exempt, because their elements are separate documents,
+// which do not overwrite each other.
+//
+// It also finds the keys with a read that is not a prefix of the key's order. It reports Disorder
+// for them, unless a lost update explains the contradiction, and discards their order, so that they
+// add no edges to the graph.
 func (c *checker) findLostUpdates() {
-	readers := map[string]int{} // by key and version of the list
+	readers := map[string]int{} // a transaction that read and appended to a list, by key and version of that list
 	lost := map[string]bool{}
 	c.forEachRead(func(reader int, key string, list []int) {
 		if isSet(key) || len(c.txns[reader].appended(key)) == 0 {

@@ -12,11 +12,11 @@ import (
 type clusterWideSession struct {
 	h         *harness
 	documents map[string]*clusterWideDocument
-	commands  []map[string]any // in addition to the changed documents
+	commands  []map[string]any // commands for the next save, which adds a put for each changed document
 }
 
 type clusterWideDocument struct {
-	vector  *string // nil if the document did not exist
+	vector  *string // the change vector at the time of the load; nil if the document did not exist
 	values  []int
 	changed bool
 }
@@ -48,6 +48,7 @@ func (s *clusterWideSession) request(method, path string, in, out any) int {
 	return resp.StatusCode
 }
 
+// load returns the document id. Only the first call for an ID reads it from the server.
 func (s *clusterWideSession) load(id string) *clusterWideDocument {
 	s.h.t.Helper()
 	if d := s.documents[id]; d != nil {
@@ -69,11 +70,14 @@ func (s *clusterWideSession) load(id string) *clusterWideDocument {
 	return d
 }
 
+// put adds a command that stores document. It succeeds only if the stored document still has the
+// change vector vector or, if vector is nil, does not exist.
 func (s *clusterWideSession) put(id string, vector *string, document any) {
 	s.commands = append(s.commands, map[string]any{"Type": "PUT", "Id": id, "OriginalChangeVector": vector, "Document": document})
 }
 
-// addFailingCommand makes the next save fail.
+// addFailingCommand makes the next save fail, with a compare-exchange command that expects an index
+// for a key that does not exist.
 func (s *clusterWideSession) addFailingCommand() {
 	s.commands = append(s.commands, map[string]any{"Type": "CompareExchangePUT", "Id": "none", "Index": 7, "Document": map[string]any{"Object": 1}})
 }

@@ -5,7 +5,10 @@ import (
 	"slices"
 )
 
-// buildGraph adds the dependency edges that follow from the order of each list.
+// buildGraph adds the dependency edges that follow from the order of each list:
+//   - writeWrite, from the writer of each element to the writer of the next.
+//   - writeRead, from the writer of the last element that a transaction read to that reader.
+//   - readWrite, from a reader to the writer of the first element that it did not see.
 func (c *checker) buildGraph() {
 	c.edges = make([][]edge, len(c.txns))
 	for key, order := range c.order {
@@ -43,8 +46,7 @@ func (c *checker) addEdge(from, to int, kind edgeKind, key string) {
 	}
 }
 
-// findCycles searches, for each edge, for a path from its target back to its source. It uses as few
-// kinds of edge as possible, since those kinds determine the kind of the anomaly.
+// findCycles reports an anomaly for each edge that is part of a cycle. See classifyCycle.
 func (c *checker) findCycles() {
 	acyclic := c.findAcyclic()
 	for from := range c.edges {
@@ -87,6 +89,18 @@ func (c *checker) findAcyclic() []bool {
 	return acyclic
 }
 
+// classifyCycle searches for a path that closes a cycle with the edge e, which leaves the
+// transaction from. It returns the kind of anomaly, and the path from e.to back to from, which is
+// nil if there is none.
+//
+// The kinds of edge in a cycle determine the anomaly, so the search allows as few kinds as possible
+// at first:
+//   - Only writeWrite edges: DirtyWrite. With writeRead edges: DirtyRead. With real-time edges too:
+//     RealTime.
+//   - Exactly one readWrite edge, which is e: FracturedRead if a single edge leads back, and
+//     otherwise ReadSkew. If the single edge is a real-time edge, the anomaly is RealTime instead.
+//     If e is about a set and the path has no writeRead edge, it is Phantom.
+//   - Several readWrite edges: WriteSkew, or Phantom if one of them is about a set.
 func (c *checker) classifyCycle(from int, e edge) (Kind, []edge) {
 	if e.kind != readWrite {
 		if path := c.shortestPath(e.to, from, writeWrite); path != nil && e.kind == writeWrite {

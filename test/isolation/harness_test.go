@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/test/isolation"
 )
 
-// harness is a node with a database, and the history of its clients.
+// harness holds a node with the database "lists", and records the history of the transactions that
+// run on it in one mode.
 type harness struct {
 	t     *testing.T
 	url   string
@@ -60,6 +61,7 @@ func newHarness(t *testing.T, m mode) *harness {
 	return &harness{t: t, url: url, store: store, mode: m}
 }
 
+// tick advances the logical clock, and returns the new time.
 func (h *harness) tick() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -67,6 +69,7 @@ func (h *harness) tick() int {
 	return h.clock
 }
 
+// record ends txn now, and appends it to the history.
 func (h *harness) record(txn isolation.Txn) {
 	txn.End = h.tick()
 	h.mu.Lock()
@@ -83,6 +86,7 @@ type openTxn struct {
 	txn         isolation.Txn
 }
 
+// begin starts a transaction with a session of the harness's mode.
 func (h *harness) begin(name string) *openTxn {
 	h.t.Helper()
 	tx := &openTxn{h: h, clusterWide: h.newClusterWideSession(), txn: isolation.Txn{Name: name, Begin: h.tick()}}
@@ -106,8 +110,11 @@ func (h *harness) isSet(key string) bool {
 	return h.mode == singleRequest || strings.HasPrefix(key, isolation.SetPrefix)
 }
 
+// collectionName returns the collection whose documents are the elements of the list key, if that
+// list is stored as a set.
 func collectionName(key string) string { return "List" + strings.ReplaceAll(key, "/", "_") }
 
+// read reads the lists with the given keys, and notes the results for the history.
 func (tx *openTxn) read(keys ...string) {
 	tx.h.t.Helper()
 	if tx.h.mode == singleRequest {
@@ -150,8 +157,8 @@ func (tx *openTxn) readAtOnce(keys []string) {
 	tx.h.record(txn)
 }
 
-// valuesInWriteOrder returns the elements of a set in the order of their writes, which is the order
-// of their etags.
+// valuesInWriteOrder returns the elements of a set in the order of their writes, which it takes
+// from their change vectors; see writeOrderPattern.
 func (tx *openTxn) valuesInWriteOrder(s *client.Session, rows []*item) (values []int) {
 	tx.h.t.Helper()
 	etags := map[int]int{}
@@ -170,6 +177,7 @@ func (tx *openTxn) valuesInWriteOrder(s *client.Session, rows []*item) (values [
 // the Raft index.
 var writeOrderPattern = regexp.MustCompile(`(?:A|RAFT):(\d+)-`)
 
+// append adds value to the list key, as a change that commit saves.
 func (tx *openTxn) append(key string, value int) {
 	tx.h.t.Helper()
 	if !tx.h.isSet(key) && !slices.ContainsFunc(tx.txn.Ops, func(op isolation.Op) bool { return op.Key == key }) {
@@ -191,6 +199,7 @@ func (tx *openTxn) append(key string, value int) {
 	tx.txn.Ops = append(tx.txn.Ops, isolation.Op{Key: key, Append: value})
 }
 
+// appendToDocument appends value to a list that is stored as a single document, in tx.session.
 func (tx *openTxn) appendTo(id string, value int) {
 	tx.h.t.Helper()
 	doc, ok, err := client.Load[list](tx.h.t.Context(), tx.session, id)
@@ -220,7 +229,8 @@ func (tx *openTxn) commit() bool {
 	return !tx.txn.Aborted
 }
 
-// commitFailing commits the transaction together with a command that the server rejects.
+// commitFailing commits the transaction together with a command that the server rejects. It adds
+// such a command to both sessions, of which commit saves the one that belongs to the mode.
 func (tx *openTxn) commitFailing() {
 	tx.h.t.Helper()
 	tx.clusterWide.addFailingCommand()

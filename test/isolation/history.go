@@ -36,7 +36,8 @@ func (t *Txn) appended(key string) (values []int) {
 // Kind is a kind of anomaly.
 type Kind string
 
-// The kinds of anomaly, with their names in the literature.
+// The kinds of anomaly. The codes such as G0 are the names that A. Adya gave them in "Weak
+// Consistency" (PhD thesis, MIT, 1999), and that Elle uses.
 const (
 	DirtyWrite Kind = "dirty write" // G0: two transactions wrote two keys in opposite orders
 	// G1b, G1c: a read of an intermediate write, or of a write that depends on the reader

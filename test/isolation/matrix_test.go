@@ -22,6 +22,9 @@ const setKey = isolation.SetPrefix + "s"
 
 // scenarios holds, for each anomaly, the interleaving of transactions that causes it if the mode
 // allows it.
+//
+// The keys x and y are ordinary lists. Keys with isolation.SetPrefix are sets, to which a
+// transaction can append without reading them, and which it reads with a query.
 var scenarios = map[isolation.Kind]func(h *harness){
 	isolation.DirtyWrite: func(h *harness) {
 		a, b := h.begin("A"), h.begin("B")
@@ -111,7 +114,7 @@ func readInTxn(h *harness, name string, keys ...string) {
 	tx.commit()
 }
 
-// check reads all lists one last time, and returns the anomalies in the history.
+// readAllAndCheck reads all lists one last time, and returns the anomalies in the history.
 func (h *harness) check() []isolation.Anomaly {
 	h.t.Helper()
 	readInTxn(h, "last", "x", "y", setKey, isolation.SetPrefix+"r")
@@ -216,7 +219,9 @@ func TestMatrix_RandomClientsCauseNoPreventedAnomaly(t *testing.T) {
 	}
 }
 
-// runRandomTxns runs random transactions of one to four steps, as the client clientID.
+// runRandomTxns runs random transactions of one to four steps, as the client clientID. Each
+// appended number is composed of the client, the transaction and the step, so that it is unique and
+// not 0.
 func (h *harness) runRandomTxns(clientID, transactions int) {
 	random := rand.New(rand.NewPCG(7, uint64(clientID)))
 	keys := []string{"x", "y", setKey, isolation.SetPrefix + "r"}

@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
-// createClusterWide creates a document with a cluster-wide transaction.
+// createClusterWide creates a document whose Value is 1 with a cluster-wide transaction.
 func createClusterWide(t *testing.T, c *nodes.Cluster, node int, id string) {
 	t.Helper()
 	c.WaitUntil(id+" is saved", func() error {
@@ -30,7 +30,9 @@ func wantRefusal(t *testing.T, operation string, err error, reason string) {
 }
 
 // A node that is cut off refuses every kind of linearizable read, and gives the reason. It serves
-// them again as soon as Raft traffic is restored, even without replication.
+// them again as soon as Raft traffic is restored, even while document replication is still cut,
+// because it gets the transaction from the Raft log. The entry "RAFT:" in a change vector shows
+// that the response reflects the transaction.
 func TestClusterWide_ReadsNeedAMajority(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{Settings: []string{"--Cluster.OperationTimeoutInSec=1"}})
@@ -66,8 +68,10 @@ func TestClusterWide_ReadsNeedAMajority(t *testing.T) {
 	}
 }
 
-// A new replica that is still catching up knows the atomic guards of documents that it does not
-// have yet. A session would mistake those documents for deleted, and overwrite them.
+// A new replica that is still catching up refuses cluster-wide loads and saves. It already knows,
+// from the Raft log, the atomic guards of documents that it does not have yet; a guard is the
+// compare-exchange value that records the last cluster-wide write of a document. A session would
+// mistake those documents for deleted, and overwrite them.
 func TestClusterWide_NeedsACompleteReplica(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{Replicas: 2})
@@ -117,8 +121,9 @@ func TestClusterWide_RetryOnAnotherNodeGetsSameResponse(t *testing.T) {
 		{"Type": "CompareExchangePUT", "Id": "l", "Index": 0, "Document": nodes.Object{"Object": 3}},
 	}})
 
-	// C receives a later ordinary write before it learns of the transaction. It must not report to
-	// the client that the transaction failed.
+	// A commits a transaction while C is cut off from Raft, and C then receives a later ordinary
+	// write of the same document by replication. When the client retries the transaction on C, C
+	// must not report a conflict, because the transaction was applied.
 	docs, err := c.LoadClusterWide(t.Context(), nodeA, "x")
 	if err != nil {
 		t.Fatal(err)

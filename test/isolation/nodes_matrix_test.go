@@ -43,6 +43,9 @@ func TestMatrix_SeveralNodesMatchDocs(t *testing.T) {
 
 // attempts holds, for each anomaly, a function that tries to cause it with clients on different
 // nodes, and reports whether it happened.
+//
+// Reads return the values of x and y as [2]int{x, y}. Each function compares them with a result
+// that no serial order of its transactions could produce.
 var attempts = map[isolation.Kind]func(c *cell) bool{
 	isolation.DirtyWrite: func(c *cell) bool {
 		c.resolveToHighest()
@@ -92,6 +95,7 @@ var attempts = map[isolation.Kind]func(c *cell) bool{
 	},
 }
 
+// reset heals the network, and sets x and y to 0 on all nodes.
 func (c *cell) reset() {
 	c.Heal()
 	c.begin(nodeA).set("x", 0).set("y", 0).mustCommit()
@@ -107,16 +111,21 @@ func (c *cell) commitConcurrently(first, second *transaction) [2]int {
 	return c.convergedValues()
 }
 
-// resolveToHighest makes the winner of a conflict depend on the document instead of on the clocks.
+// resolveToHighest makes the version with the highest Value win each conflict. By default the
+// latest write wins, so the same transaction would win for both x and y, and no dirty write would
+// show.
 func (c *cell) resolveToHighest() {
 	script := nodes.Object{"Script": "return docs.reduce((a, b) => a.Value > b.Value ? a : b);"}
-	for node := range nodes.Count { // each node responds only once it has the script
+	// A node responds only once it has the script, so sending it to each node makes sure that all
+	// have it.
+	for node := range nodes.Count {
 		solver := nodes.Object{"ResolveToLatest": true, "ResolveByCollection": nodes.Object{c.collection: script}}
 		c.must(c.Do(c.t.Context(), node, "POST /admin/replication/conflicts/solver?name="+nodes.Database, solver, nil))
 	}
 }
 
-// seesXEqualOne reports whether a reader on B sees x = 1, during or after the commit of tx.
+// seesXEqualOne commits tx, and reports whether a reader on B sees x = 1 during or after the
+// commit. It fails the test unless the success of the commit equals wantSaved.
 func (c *cell) seesXEqualOne(tx *transaction, wantSaved bool) (seen bool) {
 	saved := make(chan bool, 1)
 	go func() { saved <- tx.commit() }()
@@ -129,8 +138,8 @@ func (c *cell) seesXEqualOne(tx *transaction, wantSaved bool) (seen bool) {
 	return seen || c.convergedValues()[0] == 1
 }
 
-// seesYWithoutX reports whether a reader on B can see write's change to y without its change to x.
-// write runs on A.
+// seesYWithoutX calls write, which changes both x and y on A. It reports whether a reader on B can
+// see the change to y without the change to x.
 func (c *cell) seesYWithoutX(write func()) bool {
 	if c.mode != singleRequest { // first try writing between two loads, as on a single node
 		c.cutReplication()
@@ -145,8 +154,9 @@ func (c *cell) seesYWithoutX(write func()) bool {
 		c.reset()
 	}
 	// Replication sends only the newest version of a document. While B is cut off, x changes again,
-	// after more than one batch of other writes. B is then allowed to receive only the first batch,
-	// which has y but not x.
+	// after filler documents of twice the size of a replication batch. B is then allowed to receive
+	// only 11/8 of a batch's size, so it gets the first batch, which has y but not x, and no second
+	// one.
 	const batchBytes, pieces = 2 << 20, 8
 	c.cutReplication()
 	c.Break(nodes.Replication)

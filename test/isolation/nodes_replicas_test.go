@@ -13,6 +13,7 @@ func mustDo(t *testing.T, c *nodes.Cluster, node int, request string, body any) 
 	}
 }
 
+// wantValueOne checks that a node has the document id, and that its Value is 1.
 func wantStored(t *testing.T, c *nodes.Cluster, node int, id string) {
 	t.Helper()
 	if docs, err := c.Load(t.Context(), node, id); err != nil || docs[0].Value != 1 {
@@ -20,8 +21,9 @@ func wantStored(t *testing.T, c *nodes.Cluster, node int, id string) {
 	}
 }
 
-// A replica that confirms a node's writes also has that node's cluster-wide transactions.
-// Otherwise, a later write would end the wait for such a transaction too early.
+// A replica that has confirmed a node's write also has the cluster-wide transactions that the node
+// applied before that write. Otherwise, the confirmation of a later write would satisfy a client
+// that waits for such a transaction to be replicated, although the replica lacks it.
 func TestReplicas_ConfirmClusterWideTransactions(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{})
@@ -31,8 +33,9 @@ func TestReplicas_ConfirmClusterWideTransactions(t *testing.T) {
 	wantStored(t, c, nodeC, "x")
 }
 
-// A member sends its own writes before it relays those of other nodes. Its own writes alone must
-// not get a new replica promoted.
+// A new replica must have the writes of all members before it is promoted. C is cut off from B, so
+// it gets B's write only through A. A member sends its own writes before it relays those of other
+// nodes, so having all of A's own writes is not enough.
 func TestReplicas_BecomeMembersWithTheWritesOfAllNodes(t *testing.T) {
 	t.Parallel()
 	c := nodes.Start(t, nodes.Options{Replicas: 2})

@@ -14,8 +14,8 @@ import (
 
 const nodeA, nodeB, nodeC = 0, 1, 2
 
-// cell is the fixture for one cell of the multi-node table: one anomaly in one mode. It has its own
-// documents x and y, which start at 0.
+// cell is the fixture for one cell of the multi-node table in docs/isolation.md: one anomaly in one
+// mode. It has its own documents x and y, which start at 0.
 type cell struct {
 	*nodes.Cluster
 	t          *testing.T
@@ -56,7 +56,9 @@ func (c *cell) cutReplication() {
 	c.Cut(nodes.Cut{From: nodes.Any, To: nodes.Any, Traffic: nodes.Replication})
 }
 
-// converge heals the network, and waits until all nodes have the writes of A and B.
+// converge heals the network, and waits until all nodes have the writes of A and B. To do so, it
+// writes a marker document on each of the two, and waits until both other replicas have confirmed
+// it.
 func (c *cell) converge() {
 	c.Heal()
 	for _, node := range []int{nodeA, nodeB} {
@@ -162,8 +164,9 @@ func (tx *transaction) setToOtherPlusOne(key, other string) *transaction {
 	return tx
 }
 
-// claim stores a claim, with the intent that only one exists. A session stores it if its query
-// finds none; a single request first deletes all others.
+// claim stores a document that only one transaction should manage to store, such as the booking of
+// a seat. A session stores it if its query finds no other claim; a single request first deletes all
+// other claims.
 func (tx *transaction) claim() *transaction {
 	if tx.session == nil {
 		tx.commands = append(tx.commands, nodes.Object{"Type": "DELETE", "Id": tx.id("claims/"), "IdPrefixed": true})
@@ -187,7 +190,8 @@ func (c *cell) countClaims(s *client.Session) (n int) {
 	return n
 }
 
-// addFailingWrite adds a write of y whose precondition does not hold.
+// addFailingWrite adds a write of y whose precondition does not hold: a delete with a wrong change
+// vector or, in a cluster-wide session, the creation of y although it exists.
 func (tx *transaction) addFailingWrite() *transaction {
 	switch tx.mode {
 	case singleRequest:

@@ -38,6 +38,8 @@ type action struct {
 	apply       func(m *dbModel) error
 }
 
+// upload is the content of an attachment, which harness.prepare stages for cmd before the command
+// runs.
 type upload struct {
 	cmd     *database.PutAttachment
 	content string
@@ -50,8 +52,9 @@ var errMustFail = errors.New("the command must be rejected")
 type generator struct {
 	randomSource
 	scripts bool // the database has a script engine; set by harness.open
-	// the actions will be replayed from a recording, which omits remote versions and time series
-	// policies
+	// forReplay is set if the actions will be replayed from a recording of the database's commands.
+	// A recording omits remote writes and the application of time series policies, so the generator
+	// draws neither.
 	forReplay bool
 	// the Raft index of the last cluster-wide transaction that was drawn
 	clusterTx  int64
@@ -64,6 +67,8 @@ func newGenerator(source randomSource) *generator {
 	return &generator{randomSource: source, now: time.Unix(1_700_000_000, 0).UTC()}
 }
 
+// idAndCollection draws a document ID, and returns it with its collection. The IDs include one that
+// is a prefix of another, one with an upper-case letter, and one without a collection.
 func (g *generator) id() (id, collection string) {
 	id = pick(g, "users/1", "users/2", "users/11", "orders/1", "Orders/2", "x")
 	switch id[0] {
@@ -77,6 +82,10 @@ func (g *generator) id() (id, collection string) {
 
 func pick[T any](source randomSource, choices ...T) T { return choices[source.IntN(len(choices))] }
 
+// documentText draws the JSON of a document, of random size. Its first property is always "n",
+// which the model of a patch relies on. If a document without a collection has an expiration or
+// refresh time, its metadata starts with the arbitrary property "own", because the text of each
+// time begins with a comma.
 func (g *generator) documentText(collection string) string {
 	pad := pick(g, 0, 3, 60, 60, 900, 9000)
 	text := fmt.Sprintf(`{"n":%d,"pad":"%s"`, g.IntN(1e6), strings.Repeat("lorem ", pad/6))
@@ -141,6 +150,8 @@ func (g *generator) single() action {
 	return g.patch()
 }
 
+// put draws a put with random options. It must fail if it expects the document to be missing and
+// the document exists or is in conflict, or if SaveBefore finds no document to save as a revision.
 func (g *generator) put() action {
 	id, collection := g.id()
 	text := g.documentText(collection)
@@ -190,8 +201,8 @@ func (g *generator) deletePrefix() action {
 	}}
 }
 
-// purgeTombstones purges all tombstones, and with them the knowledge of remote writes to deleted
-// documents.
+// purgeTombstones draws a purge of all tombstones. With them, the database forgets which remote
+// writes to the deleted documents it has seen.
 func (g *generator) purgeTombstones() action {
 	cmd := &database.PurgeTombstones{Limits: bundle.PurgeLimitsAt(math.MaxInt64), BatchMax: math.MaxInt}
 	return action{description: "purge tombstones", cmd: cmd, apply: func(m *dbModel) error {
@@ -231,8 +242,9 @@ func (g *generator) hiLo() action {
 	}}
 }
 
-// applyClusterTx draws a cluster-wide transaction. Sometimes it repeats an index, which must be
-// applied only once.
+// applyClusterTx draws a cluster-wide transaction. Sometimes it repeats the Raft index of the
+// previous one, and the database must then ignore it. ClusterTx.ID is the database ID under which
+// such transactions appear in change vectors; any 22 characters of base64 will do.
 func (g *generator) applyClusterTx() action {
 	if g.IntN(4) > 0 || g.clusterTx == 0 {
 		g.clusterTx++
@@ -270,8 +282,9 @@ func collectionForID(id string) string {
 
 func (g *generator) attachmentName() string { return pick(g, "a.png", "A.png", "b", "ß ünï") }
 
-// attachmentContent draws from a small set of contents, so that they often repeat. One of them is
-// too long to be buffered until its command runs.
+// attachmentContent draws from a small set of contents, so that they often repeat. The longest one
+// exceeds the buffer of an upload, so part of it is written to the database before its command
+// runs.
 func (g *generator) attachmentContent() string {
 	length := pick(g, 0, 9, 9, 9, 3000, bundle.ChunkBytes+1)
 	if g.IntN(20) == 0 {
@@ -298,6 +311,8 @@ func (g *generator) attach() action {
 	}}
 }
 
+// detach draws the deletion of an attachment. Deleting a missing attachment succeeds, but an
+// existing attachment cannot be deleted while its document is in conflict.
 func (g *generator) detach() action {
 	id, _ := g.id()
 	name := g.attachmentName()
@@ -362,6 +377,8 @@ func (m *dbModel) transferAttachment(in bundle.AttachmentTransfer, move bool) er
 	return nil
 }
 
+// changeCounters draws several operations on the counters of a document. The document itself is
+// written only if the set of counter names changes.
 func (g *generator) changeCounters() action {
 	id, _ := g.id()
 	cmd := &database.ChangeCounters{ID: id}
@@ -422,6 +439,8 @@ func (g *generator) timeRange() bundle.SeriesRange {
 	return bundle.SeriesRange{From: from, To: from + minute*timeseries.Instant(g.IntN(200))}
 }
 
+// changeSeries draws deletes and new entries for a time series. The prefix "INC:" marks an
+// incremental series, whose entries are incremented rather than replaced.
 func (g *generator) changeSeries() action {
 	id, _ := g.id()
 	cmd := &database.ChangeSeries{In: bundle.SeriesChange{ID: id, Name: pick(g, "HR", "HRV", "INC:Likes")}}
@@ -516,7 +535,8 @@ func (g *generator) copySeries() action {
 	}}
 }
 
-// invalid draws a command that is rejected, if possible after it has already changed something.
+// invalidCommand draws a command that must be rejected. Its invalid part follows a valid one, so
+// that the database may have to roll back a change.
 func (g *generator) invalid() action {
 	id, _ := g.id()
 	alwaysFails := func(*dbModel) error { return errMustFail }
@@ -603,8 +623,12 @@ func (g *generator) batch() action {
 }
 
 // readSetChanged reports whether a batch's read set is violated. The batch claims to have seen
-// nothing under a document ID (readKind 0), a prefix (1) or a collection (2). For the last two,
-// deleted documents count too. Other kinds mean that the batch has no read set.
+// nothing under a document ID (readKind 0), a prefix (1) or a collection (2). Other kinds mean that
+// the batch has no read set.
+//
+// For a prefix or a collection, deleted documents count too. Once tombstones have been purged, the
+// database cannot rule out such a delete, so it always reports a violation. The first letter of an
+// ID identifies its collection.
 func (m *dbModel) readSetChanged(readKind int, id string) bool {
 	key := strings.ToLower(id)
 	if readKind == 0 {

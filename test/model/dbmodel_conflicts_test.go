@@ -16,8 +16,8 @@ import (
 // remoteKey identifies the writes of one other replica to one document.
 type remoteKey struct{ key, replica string }
 
-// modelConflict is a document in conflict. Its document field holds the extensions and the text of
-// the local version.
+// modelConflict is a document in conflict. The field named document holds the text of the local
+// version, and the extensions, which survive the conflict.
 type modelConflict struct {
 	document *modelDocument
 	versions []modelVersion
@@ -27,8 +27,8 @@ type modelConflict struct {
 type modelVersion struct {
 	replica string // the replica that wrote the version; empty for the local replica
 	text    string // empty for a delete
-	// identifies the write, as modelRevision.version does; for a remote write, its negated sequence
-	// number
+	// version identifies the write, as modelRevision.version does. For a remote write it is
+	// remoteWrite.number negated, so that it cannot equal the number of a local write.
 	version int
 }
 
@@ -68,8 +68,9 @@ func (g *generator) addConflict() action {
 	}}
 }
 
-// addConflict adds a conflicting version, unless it is already known or nothing is stored under its
-// ID.
+// addConflict adds a remote write as a conflicting version, which replaces any earlier version from
+// the same replica. It adds nothing, and returns false, if the write is already known, or if the ID
+// has no document, tombstone or conflict.
 func (m *dbModel) addConflict(remote remoteWrite) (added bool) {
 	key := strings.ToLower(remote.id)
 	d, conflict := m.documents[key], m.conflicts[key]
@@ -94,8 +95,9 @@ func (m *dbModel) addConflict(remote remoteWrite) (added bool) {
 	return true
 }
 
-// resolveConflict ends a conflict, as every write does. The versions become revisions, and the next
-// version inherits the extensions.
+// resolveConflict ends the conflict of a document, if it has one. Every put and delete calls it
+// first. The conflicting versions become revisions, unless noConflictRevisions is set. The local
+// version becomes the document again, so that the caller's write inherits its extensions.
 func (m *dbModel) resolveConflict(key string) (wasInConflict bool) {
 	c := m.conflicts[key]
 	if c == nil {

@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// This file continues a history in a new database, into which everything was imported.
+// This file exports the database in the middle of a history, and continues the history in a new
+// database into which the export was imported.
 
 // cloneAsImported returns the model of an imported copy. It has no record of deletes, remote writes
 // or cluster-wide transactions.
@@ -28,10 +29,12 @@ func (m *dbModel) cloneAsImported() *dbModel {
 // compression settings. The history continues in the new database.
 func (h *harness) migrate() {
 	h.t.Helper()
-	// Deletes reach the rollup series only in the next background pass, and an export does not
-	// carry the pending ones.
+	// When entries of a time series are deleted, its rollup series are updated only by the next run
+	// of the rollup job. An export does not record such pending updates, so run the job first.
 	h.runBackgroundJobs()
-	for _, key := range sortedKeys(h.model.conflicts) { // an import would give the versions new change vectors
+	// Resolve all conflicts by deleting their documents, because an import would give the
+	// conflicting versions new change vectors.
+	for _, key := range sortedKeys(h.model.conflicts) {
 		h.must("resolve a conflict", h.db.Do(context.Background(), &database.Delete{ID: key}))
 		h.model.delete(key)
 	}

@@ -16,10 +16,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// recordedRun is a history of actions on all extensions, on a disk that records its operations.
+// recordedRun is a history of random actions that has run on a disk which records its operations.
+// The disk can reproduce its contents after a power cut at any of these operations.
 type recordedRun struct {
-	name    string
-	options database.Options // without a disk
+	name string
+	// options for reopening the database; checkRecovery replaces their FS with a crash image
+	options database.Options
 	disk    *memfs.FS
 	states  []*dbModel // the expected state after each number of actions
 	dumps   []string   // the dump of each element of states
@@ -67,9 +69,12 @@ func (r *recordedRun) addState(h *harness) {
 }
 
 // After a power cut, all acknowledged writes of documents and extensions are present. Each batch is
-// either complete or absent, all counts are correct, and no unreferenced content remains once the
-// cleaner has run. ROOKERY_CRASH_IMAGES and ROOKERY_CRASH_SEED work as in TestDo_SurvivesPowerCut;
-// this test uses a fiftieth of the images.
+// either complete or absent, all counts are correct, and no unreferenced attachment content remains
+// once the database has cleaned up in the background.
+//
+// A crash image is the disk as one power cut leaves it. ROOKERY_CRASH_IMAGES is the number of
+// images that the storage layer tests, and this test uses a fiftieth of that number.
+// ROOKERY_CRASH_SEED selects the first history.
 func TestDatabase_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	images := 300
@@ -90,7 +95,8 @@ func TestDatabase_SurvivesPowerCut(t *testing.T) {
 }
 
 // checkRecovery opens the disk image after a power cut at operation op, checks that it holds an
-// allowed state, and continues the history on it.
+// allowed state, and continues the history on it. A state is allowed if it includes every action
+// that was acknowledged before the power cut, and no action that had not started.
 func (r *recordedRun) checkRecovery(t *testing.T, op int, mode memfs.CrashMode, random *rand.Rand) {
 	t.Helper()
 	crashSeed := random.Uint64()
@@ -116,7 +122,9 @@ func (r *recordedRun) checkRecovery(t *testing.T, op int, mode memfs.CrashMode, 
 	}))
 	h.actionLog = append(h.actionLog, name)
 	h.gen.clusterTx, h.gen.now, h.gen.lastRemote = h.model.clusterTx, r.finalGenerator.now, r.finalGenerator.lastRemote
-	h.runBackgroundJobs() // must finish interrupted work without repeating any
+	// The jobs must finish the work that the power cut interrupted, and must not repeat work that
+	// was committed.
+	h.runBackgroundJobs()
 	for range 3 {
 		h.runAlone(h.gen.next())
 	}

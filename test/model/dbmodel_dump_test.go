@@ -25,10 +25,10 @@ type dumper struct {
 	tx           *storage.ReadTx
 	withVersions bool // include etags and change vectors
 	text         strings.Builder
-	verified     map[blob.Hash]bool // the contents that have been verified
+	verified     map[blob.Hash]bool // the attachment contents that have been verified
 }
 
-// dumpDatabase returns the contents in the same form as dbModel.dump. If withVersions is true, the
+// dumpDatabase returns the contents in the same form as dbModel.dump. If withEtags is true, the
 // dump also has etags and change vectors, so it distinguishes databases that were written
 // differently.
 func dumpDatabase(tx *storage.ReadTx, store *bundle.Store, withVersions bool) (string, error) {
@@ -65,6 +65,8 @@ func (dump *dumper) writeVersion(label string, etag int64, vector string) {
 	}
 }
 
+// document dumps a document and its extensions, in the format of modelDocument.dump. It looks the
+// ID up in upper case, to test that IDs are case-insensitive.
 func (dump *dumper) document(id string) error {
 	doc, ok, err := dump.store.Get(dump.tx, strings.ToUpper(id))
 	if err != nil || !ok {
@@ -114,7 +116,8 @@ func attachmentText(a *attachment.Attachment) string {
 	return fmt.Sprintf("%s (%s), %d bytes, %x", a.Name, a.ContentType, a.Length, a.Hash[:])
 }
 
-// verifyContent reads a content once, and checks its hash.
+// verifyContent reads the attachment content with the hash h and checks that hash, unless it has
+// done so before.
 func (dump *dumper) verifyContent(h blob.Hash) error {
 	if dump.verified[h] {
 		return nil
@@ -144,7 +147,8 @@ func (dump *dumper) series(id string) error {
 			return fmt.Errorf("series %s: found = %v with %d entries, want it found with %d; error: %w", r.Name, ok, record.Entries, r.Entries, err)
 		}
 		fmt.Fprintf(&dump.text, "  series %s:", r.Name)
-		// Page sums the increments of all replicas
+		// For an incremental series, Page returns the sum of the increments of all replicas, which
+		// is what the model stores.
 		for e, err := range view.Page(timeseries.InstantMin, timeseries.InstantMax, 0, -1) {
 			if err != nil {
 				return err
@@ -204,7 +208,9 @@ func (dump *dumper) revision(key string, r *docstore.Document) error {
 	return nil
 }
 
-// counts dumps the tombstones and the stored counts. documents is the actual number of documents.
+// counts dumps the tombstones, whose IDs are in deleted, and the counts that the database has
+// stored. documents is the actual number of documents, and must equal the sum of the stored counts
+// of the collections.
 func (dump *dumper) counts(documents int64, deleted map[string]string) error {
 	for _, key := range sortedKeys(deleted) {
 		fmt.Fprintf(&dump.text, "tombstone %s\n", deleted[key])
@@ -251,6 +257,7 @@ func wantDump(t rapid.TB, name string, db *database.DB, tx *storage.ReadTx, want
 	wantNoProblems(t, name, db, tx)
 }
 
+// wantNoProblems runs the consistency checks of all stores on a snapshot.
 func wantNoProblems(t rapid.TB, name string, db *database.DB, tx *storage.ReadTx) {
 	t.Helper()
 	for problem := range db.Store().Check(tx) {
@@ -258,13 +265,15 @@ func wantNoProblems(t rapid.TB, name string, db *database.DB, tx *storage.ReadTx
 	}
 }
 
-// persistentTables names the structures that may have entries after all documents and revisions are
-// deleted: deletion markers, counts, state and trained dictionaries.
+// leftoverNameParts holds substrings of the names of the trees and tables that may still have
+// entries after all documents and revisions are deleted: deletion markers, counts, state and
+// trained dictionaries.
 var persistentTables = []string{
 	"tombstones", "departures", "collections", "docstore", "compression.", "counters", "timeseries-deleted", "timeseries-notes", "state",
 }
 
-// wantNothingLeft checks that all structures except persistentTables are empty.
+// wantNothingLeft checks that all trees and tables are empty, except for those that
+// leftoverNameParts names.
 func wantNothingLeft(t rapid.TB, db *database.DB) {
 	t.Helper()
 	db.WaitCleaned()

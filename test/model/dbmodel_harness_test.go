@@ -30,13 +30,14 @@ import (
 
 // harness pairs a database with a model of its expected contents.
 type harness struct {
-	t          rapid.TB
-	gen        *generator
-	options    database.Options
-	compress   docstore.CompressionPolicy
-	db         *database.DB
-	model      *dbModel
-	leases     []leasedSnapshot
+	t        rapid.TB
+	gen      *generator
+	options  database.Options
+	compress docstore.CompressionPolicy
+	db       *database.DB
+	model    *dbModel
+	leases   []leasedSnapshot
+	// migrations counts the calls of migrate, so that each new database gets a different ID.
 	migrations int
 	actionLog  []string // descriptions of the recent actions, for failure messages
 }
@@ -89,7 +90,8 @@ func (h *harness) must(step string, err error) {
 	}
 }
 
-// prepare logs an action and uploads its contents.
+// prepare logs an action, and uploads the contents of its attachments. The caller must call cleanup
+// after the action has run.
 func (h *harness) prepare(a action) (cleanup func()) {
 	h.t.Helper()
 	h.actionLog = append(h.actionLog, a.description)
@@ -119,14 +121,19 @@ func (h *harness) applyToModel(a action, err error) {
 	}
 }
 
+// runAlone runs an action in a transaction of its own, and applies it to the model.
 func (h *harness) runAlone(a action) {
 	h.t.Helper()
 	defer h.prepare(a)()
 	h.applyToModel(a, h.db.Do(context.Background(), a.cmd))
 }
 
-// runMerged runs actions in order in one transaction. An action that is rejected before it is
-// queued is checked against the state before all of them.
+// runInOneGroupCommit runs actions in order in one transaction, and applies them to the model. To
+// make the database merge them, it blocks the writer, queues the actions one after another, and
+// then releases the writer.
+//
+// An action that the database rejects before queuing it is checked against the state before all of
+// them.
 func (h *harness) runMerged(actions []action) {
 	h.t.Helper()
 	errs := make([]error, len(actions))
@@ -137,7 +144,9 @@ func (h *harness) runMerged(actions []action) {
 	go func() { blockerDone <- h.db.Do(context.Background(), block) }()
 	<-block.started
 	var wg sync.WaitGroup
-	var rejected atomic.Int64 // actions rejected before they were queued
+	// finished counts the calls of Do that have returned. While the writer is blocked, only an
+	// action that was rejected before it was queued can return.
+	var rejected atomic.Int64
 	for i, a := range actions {
 		before := rejected.Load()
 		wg.Go(func() {
@@ -160,8 +169,9 @@ func (h *harness) runMerged(actions []action) {
 	}
 }
 
-// waitQueued waits until n commands are queued or rejected. The cleaner must be idle: its command
-// would be counted too, and the actions could be reordered.
+// waitQueued waits until n commands are queued or finished. The background removal of unused
+// attachment contents must be idle (see DB.WaitCleaned): its command would be counted too, and the
+// actions could be reordered.
 func (h *harness) waitQueued(n int, rejected *atomic.Int64) {
 	h.t.Helper()
 	for deadline := time.Now().Add(20 * time.Second); ; {
@@ -176,7 +186,8 @@ func (h *harness) waitQueued(n int, rejected *atomic.Int64) {
 	}
 }
 
-// step performs one random operation on the database.
+// step performs one random operation on the database. The width of each range of n is the weight of
+// its operation.
 func (h *harness) step() {
 	h.t.Helper()
 	switch n := h.gen.IntN(105); {
@@ -208,6 +219,7 @@ func (h *harness) step() {
 	}
 }
 
+// setPolicy draws new revision policies, and sets them on the model and the database.
 func (h *harness) setPolicy() {
 	h.model.policy = nil
 	if h.gen.IntN(4) > 0 {
@@ -232,6 +244,8 @@ func (h *harness) lease() {
 	}
 }
 
+// reopen closes the database and opens it again. It calls whileClosed, if not nil, in between; the
+// only use is a compaction.
 func (h *harness) reopen(whileClosed func() error) {
 	h.t.Helper()
 	h.actionLog = append(h.actionLog, "reopen")
@@ -258,7 +272,9 @@ func (h *harness) check() {
 	}
 }
 
-// deleteAll deletes all documents and revisions, and checks that nothing of them remains.
+// deleteAll deletes all documents and revisions, and checks that nothing of them remains. It sets a
+// policy under which a delete purges the document's revisions. An ID that has only revisions or a
+// conflict first gets a document, so that there is something to delete.
 func (h *harness) deleteAll() {
 	h.t.Helper()
 	h.model.policy = &docstore.RevisionPolicy{PurgeOnDelete: true}
@@ -276,9 +292,10 @@ func (h *harness) deleteAll() {
 	wantNothingLeft(h.t, h.db)
 }
 
-// All commands, run singly, in batches or merged, leave the database equal to the model. This holds
-// under any settings, across restarts and compactions, and for readers of old snapshots. rapid
-// prints how to reproduce a failure.
+// All commands, run singly, in batches or in one group commit, leave the database equal to the
+// model. This holds under any settings, across restarts and compactions, and for readers of old
+// snapshots. rapid runs the function with the empty name after every step, and prints how to
+// reproduce a failure.
 func TestDatabase_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	engine := script.New(script.Options{})

@@ -24,8 +24,9 @@ type level struct {
 
 const hour = 60 * minute
 
-// levels has the levels of each collection. If the last level has no retention, later levels never
-// have work while the first has none, so a document is written once per series.
+// levels lists, for each collection, the raw series and then its rollups, each of which aggregates
+// the level before it. The database processes a level and all later levels in one command, so it
+// writes the document once for all of them, as dbModel.rollUp does.
 var levels = map[string][]level{
 	"Users":  {{retention: 2 * hour}, {policy: "ByHour", frame: hour, retention: 3 * hour}, {policy: "ByShift", frame: 3 * hour}},
 	"Orders": {{retention: hour}, {policy: "ByTen", frame: 10 * minute, retention: 3 * hour}},
@@ -60,7 +61,7 @@ func seriesPolicies() *timeseries.Configuration {
 	return c
 }
 
-// rollUp draws the policy work for one series.
+// rollUp draws a command that rolls up one series and enforces its retention.
 func (g *generator) rollUp() action {
 	id, _ := g.id()
 	cmd := &database.ApplySeriesPolicies{ID: id, Name: pick(g, "HR", "HRV", "INC:Likes"), Policies: seriesPolicies(), Now: timeseries.InstantOf(g.now)}
@@ -79,7 +80,7 @@ func (m *dbModel) rollUp(key, series string, now timeseries.Instant) {
 		return
 	}
 	d.beginWrite()
-	changed := false // a series was created or removed
+	changed := false // A series was created or removed. Only then is the document itself written.
 	set := func(name string, s entries) {
 		changed = changed || (len(s) > 0) != (len(d.series[name]) > 0)
 		if delete(d.series, name); len(s) > 0 {

@@ -15,10 +15,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// variant is one combination of the options that affect how the same bytes are stored.
+// variant is one combination of the options that change how data is stored, but must not change the
+// data.
 type variant struct{ encrypted, compressed, unmapped bool }
 
-// allVariants returns all combinations, starting with the plain one.
+// allVariants returns all combinations, starting with the plain one: not encrypted, not compressed,
+// and memory-mapped.
 func allVariants() (all []variant) {
 	for i := range 8 {
 		all = append(all, variant{encrypted: i&1 != 0, compressed: i&2 != 0, unmapped: i&4 != 0})
@@ -34,11 +36,14 @@ func (v variant) apply(h *harness) {
 	h.compress = docstore.CompressionPolicy{All: v.compressed, Revisions: v.compressed}
 }
 
-// TestDatabase_GivesTheSameAnswerUnderAllOptions runs each history under all variants. Mapping,
-// encryption, compression and the randomly chosen journal size must not change any result,
-// including etags and change vectors. ROOKERY_SAME_ANSWER_RUNS is the number of runs that the
-// storage layer tests; this test uses a quarter of them. ROOKERY_SAME_ANSWER_SEED selects the first
-// history.
+// TestDatabase_GivesTheSameAnswerUnderAllOptions runs each history under all variants, and compares
+// the dump after every tenth step with the dump of the plain variant. Mapping, encryption,
+// compression and the randomly chosen journal size must not change any result, including etags and
+// change vectors.
+//
+// A run is one history under one variant. ROOKERY_SAME_ANSWER_RUNS is the number of runs that the
+// storage layer tests; this test uses a quarter of that number. ROOKERY_SAME_ANSWER_SEED selects
+// the first history.
 func TestDatabase_GivesTheSameAnswerUnderAllOptions(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	const steps = 120
@@ -78,7 +83,7 @@ func TestDatabase_GivesTheSameAnswerUnderAllOptions(t *testing.T) {
 	}
 }
 
-// dump returns the complete contents of the newest state.
+// dump returns the complete contents of the newest state, including etags and change vectors.
 func (h *harness) dump() (text string) {
 	h.t.Helper()
 	h.must("view", h.db.View(func(tx *storage.ReadTx) (err error) {

@@ -13,8 +13,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/expiry"
 )
 
-// This file models expiration and refresh. They use the generator's clock, which advances with each
-// action. The database's own clock barely moves, so that leases do not expire.
+// This file models expiration and refresh, the two kinds of docstore.Schedule: each acts on a
+// document at a time that its metadata gives. They use the generator's clock, which advances with
+// each action. The database's own clock barely moves, so that the leases of snapshots do not
+// expire.
 
 // scheduleKeys has the metadata property of each schedule.
 var scheduleKeys = map[docstore.Schedule]string{docstore.Expiration: "@expires", docstore.Refresh: "@refresh"}
@@ -24,7 +26,8 @@ func (g *generator) advanceClock() {
 	g.now = g.now.Add(time.Duration(pick(g, 0, 0, 1, 20, 150)) * time.Second)
 }
 
-// scheduleProperty draws a metadata property with a time, or returns "".
+// scheduleProperty draws, one time in four, the metadata property of a schedule, with a time
+// between 20 s in the past and 280 s in the future. Otherwise it returns "".
 func (g *generator) scheduleProperty(schedule docstore.Schedule) string {
 	if g.IntN(4) > 0 {
 		return ""
@@ -33,6 +36,7 @@ func (g *generator) scheduleProperty(schedule docstore.Schedule) string {
 	return dateProperty(schedule, at.Format(time.RFC3339))
 }
 
+// dateProperty returns the JSON property that sets the time of a schedule, with a leading comma.
 func dateProperty(schedule docstore.Schedule, at string) string {
 	return fmt.Sprintf(`,%q:%q`, scheduleKeys[schedule], at)
 }
@@ -81,8 +85,9 @@ func (m *dbModel) applySchedule(schedule docstore.Schedule, now time.Time, limit
 	return len(due)
 }
 
-// runBackgroundJobs does all due expiration, refresh and rollup work. Each item must be processed
-// once, whatever ran before.
+// runBackgroundJobs does all due expiration, refresh and rollup work, in the model and in the
+// database. The jobs must process each due document exactly once, even after earlier actions or a
+// power cut have left their work partly done.
 func (h *harness) runBackgroundJobs() {
 	h.t.Helper()
 	h.actionLog = append(h.actionLog, fmt.Sprint("background jobs at ", h.gen.now))

@@ -18,13 +18,18 @@ import (
 type dbModel struct {
 	documents map[string]*modelDocument // by lower-case ID
 	// by lower-case ID; such an ID has neither a document nor a tombstone
-	conflicts           map[string]*modelConflict
-	revisions           map[string][]modelRevision // by lower-case ID, oldest first
-	tombstones          map[string]string          // the original ID, by lower-case ID
-	remoteSeen          map[remoteKey]int          // the number of the last write seen from each other replica
-	writes              int
-	hiLo                int64
-	clusterTx           int64 // the index of the last cluster-wide transaction
+	conflicts  map[string]*modelConflict
+	revisions  map[string][]modelRevision // by lower-case ID, oldest first
+	tombstones map[string]string          // the original ID, by lower-case ID
+	remoteSeen map[remoteKey]int          // the number of the last write seen from each other replica
+	// writeCount is the number of writes so far. It numbers the versions of documents, in place of
+	// etags.
+	writes int
+	// hiLoMax is the end of the last HiLo range.
+	hiLo      int64
+	clusterTx int64 // the index of the last cluster-wide transaction
+	// defaultRevisionPolicy applies to all collections except the one for HiLo. It is nil if
+	// revisions are off.
 	policy              *docstore.RevisionPolicy
 	purged              bool // tombstones have been purged
 	noConflictRevisions bool // conflicting versions do not become revisions
@@ -37,7 +42,7 @@ type modelDocument struct {
 	counters             map[string]int64
 	series               map[string]entries // by name
 	hasRevisions         bool               // the document has the HasRevisions flag
-	version              int                // the number of its last write
+	version              int                // the value of dbModel.writeCount at the document's last write
 	before               *modelRevision     // the state before the current action
 }
 
@@ -49,7 +54,8 @@ type entries map[timeseries.Instant][]float64
 type modelRevision struct {
 	text     string
 	contents []string
-	version  int
+	// version is the modelDocument.version of the state that the revision saves.
+	version int
 }
 
 func newDBModel() *dbModel {
@@ -102,8 +108,9 @@ func (d *modelDocument) beginWrite() {
 	d.before = &before
 }
 
-// endWrite runs after each write of a document. It saves the previous state as a revision if
-// necessary, and then the new one.
+// endWrite runs after each write of a document, and gives it a new version. If a revision policy
+// applies, it saves the state that beginWrite recorded, unless that state already has a revision,
+// and then saves the new state.
 func (m *dbModel) endWrite(key string) {
 	d := m.documents[key]
 	if d.before != nil && m.revisionPolicy(d.collection) != nil && !m.hasRevision(key, d.version) {
@@ -143,6 +150,7 @@ func (m *dbModel) isCurrentSaved(key string) bool {
 	return len(list) > 0 && list[len(list)-1].version == m.documents[key].version
 }
 
+// trimRevisions removes the oldest revisions of a document, beyond the number that p keeps.
 func (m *dbModel) purgeRevisions(key string, p *docstore.RevisionPolicy) {
 	if p.Keep != nil {
 		list := m.revisions[key]
@@ -150,6 +158,8 @@ func (m *dbModel) purgeRevisions(key string, p *docstore.RevisionPolicy) {
 	}
 }
 
+// put models a put, which also resolves a conflict. saveBefore corresponds to
+// docstore.Put.SaveBefore.
 func (m *dbModel) put(id, collection, text string, saveBefore bool) {
 	key := strings.ToLower(id)
 	resolved := m.resolveConflict(key)
@@ -169,6 +179,9 @@ func (m *dbModel) put(id, collection, text string, saveBefore bool) {
 	m.endWrite(key)
 }
 
+// delete models a delete, which also resolves a conflict. If the policy has PurgeOnDelete, all
+// revisions of the document are removed. Otherwise, a document that has a policy or revisions gets
+// a delete revision.
 func (m *dbModel) delete(id string) (existed bool) {
 	key := strings.ToLower(id)
 	resolved := m.resolveConflict(key)
@@ -199,7 +212,9 @@ func (m *dbModel) delete(id string) (existed bool) {
 	return true
 }
 
-// saveRevision saves a revision on request. It returns false if the document does not exist.
+// saveRevision saves a revision on request, unless the current state has one already. It returns
+// false if the document does not exist. The first revision of a document also counts as a write,
+// because it sets the flag HasRevisions.
 func (m *dbModel) saveRevision(id string) bool {
 	key := strings.ToLower(id)
 	d := m.documents[key]
@@ -245,8 +260,8 @@ func (m *dbModel) dump() string {
 	return b.String()
 }
 
-// dump returns the document as text. saved reports whether its newest revision is its current
-// state.
+// dump returns the document as text. In the text, "revised" is the flag HasRevisions, and "saved"
+// is the argument saved: whether the document's newest revision is its current state.
 func (d *modelDocument) dump(saved bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "document %s in %s, revised %v, saved %v: %s\n", d.id, d.collection, d.hasRevisions, saved, d.text)
@@ -303,7 +318,9 @@ func revisionText(body string, attachments []string, counters, series string) st
 	return fmt.Sprintf("%s, attachments %v, counters %s, series %s\n", body, attachments, counters, series)
 }
 
-// counts holds the counts that a database stores or reports in its statistics.
+// counts holds the counts that a database stores or reports in its statistics. conflicts counts the
+// documents in conflict, and versions their conflicting versions. attachments includes the
+// attachments of revisions, and contents counts their distinct contents.
 type counts struct{ documents, tombstones, conflicts, versions, attachments, contents, revisions int64 }
 
 func (c counts) dump() string { return fmt.Sprintf("counts %+v\n", c) }

@@ -49,6 +49,8 @@ func envUint(variable string, fallback uint64) uint64 {
 	return fallback
 }
 
+// smallOptions returns deterministic options with small journals, so that a short history fills
+// several of them. Pages are flushed only on request.
 func smallOptions(fsys vfs.FS) database.Options {
 	return database.Options{
 		Name: "db1", Dir: "db1", FS: fsys, NodeTag: "A", DatabaseID: databaseID,
@@ -77,6 +79,7 @@ func countAckedAndStarted(ackedAt, startedAt []int, op int) (numAcked, numStarte
 // modelAttachment is an attachment in the model.
 type modelAttachment struct{ name, contentType, content string }
 
+// mustRapid is like must, but also accepts a *rapid.T.
 func mustRapid(t rapid.TB, err error) {
 	t.Helper()
 	if err != nil {
@@ -110,6 +113,8 @@ func readRecording(t *testing.T, disk vfs.FS) []byte {
 	return b
 }
 
+// patchCommand returns a patch with the script source. The optional args[0] is the JSON of its
+// arguments.
 func patchCommand(id, source string, args ...string) *database.Patch {
 	c := &database.Patch{In: patch.Request{ID: id, Change: patch.Change{Script: source}}}
 	if len(args) > 0 {

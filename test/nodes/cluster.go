@@ -48,7 +48,7 @@ type nodeState struct {
 	publicURL, publicTCP string // addresses of the node's proxies
 	settings             []string
 	log                  *os.File
-	disk                 *errorfs.FS              // used only by an in-process node
+	disk                 *errorfs.FS              // injects disk faults; used only by an in-process node
 	running              atomic.Pointer[instance] // points to the zero value while the node is down
 }
 
@@ -57,7 +57,8 @@ type instance struct {
 	http, tcp string      // listen addresses
 	process   *os.Process // nil for an in-process node
 	kill      func()
-	stop      func() (exited <-chan struct{}) // starts a graceful shutdown of the process
+	// starts a graceful shutdown of the process; nil for an in-process node
+	stop func() (exited <-chan struct{})
 }
 
 // Tag returns the tag of a node.
@@ -169,7 +170,7 @@ func (c *Cluster) topology(node int) (t topology) {
 }
 
 // Leader waits until a node considers itself the leader, and returns that node. It must not be
-// called while a node is paused.
+// called while a node is paused, because its request to that node would hang.
 func (c *Cluster) Leader() (leader int) {
 	c.WaitUntil("a node leads", func() error {
 		for leader = range Count {
@@ -190,7 +191,7 @@ func (c *Cluster) PublicURLs() (urls []string) {
 	return urls
 }
 
-// Restart starts a node that is down.
+// Restart starts a node that is down, or has never run, and waits until it listens.
 func (c *Cluster) Restart(node int) {
 	start := c.startProcess
 	if c.options.Binary == "" {
@@ -219,7 +220,8 @@ func (c *Cluster) StallDisk(node int) (heal func()) {
 // no leader, or does not respond.
 func (c *Cluster) LeaderSeenBy(node int) string { return c.topology(node).Leader }
 
-// Signal sends a signal to the process of a node.
+// Signal sends a signal to the process of a node. The node must be running, and not in the test's
+// process.
 func (c *Cluster) Signal(node int, signal os.Signal) {
 	if err := c.nodes[node].running.Load().process.Signal(signal); err != nil {
 		c.t.Fatalf("signal node %s: %v", Tag(node), err)

@@ -12,13 +12,14 @@ import (
 // nodes that run as processes.
 type Fault struct {
 	// a description, in which Inject replaces $victim and $other with node tags
-	name  string
+	name string
+	// begin starts the fault, and returns a function that ends it.
 	begin func(c *Cluster, victim, other int) (end func())
 }
 
 // Inject starts f. It returns a description of the fault, and a function that ends it. The leader
 // is the victim more often than the other nodes. The numbers drawn from random do not depend on
-// which node is the leader.
+// which node is the leader, so a seed always gives the same sequence of faults.
 func (c *Cluster) Inject(f Fault, random *rand.Rand) (description string, end func()) {
 	victim := random.IntN(Count)
 	if random.IntN(2) == 0 {

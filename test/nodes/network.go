@@ -15,7 +15,7 @@ import (
 // node-to-node service.
 type Traffic string
 
-// The kinds of traffic.
+// The kinds of traffic. Everything is all traffic between nodes.
 const (
 	Everything  Traffic = ""
 	Raft        Traffic = "messages"  // Raft messages
@@ -53,9 +53,12 @@ func Unreachable(node int) []Cut {
 type flow struct {
 	from, to int
 	service  string
-	bytes    int
+	// bytes counts the bytes that have been read for this direction, for Cut.AfterBytes.
+	bytes int
 }
 
+// isBlockedBy reports whether c applies to f: its nodes and traffic match, and f has exceeded
+// c.AfterBytes. If one end of f is not a node, only a cut of Clients applies.
 func (f *flow) isBlockedBy(c Cut) bool {
 	return (f.from != notANode && f.to != notANode || c.Traffic == Clients) && (c.From == Any || c.From == f.from) &&
 		(c.To == Any || c.To == f.to) &&
@@ -66,7 +69,8 @@ func (f *flow) isBlockedBy(c Cut) bool {
 type network struct {
 	goroutines sync.WaitGroup
 
-	mu      sync.Mutex // guards the fields below
+	mu sync.Mutex // guards the fields below
+	// changed is signaled by update.
 	changed sync.Cond
 	cuts    []Cut
 	open    map[net.Conn]string // service name of each accepted connection that is still open
@@ -129,6 +133,11 @@ func (n *network) serve(l net.Listener, node int, traffic Traffic, target func()
 	})
 }
 
+// relay copies bytes in both directions between caller and the node, and holds them back while a
+// cut blocks them. It closes the connection at once if the node is down.
+//
+// For a connection between nodes, relay first reads the caller's hello message to learn the service
+// and the calling node, and then passes the same bytes on.
 func (n *network) relay(caller net.Conn, node int, traffic Traffic, target func() string) {
 	defer caller.Close()
 	hello := helloRequest{Service: string(traffic)}
@@ -194,6 +203,8 @@ type helloRequest struct {
 	From    struct{ Address string }
 }
 
+// read decodes h from the start of a connection: the preamble "ROOKERY\n", a frame header that
+// begins with the length of the body, and the body in JSON.
 func (h *helloRequest) read(r io.Reader) error {
 	const preambleBytes, frameHeadBytes = 8, 12
 	var head [preambleBytes + frameHeadBytes]byte

@@ -37,6 +37,9 @@ func Status(err error) int {
 // Do sends a request such as "GET /cluster/topology" to one node. A path without a leading slash is
 // relative to the database. in is encoded as the request body, and the response is decoded into
 // out; both may be nil.
+//
+// The request bypasses the node's proxy, so no Cut or Break affects it. Do returns ErrDown if the
+// node is down, and a *StatusError for a status of 400 or more.
 func (c *Cluster) Do(ctx context.Context, node int, request string, in, out any) (err error) {
 	address := c.nodes[node].running.Load().http
 	if address == "" {
@@ -108,8 +111,9 @@ func Put(id string, body Object) Object { return Object{"Type": "PUT", "Id": id,
 // Batch returns the body of a request to bulk_docs.
 func Batch(commands ...Object) Object { return Object{"Commands": commands} }
 
-// Replace returns a command for a cluster-wide transaction that replaces d with body, or deletes it
-// if body is nil.
+// Replace returns a command for a cluster-wide transaction that replaces d, whose ID is id, with
+// body, or deletes it if body is nil. The transaction fails if the document has changed since d was
+// loaded.
 func (d Document) Replace(id string, body Object) Object {
 	command := Put(id, body)
 	if body == nil {
@@ -121,7 +125,8 @@ func (d Document) Replace(id string, body Object) Object {
 	return command
 }
 
-// Transact sends a cluster-wide transaction, and returns its index.
+// Transact sends a cluster-wide transaction, and returns its index in the Raft log. A retry with
+// the same requestID is not applied again.
 func (c *Cluster) Transact(ctx context.Context, node int, requestID string, commands ...Object) (int64, error) {
 	var result struct{ TransactionIndex int64 }
 	err := c.Do(ctx, node, "POST bulk_docs?raft-request-id="+url.QueryEscape(requestID),

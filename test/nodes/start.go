@@ -49,6 +49,8 @@ func (c *Cluster) startProcess(state *nodeState) *instance {
 	return nil
 }
 
+// tryStartProcess starts the binary on two ports that were free a moment ago. It returns nil if the
+// process exits or times out before it reports its address.
 func (c *Cluster) tryStartProcess(state *nodeState) *instance {
 	clients, peers := c.listen(), c.listen()
 	inst := &instance{http: clients.Addr().String(), tcp: peers.Addr().String()}

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Stop gracefully shuts down the processes of the given nodes at the same time, and waits for them
-// to exit.
+// Stop gracefully shuts down the given nodes at the same time, and waits for them to exit. The
+// nodes must run as processes.
 func (c *Cluster) Stop(nodes ...int) {
 	c.t.Helper()
 	var exits []<-chan struct{}
@@ -23,7 +23,8 @@ func (c *Cluster) Stop(nodes ...int) {
 	}
 }
 
-// RestartWithBinary starts a stopped node with another binary.
+// RestartWithBinary starts a stopped node with another binary. A later Restart uses Options.Binary
+// again.
 func (c *Cluster) RestartWithBinary(node int, binary string) {
 	other := *c
 	other.options.Binary = binary

@@ -10,30 +10,35 @@ import (
 // Proxy forwards connections to a server. It can break one connection at a chosen point, or all of
 // them.
 type Proxy struct {
+	// Address is where the proxy listens, and Server is the address to which it forwards.
 	Address, Server string
 
 	mu             sync.Mutex
 	cut            Cut
-	cutApplied     bool // the cut has been applied
-	turns          int  // how often the direction of traffic has changed, over all connections
-	forwardedBytes int  // bytes forwarded in both directions
+	cutApplied     bool // a connection has been broken since the last SetCut
+	turns          int  // turns since the last SetCut, over all connections; see Cut
+	forwardedBytes int  // bytes forwarded since the last SetCut, in both directions
 	down           bool
 	open           map[net.Conn]bool
 }
 
-// Cut specifies where a connection breaks. A turn is one request or one response, that is, a run of
-// traffic in one direction. Turn breaks the connection in the middle of the first read of that
-// turn. Bytes breaks it in the middle of the read that brings the total to that many bytes. Both
-// count from 1.
+// Cut specifies where a connection breaks. It breaks only the first connection that it matches, and
+// the zero Cut breaks none.
+//
+// A turn is one request or one response, that is, a run of traffic in one direction. The field Turn
+// breaks the connection in the middle of the first read of the turn with that number. The field
+// Bytes breaks it in the middle of the read that brings the total to that many bytes. Both count
+// from 1, starting at the call of SetCut.
 type Cut struct {
 	Turn, Bytes int
-	// After lets the first request that contains this text reach the server, and drops the
-	// response.
+	// After, if not empty, is a text to look for in requests. The first request that contains it
+	// reaches the server, but its response is dropped.
 	After    string
-	Silently bool // keep the connection open, but forward nothing
+	Silently bool // Silently keeps the broken connection open and forwards nothing more, instead of closing it.
 }
 
-// NewProxy starts a proxy for server, which listens until the test ends.
+// NewProxy starts a proxy that forwards to the address server. The proxy listens until the test
+// ends.
 func NewProxy(t *testing.T, server string) *Proxy {
 	t.Helper()
 	l := Listen(t)
@@ -63,6 +68,8 @@ func NewProxy(t *testing.T, server string) *Proxy {
 	return p
 }
 
+// register adds client to the open connections. It returns false, and does not add it, during an
+// outage.
 func (p *Proxy) register(client net.Conn) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -87,7 +94,8 @@ func (p *Proxy) SetDown(down bool) {
 type proxiedConn struct {
 	client, lastSender net.Conn
 	matched            bool // a request has matched Cut.After
-	broken             bool
+	// broken is set once the cut has hit this connection. Nothing more is forwarded.
+	broken bool
 }
 
 func (p *Proxy) forward(c *proxiedConn, from, to net.Conn) {

@@ -85,13 +85,16 @@ func StopAll() {
 	running.stops = nil
 }
 
-// Start starts a program, and waits until it listens. It tries three times, because another process
-// may take the chosen port before the program binds it.
+// Start starts a program that belongs to one test, and waits until it listens. It tries three
+// times, because another process may take the chosen port before the program binds it. The caller
+// must call stop, which kills the program and returns everything that it has printed.
 func Start(t *testing.T, command func(port string) *exec.Cmd) (address string, stop func() (output string)) {
 	t.Helper()
 	return start(t, nil, command)
 }
 
+// start is like Start, but if signal is not nil, stop first sends that signal and gives the program
+// WaitTimeout to exit before killing it.
 func start(t *testing.T, signal os.Signal, command func(port string) *exec.Cmd) (address string, stop func() (output string)) {
 	t.Helper()
 	var output strings.Builder
@@ -127,6 +130,8 @@ func start(t *testing.T, signal os.Signal, command func(port string) *exec.Cmd) 
 	return "", nil
 }
 
+// awaitListening reports whether address accepted a connection before exited was closed and before
+// WaitTimeout had passed.
 func awaitListening(t *testing.T, address string, exited <-chan struct{}) bool {
 	t.Helper()
 	for timeout := time.After(WaitTimeout); ; {

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// Unprivileged sets the working directory of cmd to dir.
+// Unprivileged only sets the working directory of cmd to dir. The Unix version also keeps cmd from
+// running as root.
 func Unprivileged(_ *testing.T, dir string, cmd *exec.Cmd) *exec.Cmd {
 	cmd.Dir = dir
 	return cmd

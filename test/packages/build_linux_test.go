@@ -29,10 +29,15 @@ func TestTar_HonorsGOOSAndGOARCH(t *testing.T) {
 	wantContains(t, sh(t, "../..", "make --dry-run tar GOOS=darwin GOARCH=arm64"), "GOOS=darwin go build", "bin/darwin-arm64")
 }
 
+// Each script builds Rookery in another way and prints its version. In the scripts, $1 is the
+// scratch repository, $2 the directory of the module proxy, $3 the version, and $4 the source of a
+// program that embeds Rookery.
 func TestVersion_IsTheSameInEveryBuild(t *testing.T) {
 	dir, version := checkout(t)
 	proxy := publish(t, dir, version)
-	// Third-party modules come from the module cache, which has the layout of a proxy.
+	// useLocalProxy is the start of a script that makes the go command download Rookery from the
+	// proxy directory. Third-party modules come from the module cache, which has the layout of a
+	// proxy.
 	const fromProxy = `export GOPROXY="file://$2,file://$(go env GOMODCACHE)/cache/download" GONOSUMDB='*' GOMODCACHE=$2.cache GOFLAGS="$GOFLAGS -modcacherw"; `
 	const embedding = `package main
 		import ("io"; "os"; "` + module + `")
@@ -64,7 +69,8 @@ func TestVersion_IsTheSameInEveryBuild(t *testing.T) {
 	}
 }
 
-// publish returns a directory that serves the sources in dir in the layout of a module proxy. See
+// writeModuleProxy writes the sources in dir as the given version of the module to a new directory
+// with the layout of a module proxy, and returns that directory. See
 // https://go.dev/ref/mod#goproxy-protocol.
 func publish(t *testing.T, dir, version string) string {
 	t.Helper()

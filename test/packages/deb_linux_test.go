@@ -7,6 +7,7 @@ import (
 	"testing"
 )
 
+// debianUnit is the path at which the Debian package installs the systemd unit file.
 const debianUnit = "/usr/lib/systemd/system/rookery.service"
 
 func install(t *testing.T, root, deb string) {
@@ -15,12 +16,17 @@ func install(t *testing.T, root, deb string) {
 	shInRoot(t, root, "dpkg --install rookery.deb")
 }
 
+// The test installs the package of the tagged commit, stores data, upgrades to the package of the
+// next commit, purges it, and installs it again. Before the upgrade, it adds a setting and disables
+// the service, as an administrator might, and the upgrade must preserve both changes. dpkg must
+// order the version of the untagged commit between the tag and the next release.
 func TestDeb_KeepsDataAcrossUpgradeAndPurge(t *testing.T) {
 	dir, version := checkout(t)
 	older := filepath.Join(t.TempDir(), "older")
 	sh(t, dir, `git clone -q . "$1"; cd "$1"; git checkout -q "$2"; make deb; mv bin/packages/rookery_0.3.9_*.deb older.deb`, older, tag)
 	root := newDebian(t)
-	// Install a fake systemctl that only records its arguments.
+	// Install a fake systemctl that appends its arguments to the file /asked, and reports every
+	// service as enabled. systemctlCalls returns the calls since it was last called.
 	shInRoot(t, root, `mkdir -p /run/systemd/system; printf '#!/bin/sh\necho "$@" >>/asked\n[ "${2-}" != is-enabled ] || echo enabled\n' >/usr/local/bin/systemctl; chmod 755 /usr/local/bin/systemctl`)
 	systemctlCalls := func() string { return shInRoot(t, root, "cat /asked; : >/asked") }
 
@@ -49,7 +55,7 @@ func TestDeb_KeepsDataAcrossUpgradeAndPurge(t *testing.T) {
 	stop()
 	stop = readService(t, root, debianUnit).start(t)
 	wantContains(t, plainUser.wantStatus(t, http.StatusOK, "GET", "/build/version", ""), `"RookeryVersion":"`+version+`"`)
-	// the Studio shows this version
+	// The response for the root path has the version that the Studio shows.
 	wantContains(t, plainUser.wantStatus(t, http.StatusOK, "GET", "/", ""), `"Version":"`+version+`"`)
 	plainUser.wantShopData(t)
 	stop()

@@ -12,7 +12,8 @@ import (
 	"testing"
 )
 
-// container is an unpacked image.
+// container emulates a container. It is an unpacked image: its root file system, and the
+// configuration that skopeo prints for it.
 type container struct {
 	root   string
 	Config struct {
@@ -50,6 +51,9 @@ func (c container) command(t *testing.T, args []string, env ...string) *exec.Cmd
 	}
 }
 
+// startServer runs the image's default command, with additional environment variables. It checks
+// that the image's health check fails before the server has started, and passes afterwards. The
+// first word of Healthcheck.Test is the keyword CMD, and the rest is the command.
 func (c container) run(t *testing.T, env ...string) (stop func()) {
 	t.Helper()
 	healthCheck := func() ([]byte, error) { return c.command(t, c.Config.Healthcheck.Test[1:], env...).CombinedOutput() }

@@ -23,7 +23,7 @@ const (
 )
 
 var (
-	debianRoot = os.Getenv("ROOKERY_DEBIAN") // root file system that the tests copy
+	debianRoot = os.Getenv("ROOKERY_DEBIAN") // root file system of Debian, from make packages-test; see newDebian
 	scratchDir string                        // directory that exists for the whole test run
 )
 
@@ -96,8 +96,10 @@ func wantContains(t *testing.T, text string, parts ...string) {
 
 var checkoutOnce sync.Once
 
-// checkout returns a scratch repository with the current sources, and its version. The packages are
-// already built, in bin/packages.
+// checkout returns a scratch repository with the current sources, which all tests share. The first
+// call creates it, and builds the installation packages in its directory bin/packages. version is
+// the pseudo-version that Go derives for the commit after the tag: the next patch version,
+// commitTime, and the start of the commit's hash.
 func checkout(t *testing.T) (dir, version string) {
 	t.Helper()
 	dir = filepath.Join(scratchDir, "checkout")

@@ -19,7 +19,8 @@ import (
 )
 
 // serve starts a server, and waits until it is available. stop sends SIGTERM to the server and to
-// any wrapper process, and checks that it exits with code 0.
+// any wrapper process. It checks that the exit code is 0, and that the server has logged neither an
+// error nor a warning about one of its settings ("msg=setting"). stop also runs when the test ends.
 func serve(t *testing.T, cmd *exec.Cmd) (stop func()) {
 	t.Helper()
 	var log strings.Builder
@@ -44,12 +45,13 @@ func serve(t *testing.T, cmd *exec.Cmd) (stop func()) {
 	return stop
 }
 
-// apiUser is an HTTP client of the server at localhost:8080.
+// apiUser is an HTTP client of the server at url.
 type apiUser struct {
 	url  string
 	http *http.Client
 }
 
+// plainUser connects to the default address without TLS.
 var plainUser = apiUser{"http://localhost:8080", &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
 
 // newTLSUser returns a client that trusts the server whose data is in dataDir. If admin is set, it
@@ -119,4 +121,5 @@ func (u apiUser) wantShopData(t *testing.T) {
 	wantContains(t, u.wantStatus(t, http.StatusOK, "GET", "/databases/Shop/docs?id=orders/1-A", ""), `"Freight"`)
 }
 
+// plainShop and encryptedShop are database records for apiUser.exercise.
 const plainShop, encryptedShop = `{"DatabaseName":"Shop"}`, `{"DatabaseName":"Shop","Encrypted":true}`

@@ -29,6 +29,8 @@ func readService(t *testing.T, root, name string) service {
 	return s
 }
 
+// readAssignments returns the lines of the form KEY=VALUE in a file. A missing file counts as
+// empty.
 func readAssignments(t *testing.T, name string) []string {
 	t.Helper()
 	text, err := os.ReadFile(name)
@@ -44,7 +46,8 @@ func (s service) start(t *testing.T, wrapper ...string) (stop func()) {
 	t.Helper()
 	owner := s.keys["User"][0] + ":" + s.keys["Group"][0]
 	shInRoot(t, s.root, `cd /var/lib; mkdir -p -m "$1" $2; chown "$3" $2`, s.keys["StateDirectoryMode"][0], s.keys["StateDirectory"][0], owner)
-	// an abstract socket, so it is private to this network namespace
+	// The server sends its notification to this socket. The "@" makes it an abstract socket, which
+	// is private to this network namespace.
 	manager, err := net.ListenPacket("unixgram", "@rookery-test")
 	must(t, err)
 	defer manager.Close()
@@ -84,10 +87,16 @@ func TestUnit_IsValidAndConfined(t *testing.T) {
 	if out := sh(t, root, `systemd-analyze verify --man=no --root="$PWD" rookery.service 2>&1`); out != "" {
 		t.Errorf("systemd-analyze verify:\n%s", out)
 	}
-	// allows an exposure level of 1.5 out of 10
+	// With --threshold=15, systemd-analyze fails if it rates the service's exposure above 1.5, on a
+	// scale from 0 (fully confined) to 10.
 	t.Log(sh(t, root, `systemd-analyze security --offline=true --threshold=15 --root="$PWD" rookery.service | tail -n 1`))
 }
 
+// The sandbox cannot be applied without systemd. The test therefore runs the server under strace,
+// and compares its system calls with the restrictions in the unit file. To cover as many calls as
+// possible, the server uses TLS, encrypts its database, and gets the master key from another
+// program. The unit's first SystemCallFilter line allows calls, and the second, which starts with
+// "~", denies some.
 func TestUnit_SandboxAllowsServerSystemCalls(t *testing.T) {
 	root := newDebian(t)
 	install(t, root, packageFile(t, "*.deb"))

@@ -32,7 +32,9 @@ package api
 
 `
 
-// writeAPI writes a Go source file that refers to everything that the public packages export.
+// writeAPI writes a Go source file that refers to everything that the public packages export. The
+// file consists of declarations such as "var _ TYPE = client.Name", so it no longer compiles if a
+// name is removed or its type changes.
 func writeAPI(file string) error {
 	imp, err := newExportImporter(publicPackages)
 	if err != nil {
@@ -79,7 +81,7 @@ func newExportImporter(packages []string) (types.Importer, error) {
 // apiWriter collects declarations that refer to exported names, and the imports that they need.
 type apiWriter struct {
 	pkg     *types.Package
-	doc     types.Type // type argument for all type parameters
+	doc     types.Type // the generated file's empty struct "doc", which instantiates generics
 	imports map[string]bool
 	body    bytes.Buffer
 }
@@ -106,6 +108,8 @@ func (w *apiWriter) formatType(t types.Type) string {
 	}), "")
 }
 
+// writeObject writes the declarations for one exported name. The value of a constant is checked
+// with a map literal that has a duplicate key, and so fails to compile, if the value differs.
 func (w *apiWriter) writeObject(qualifiedName string, o types.Object) {
 	switch o := o.(type) {
 	case *types.Const:
@@ -128,6 +132,8 @@ func (w *apiWriter) writeFunc(qualifiedName string, sig *types.Signature) {
 	w.linef("var _ %s = %s", w.formatType(sig), qualifiedName)
 }
 
+// instantiate instantiates a generic type or signature, with w.typeArgument for each of its n type
+// parameters.
 func (w *apiWriter) instantiate(t types.Type, n int) types.Type {
 	instance, err := types.Instantiate(nil, t, slices.Repeat([]types.Type{w.doc}, n), false)
 	if err != nil {
@@ -160,6 +166,8 @@ func (w *apiWriter) writeType(t types.Type) {
 	}
 }
 
+// writeMethod writes a declaration that checks the type of the method expression (T).Method, which
+// is a function with the receiver as its first parameter.
 func (w *apiWriter) writeMethod(receiver types.Type, m *types.Selection) {
 	sig := m.Type().(*types.Signature)
 	params := []*types.Var{types.NewParam(token.NoPos, nil, "", receiver)}
@@ -170,7 +178,8 @@ func (w *apiWriter) writeMethod(receiver types.Type, m *types.Selection) {
 	w.linef("var _ %s = (%s).%s", w.formatType(methodExprType), w.formatType(receiver), m.Obj().Name())
 }
 
-// source returns the complete, formatted file.
+// source returns the complete, formatted file. It imports the standard library's packages, whose
+// paths have no dot, in a group before the others.
 func (w *apiWriter) source() ([]byte, error) {
 	var text bytes.Buffer
 	text.WriteString(apiHeader + "import (\n")

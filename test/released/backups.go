@@ -12,23 +12,27 @@ import (
 	"time"
 )
 
-// backupKey protects only test data.
+// backupKey is the key of the encrypted backups and of the encrypted database. It protects only
+// test data.
 const backupKey = "cm9va2VyeS1yZWxlYXNlZC1iYWNrdXBzLWtleS0zMmI="
 
-// recordedBackup is one directory in an archive of backups, with the expected contents of its
-// restores.
+// recordedBackup describes the directory of one backup task in an archive of backups, with the
+// expected contents of its restores. Full is expected from a restore that ends with FullFile, the
+// file of the full backup. Newest is expected from a restore of everything in the directory.
 type recordedBackup struct {
 	Folder, Database, Type string
 	Key                    string `json:",omitempty"`
 	FullFile               string
-	Full, Newest           map[string]json.RawMessage // expected responses, by path relative to the database
+	Full, Newest           map[string]json.RawMessage // results of readContents, by path relative to the database
 
 	taskID int64
 }
 
-// backupChanges holds three stages of writes: before the full backups, before the incremental ones,
-// and before the end of the log. The encrypted database, whose pages do not compress, gets only the
-// first write of each stage.
+// backupChanges holds three stages of writes, each of the form "METHOD PATH BODY". The first stage
+// is followed by the full backups, and the second by incremental backups. The third reaches a
+// snapshot task's directory only through its continuous log, and a logical task's directory through
+// another incremental backup. The encrypted database, whose pages do not compress, gets only the
+// first write of each stage, which keeps the archive small.
 var backupChanges = [3][]string{{
 	`PUT /docs?id=users/1 {"Name":"Ada","Big":12345678901234567890,"@metadata":{"@collection":"Users"}}`,
 	`POST /admin/revisions/config {"Collections":{"Users":{"MinimumRevisionsToKeep":2}}}`,
@@ -68,6 +72,7 @@ var backupReads = [][2]string{
 }
 
 // instanceProperties lists the properties that differ between a database and its restored copy.
+// readContents removes them from the items of a response.
 var instanceProperties = []string{"Index", "ChangeVector", "Etag", "SubscriptionId", "RaftCommandIndex", "Disabled", "NodeTag"}
 
 // RecordBackups writes testdata/backups/NAME.tar.gz, with a backup of each kind made by binary. If
@@ -99,6 +104,8 @@ func RecordBackups(root, name, binary string, progress io.Writer) (err error) {
 	return nil
 }
 
+// writeBackups starts a server on dataDir, applies backupChanges, and makes each kind of backup in
+// its own directory below dir. It describes them in dir/backups.ndjson.
 func writeBackups(binary, dataDir, dir string) error {
 	s, err := start(binary, dataDir)
 	if err != nil {
@@ -145,8 +152,10 @@ func (s *server) applyChanges(database string, lines []string) error {
 	return nil
 }
 
-// backUp runs the backups that follow a stage of backupChanges. A snapshot task becomes continuous
-// only after its incremental backup, which would otherwise be the end of the log.
+// backUp records the current contents of the database as the expected result of a restore, and
+// backs up the given stage of backupChanges. A snapshot task becomes continuous only after its
+// incremental backup. With a continuous log, that backup would merely rely on the log, and would
+// not copy any pages.
 func (b *recordedBackup) backUp(s *server, dir string, stage int) (err error) {
 	if b.Newest, err = s.readContents(b.Database); err != nil {
 		return err
@@ -168,6 +177,8 @@ func (b *recordedBackup) backUp(s *server, dir string, stage int) (err error) {
 	return errors.Join(b.defineTask(s, dir, true), b.awaitLog(s))
 }
 
+// defineTask creates the backup task, or updates it if it exists. The cron schedule matches only a
+// February 29 that is a Sunday, so that in practice only runTask starts backups.
 func (b *recordedBackup) defineTask(s *server, dir string, continuous bool) error {
 	const rarely = "0 0 29 2 */7"
 	task := map[string]any{
@@ -184,6 +195,7 @@ func (b *recordedBackup) defineTask(s *server, dir string, continuous bool) erro
 	return err
 }
 
+// runTask runs a full or an incremental backup, waits for it, and returns the name of its file.
 func (b *recordedBackup) runTask(s *server, full bool) (file string, err error) {
 	var result struct{ LocalBackup struct{ FileName string } }
 	base := "/databases/" + b.Database

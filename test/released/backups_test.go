@@ -7,6 +7,8 @@ import (
 	"testing"
 )
 
+// Each recorded backup directory is restored twice: up to the file of its full backup, and, with an
+// empty LastFileNameToRestore, up to its newest data.
 func TestReleased_DataOfBackupsIsRestored(t *testing.T) {
 	binary := binaryUnderTest(t)
 	archives, err := filepath.Glob(filepath.Join(testdata, "backups", "*.tar.gz"))

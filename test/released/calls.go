@@ -24,13 +24,15 @@ type call struct {
 // stopCall is the line that stops the server. The calls after it work on its files.
 const stopCall = "stop"
 
-// shellPrelude defines shell functions, so that calls can be written as users type them.
+// shellPrelude defines shell functions, so that calls can be written as users type them. Its curl
+// prints the HTTP status on a last line, after the body.
 const shellPrelude = `curl() { command curl -s -m 60 --noproxy '*' -w '\n%{http_code}' "$@"; }
 rookery() { "$ROOKERY" "$@"; }
 `
 
-// runCalls runs each call in a shell, against a new server and an empty directory. It passes each
-// outcome to report as soon as it is available.
+// runCalls runs each call in a shell, against a new server. In a call, $U is the server's URL, and
+// $D is dir, which must be empty and gets the server's data directory. runCalls passes each outcome
+// to report as soon as it is available.
 func runCalls(binary, dir string, calls []string, report func(call)) error {
 	dataDir := filepath.Join(dir, "data")
 	s, err := start(binary, dataDir)
@@ -98,7 +100,8 @@ func parseOutcome(text string, exitCode int, printed string) (call, error) {
 	}
 	body := json.RawMessage(strings.TrimSpace(printed[:end]))
 	shape := responseShape(body, shapeDepthMax)
-	// The response that describes all routes is too large. Keep only its paths and methods.
+	// The shape of the response that describes all routes (the OpenAPI document) is too large. Its
+	// first three levels have the paths and methods.
 	if len(shape) > shapeBytesMax {
 		shape = responseShape(body, 3)
 	} else if volatileRoute.MatchString(text) {
@@ -116,7 +119,8 @@ func isIntendedChange(want, got call) bool {
 const (
 	shapeDepthMax = 6    // nesting depth of a shape
 	shapeBytesMax = 5000 // a larger shape is recorded with less depth
-	textShape     = `"text"`
+	// textShape is the shape of a response that is not JSON.
+	textShape = `"text"`
 )
 
 var (
@@ -127,8 +131,10 @@ var (
 	exceptionClass = regexp.MustCompile(`^"[\w.]+Exception"$`)
 )
 
-// responseShape returns the shape of a response: its properties with their JSON types, down to
-// depth. The first item of an array represents all of them.
+// responseShape returns the shape of a response: the same JSON down to depth levels of nesting, but
+// with the name of its type, such as "string", in place of each value. The first item of an array
+// represents all of them. Null and the names of exception classes are kept, and an empty response
+// has the shape {}.
 func responseShape(raw json.RawMessage, depth int) json.RawMessage {
 	if len(raw) == 0 {
 		return json.RawMessage("{}")
@@ -187,7 +193,7 @@ func diffShape(location string, want, got json.RawMessage) string {
 			return diffShape(location+"[]", wants[0], gotShape[0])
 		}
 	}
-	// clients use only the last part of the class name
+	// Clients use only the part of the class name after the last dot, which path.Ext extracts.
 	if exceptionClass.Match(want) && exceptionClass.Match(got) && path.Ext(string(want)) == path.Ext(string(got)) {
 		return ""
 	}

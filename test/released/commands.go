@@ -8,13 +8,20 @@ import (
 )
 
 var (
-	commandLine     = regexp.MustCompile(`(?m)^  ([a-z-]+) +\S`)
+	// commandLine matches a subcommand's line in the output of --help, and captures its name.
+	commandLine = regexp.MustCompile(`(?m)^  ([a-z-]+) +\S`)
+	// examplesSection matches the examples in the output of --help, whose lines would otherwise be
+	// mistaken for subcommands.
 	examplesSection = regexp.MustCompile(`(?s)\nExamples:\n.*?\n\n`)
-	flagLine        = regexp.MustCompile(`(?m)^ +(?:-(\w), )?(?:    )?--([\w-]+)(?: (\w+))?(?:   |$)`)
+	// flagLine matches a flag's line in the output of --help. It captures the short name, the long
+	// name and the kind of value, such as "string". The first and the last may be empty.
+	flagLine = regexp.MustCompile(`(?m)^ +(?:-(\w), )?(?:    )?--([\w-]+)(?: (\w+))?(?:   |$)`)
 )
 
-// listCommands walks the --help output of the command in path and its subcommands. It returns one
-// line for each command and each flag, such as "query -o --output string".
+// listCommands walks the --help output of a command and its subcommands. path holds the words that
+// select the command, such as "document get", and is empty for the root command. listCommands
+// returns one line for each command, such as "query --help", and for each flag, such as "query -o
+// --output string".
 func listCommands(binary, path string) ([]string, error) {
 	help, err := exec.Command(binary, append(strings.Fields(path), "--help")...).CombinedOutput()
 	if err != nil {
@@ -31,7 +38,8 @@ func listCommands(binary, path string) ([]string, error) {
 			lines = append(lines, strings.Join(strings.Fields(path+" "+short+" --"+long+" "+kind), " "))
 		}
 	}
-	// the commands may be under one heading or several
+	// The subcommands may be under one heading or several, so take everything between the usage
+	// line that ends in "[command]" and the flags.
 	_, commands, _ := strings.Cut(examplesSection.ReplaceAllString(string(help), "\n"), " [command]\n")
 	commands, _, _ = strings.Cut(commands, "\nFlags:\n")
 	for _, c := range commandLine.FindAllStringSubmatch(commands, -1) {

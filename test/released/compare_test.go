@@ -6,8 +6,9 @@ import (
 	"testing"
 )
 
-// diffChecker returns a function that tests compare on two JSON values. Its argument want is a
-// substring of the expected difference, or empty if there should be none.
+// diffChecker returns a function that calls diffFunc with the JSON values before and after, and
+// checks the result. want is a substring of the expected description of the difference, or empty if
+// diffFunc should find none.
 func diffChecker(t *testing.T, compare func(location string, want, got json.RawMessage) string) func(before, after, want string) {
 	t.Helper()
 	return func(before, after, want string) {
@@ -26,14 +27,15 @@ func TestDiffResponse_FindsChanges(t *testing.T) {
 	check(`{"A":{"B":1}}`, `{"A":{}}`, ".A.B is gone")
 	check(`[1,2]`, `[1,2,3]`, "2 items before, 3 now")
 	check(`{"A":[{"B":1}]}`, `{"A":[{"B":2}]}`, ".A[0].B")
-	// An upgrade may rebuild indexes.
+	// An upgrade may rebuild an index side by side, which adds a temporary index.
 	check(`{"CountOfIndexes":1,"Results":[{"Name":"A"}]}`, `{"CountOfIndexes":2,"Results":[{"Name":"A"},{"Name":"ReplacementOf/A"}]}`, "")
 	// A document is compared byte for byte, but its metadata may gain properties.
 	check(`{"A":1,"@metadata":{}}`, `{"A":1,"@metadata":{"@new":1}}`, "")
 	check(`{"A":1,"@metadata":{}}`, `{"A":1,"New":2,"@metadata":{}}`, "before")
 	check(`{"A":1,"B":2,"@metadata":{}}`, `{"B":2,"A":1,"@metadata":{}}`, "before")
 	check(`{"A":{"B":1},"@metadata":{}}`, `{"A":{"B":1,"C":2},"@metadata":{}}`, ".A")
-	// A document without a collection no longer has the name "@empty".
+	// Earlier releases added the collection name "@empty" to a document without a collection. Only
+	// that name may disappear.
 	check(`{"@metadata":{"@collection":"@empty","@id":"a"}}`, `{"@metadata":{"@id":"a"}}`, "")
 	check(`{"@metadata":{"@collection":"Users"}}`, `{"@metadata":{}}`, ".@collection is gone")
 	// Long values are hashed.

@@ -32,8 +32,8 @@ func TestReleased_DataOpensIntact(t *testing.T) {
 // point, they probably have a common cause.
 const differencesMax = 10
 
-// compareResponses opens a data directory, repeats the recorded requests, and compares the
-// responses.
+// compareResponses starts a server on a data directory, repeats the recorded requests, and compares
+// the responses. It then stops the server, and runs "rookery check" on the directory.
 func compareResponses(t *testing.T, binary, dir string, wants []recordedResponse) {
 	t.Helper()
 	s, err := start(binary, dir)
@@ -98,7 +98,7 @@ func TestUnrecordedFormats_FindsNewFormats(t *testing.T) {
 	check("page.version 2", false)
 	check("page.version 3", true)
 	check("page.magic 0x2", true)
-	check("heap.version 1", false) // a new structure
+	check("heap.version 1", false) // the first version of a new format
 	check("heap.magic 0x3", false)
-	check("heap.version 2", true) // page.version, renamed and raised at the same time
+	check("heap.version 2", true) // might be an old format whose constant was renamed and raised at once
 }

@@ -125,7 +125,7 @@ func unpackEntry(r io.Reader, header *tar.Header, dir string) error {
 	return errors.Join(err, file.Close())
 }
 
-// build builds the binary of this checkout in dir.
+// build compiles the rookery binary of this checkout into dir, and returns its path.
 func build(dir string) (string, error) {
 	binary := filepath.Join(dir, "rookery")
 	out, err := exec.Command("go", "build", "-o", binary, "github.com/rookerydb/rookery/cmd/rookery").CombinedOutput()

@@ -55,8 +55,10 @@ func isFormatConstant(name string, kind token.Token) bool {
 	return !strings.HasPrefix(name, "off") && (strings.HasSuffix(name, "magic") || strings.HasSuffix(name, "version") && kind == token.INT)
 }
 
-// unrecordedFormats returns the lines of current for which no release has recorded data. A constant
-// that no release has is allowed if it is a version of 1, or magic bytes.
+// unrecordedFormats returns the lines of current for which no release has recorded data. Both
+// arguments hold lines from listFormats. The first version of a new format needs no recording yet,
+// so a constant whose name is in no recording is not returned if it is version 1 or holds magic
+// bytes.
 func unrecordedFormats(current, recorded []string) (lines []string) {
 	known := map[string]bool{}
 	for _, line := range recorded {

@@ -49,8 +49,10 @@ func TestReleased_CallsRespondAsBefore(t *testing.T) {
 	}
 }
 
-// sampleFlagValue returns a sample value for a flag of the given kind. The help may name the kind
-// of a string or a number freely, such as "tag".
+// sampleFlagValue returns the arguments that give a valid value to a flag. kind is the word that
+// follows the flag in the output of --help, and is empty for a flag without a value. The help may
+// use any word, such as "tag", for a string or a number, so an unknown kind gets "1", which is
+// valid as both.
 func sampleFlagValue(kind string) []string {
 	switch kind {
 	case "":
@@ -91,8 +93,10 @@ func TestReleased_CommandsAcceptTheirFlags(t *testing.T) {
 	}
 }
 
-// splitCommand parses a line such as "query -o --output string". The line for a command itself has
-// only --help, which the test passes anyway.
+// splitCommand parses a line of commands.txt, such as "query -o --output string", into the words of
+// the command, the short and long names of the flag, and the kind of its value. For the line of a
+// command itself, such as "query --help", flags is one empty string, so that the test runs the
+// command once, with only the --help that it always appends.
 func splitCommand(line string) (path string, flags []string, kind string) {
 	for word := range strings.FieldsSeq(line) {
 		switch {

@@ -146,6 +146,9 @@ func (r *recorder) recordResponses() error {
 	return writeRecords(filepath.Join(r.folder, "answers.ndjson"), responses)
 }
 
+// collectResponses starts a server on the data directory dir, and returns its responses to the
+// requests of listRequests, some of which modify the data. dataName is the name of that directory
+// in the archive: "stopped" or "killed".
 func collectResponses(binary, dir, dataName string, queries []query) (responses []recordedResponse, err error) {
 	s, err := start(binary, dir)
 	if err != nil {

@@ -30,8 +30,9 @@ var databasePaths = []string{
 	"/indexes/stats", "/indexes/errors", "/subscriptions",
 }
 
-// followUpRequests lists the final requests to each database, in order. They show that the data can
-// be modified as well as read.
+// followUpRequests lists the final requests to each database, in order, in the form that
+// sendRecorded takes. They show that the data can be modified as well as read. The database Closed
+// is disabled and locked against deletion, so its requests first check both, and then enable it.
 var followUpRequests = map[string][]string{
 	"Shop": {
 		"POST /databases/Shop/identity/next?name=invoices",
@@ -60,8 +61,9 @@ var followUpRequests = map[string][]string{
 	"KilledSecret": {`PUT /databases/KilledSecret/docs?id=new {"After":"the kill"}`, "GET /databases/KilledSecret/collections/stats"},
 }
 
-// listRequests inspects the data of a server, and returns requests that cover everything in each of
-// its databases.
+// listRequests inspects the data of a server, and returns requests for sendRecorded that cover
+// everything in each of its databases. The disabled database Closed cannot be inspected, and gets
+// only its followUpRequests.
 func listRequests(s *server, queries []query) ([]string, error) {
 	requests := []string{"GET /databases", "GET /admin/analyzers", "GET /admin/sorters"}
 	var list struct{ Databases []struct{ Name string } }
@@ -105,8 +107,9 @@ type metadata struct {
 	Series      []string                `json:"@timeseries"`
 }
 
-// sampledDocuments is the number of documents in a large collection that are requested
-// individually. A hash covers the rest.
+// sampledDocuments is the number of documents in each collection that are requested individually.
+// One hash over all documents of the database covers the rest. In the database Shop, this limit
+// applies only to the collection Orders, and all other documents are requested.
 const sampledDocuments = 8
 
 // requestsForDocuments returns the requests for the documents of a database, and for their
@@ -131,7 +134,7 @@ func requestsForDocuments(s *server, database string) ([]string, error) {
 			requests = append(requests, requestsForDocument(base, m)...)
 		}
 	}
-	if database == "Shop" { // the revisions and tombstones of deleted documents
+	if database == "Shop" { // data.txt deletes these documents, so the list above lacks them
 		requests = append(requests, "GET "+base+"/revisions?id=products/gone", "GET "+base+"/revisions?id=secrets/1",
 			"GET "+base+"/docs?id=products/gone")
 	}

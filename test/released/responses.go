@@ -17,9 +17,12 @@ type recordedResponse struct {
 	Answer json.RawMessage // the comparable part of the response; see sendRecorded
 }
 
-// sendRecorded sends a request of the form "METHOD PATH BODY", and returns the status and the
-// comparable part of the response as JSON. There are two pseudo-methods: SUM is a GET whose
-// documents are reduced to a hash, and RUN is a POST of which only the status counts.
+// sendRecorded sends a request of the form "METHOD PATH BODY", and returns the status and the part
+// of the response that must not change between releases, as JSON. For an error, that part is the
+// exception class. For PUT, PATCH and DELETE, it is empty, so that only the status counts.
+//
+// There are two pseudo-methods: SUM is a GET whose documents are reduced to a hash, and RUN is a
+// POST of which only the status counts.
 func (s *server) sendRecorded(request string) (int, json.RawMessage, error) {
 	method, rest, _ := strings.Cut(request, " ")
 	path, body, _ := strings.Cut(rest, " ")
@@ -72,7 +75,8 @@ func hashDocuments(response object) (json.RawMessage, error) {
 			metadata, _ := asObject(prop.value)
 			for _, name := range []string{"@id", "@collection", "@change-vector", "@last-modified", "@flags"} {
 				value, ok := metadata.get(name)
-				if !ok && name == "@collection" { // see diffProperty
+				// earlier releases returned "@empty" for a document without a collection
+				if !ok && name == "@collection" {
 					value = json.RawMessage(`"@empty"`)
 				}
 				fmt.Fprintf(&text, "%s:%s\n", name, value)
@@ -83,7 +87,8 @@ func hashDocuments(response object) (json.RawMessage, error) {
 }
 
 // correctedQueries lists substrings of queries that earlier releases answered wrongly: a time
-// series index returned documents instead of its index entries.
+// series index returned documents instead of its index entries. For these queries, only the status
+// is compared with the recording.
 var correctedQueries = []string{"from index 'Users/Steps'"}
 
 func isCorrectedResponse(response recordedResponse) bool {
@@ -104,7 +109,7 @@ var volatileProperties = strings.Fields(`
 const inlineValueBytesMax = 1000
 
 // normalize returns the part of a response that is recorded. It drops volatile properties, and
-// hashes long fields of documents.
+// hashes long fields of documents. A document is any object that has the property "@metadata".
 func normalize(raw json.RawMessage) json.RawMessage {
 	if items, ok := asArray(raw); ok {
 		for i, item := range items {
@@ -174,6 +179,8 @@ func isReplacementIndex(item json.RawMessage) bool {
 	return bytes.HasPrefix(name, []byte(`"ReplacementOf/`))
 }
 
+// diffArray is diffResponse for a recorded array. It ignores the side-by-side indexes in got, which
+// an upgrade may have started.
 func diffArray(location string, wants []json.RawMessage, got json.RawMessage) string {
 	items, _ := asArray(got)
 	items = slices.DeleteFunc(items, isReplacementIndex)
@@ -188,6 +195,7 @@ func diffArray(location string, wants []json.RawMessage, got json.RawMessage) st
 	return ""
 }
 
+// diffDocument is diffResponse for a recorded document. Only its metadata may gain properties.
 func diffDocument(location string, wants, gotObject object) string {
 	if !slices.EqualFunc(wants, gotObject, func(a, b property) bool { return a.name == b.name }) {
 		return diffBytes(location, wants.text(), gotObject.text())
@@ -204,12 +212,15 @@ func diffDocument(location string, wants, gotObject object) string {
 	return ""
 }
 
+// diffProperty looks up the recorded property want in gotObject, and returns the difference that
+// compare finds between the two values. A missing property is also a difference.
 func diffProperty(location string, want property, gotObject object, compare func(location string, want, got json.RawMessage) string) string {
 	if want.name == "@index-score" { // relevance scores may change between releases
 		return ""
 	}
 	got, ok := gotObject.get(want.name)
-	// a document without a collection is now returned as it was sent
+	// Earlier releases added "@collection":"@empty" to a document without a collection. Such a
+	// document is now returned without that property.
 	if !ok && want.name == "@collection" && string(want.value) == `"@empty"` {
 		return ""
 	}

@@ -7,7 +7,10 @@ import (
 	"strings"
 )
 
-// setting is a line of settings.txt, such as "acts KEY=VALUE". That file describes the format.
+// setting is a line of settings.txt, of the form "KIND KEY=VALUE". The kinds are:
+//   - "acts": the server must accept the setting, and report that it has an effect.
+//   - "accepted": the server must accept the setting, but it need not have an effect.
+//   - "alone": like "accepted", but the setting cannot be combined with the others of this kind.
 type setting struct {
 	kind, key, value string
 }

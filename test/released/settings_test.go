@@ -58,7 +58,8 @@ var settingSources = []struct {
 }
 
 // A server starts with all settings of a release, passed in each of the supported ways, and reports
-// the values that it received.
+// the values that it received. The settings of the kind "alone" are alternative sources of the
+// master key, so each gets its own server. They are passed only in the environment.
 func TestReleased_SettingsAreAccepted(t *testing.T) {
 	binary := binaryUnderTest(t)
 	for _, folder := range releaseDirs(t) {
@@ -91,7 +92,8 @@ func TestReleased_SettingsAreAccepted(t *testing.T) {
 // expandPlaceholders fills in the values that differ from run to run.
 func expandPlaceholders(t *testing.T, settings []setting, dir string) []setting {
 	t.Helper()
-	// a server prints its PublicServerUrl, so both URLs need the same free port
+	// The test connects to the address that the server prints, which is PublicServerUrl. That URL
+	// must have the same port as ServerUrl, so the test chooses a free port in advance.
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	_, port, err := net.SplitHostPort(l.Addr().String())
@@ -144,7 +146,8 @@ func checkSettings(t *testing.T, binary string, sourceIndex int, settings []sett
 }
 
 // describeMismatch describes how the server's report of s differs from the value that was passed,
-// or returns "".
+// or returns "". The server reports the value of a secret setting as "***", which matches any
+// value.
 func (s setting) describeMismatch(effective []effectiveSetting, source string) string {
 	if s.value == "" {
 		return "" // an empty value counts as not set

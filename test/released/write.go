@@ -27,7 +27,9 @@ func writeData(binary, testdata, dir string) error {
 	return writeKilled(binary, filepath.Join(dir, "killed"), queries)
 }
 
-// writeStopped creates a data directory that uses every feature, and stops its server cleanly.
+// writeStopped creates a data directory that uses every feature. It sends the given requests and
+// generatedRequests, each of the form "METHOD PATH BODY". It then waits until the time series have
+// been rolled up and the indexes are up to date, and stops the server cleanly.
 func writeStopped(binary, dir string, lines []string, queries []query) error {
 	s, err := start(binary, dir)
 	if err != nil {
@@ -77,7 +79,7 @@ func generatedRequests() []string {
 			i, i, []string{"London", "Wien", "Bologna", "Łódź"}[i%4], i*7, i%100))
 	}
 	first := time.Date(2025, 11, 1, 0, 0, 0, 0, time.UTC)
-	for i := range 8 * 40 { // every three hours for 40 days, for the policies to roll up
+	for i := range 8 * 40 { // every three hours for 40 days: enough for daily and monthly rollups
 		at := first.Add(time.Duration(3*i) * time.Hour).Format("2006-01-02T15:04:05.0000000Z")
 		heartRates = append(heartRates, fmt.Sprintf(`{"Timestamp":%q,"Values":[%d.5,%d],"Tag":"watches/%d"}`, at, 60+i%41, i%2, i%3))
 	}
@@ -106,7 +108,7 @@ func runQueries(s *server, queries []query, databases ...string) error {
 const (
 	writesBeforeKill    = 300                  // acknowledged writes to each database
 	writeInterval       = 5 * time.Millisecond // lets the indexes keep up, and keeps the archive small
-	killedDocumentCount = 150                  // number of documents, which are overwritten repeatedly
+	killedDocumentCount = 150                  // documents in each database, which are overwritten in turn
 )
 
 // writeKilled writes to two databases, one document at a time, and kills the server while the
@@ -146,7 +148,9 @@ func writeKilled(binary, dir string, queries []query) error {
 	return checkAcknowledged(binary, dir, names, acknowledged)
 }
 
-// writeEntries writes documents and increments their counters until a request fails.
+// writeEntries writes documents and increments their counters until a request fails. It overwrites
+// killedDocumentCount documents in turn, and their field Round counts the completed passes.
+// acknowledged is the number of writes for which both requests have succeeded.
 func writeEntries(s *server, database string, acknowledged *atomic.Int64) {
 	ticker := time.NewTicker(writeInterval)
 	defer ticker.Stop()
@@ -166,8 +170,8 @@ func writeEntries(s *server, database string, acknowledged *atomic.Int64) {
 	}
 }
 
-// checkAcknowledged checks that the acknowledged writes are stored. It opens a copy, because
-// opening changes the files.
+// checkAcknowledged checks that the last acknowledged write of writeEntries to each database is
+// stored. It opens a copy of dir, because opening changes the files.
 func checkAcknowledged(binary, dir string, names []string, acknowledged []atomic.Int64) error {
 	copyDir, err := os.MkdirTemp("", "rookery-killed-")
 	if err != nil {

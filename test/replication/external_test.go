@@ -10,6 +10,8 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
+// An echo is a change that is sent back to the server that it came from. B replicates to A through
+// a proxy that counts bytes. The call of SetCut cuts nothing, and only reads that count.
 func TestBidirectional_ConvergesWithoutEcho(t *testing.T) {
 	t.Parallel()
 	a, b := startPlain(t), startPlain(t)
@@ -43,7 +45,7 @@ func TestConflicts_ResolveIdenticallyOnBothSides(t *testing.T) {
 	b.run("replication", "add", b.shopURL, a.shopURL)
 	a.awaitValue("late", "x", "y")
 	b.awaitValue("late", "x", "y")
-	a.put("after", "x") // descends from both versions
+	a.put("after", "x") // this write descends from both conflicting versions
 	b.awaitValue("after", "x")
 }
 
@@ -59,6 +61,10 @@ func TestDelay_DefersChangesUntilRemoved(t *testing.T) {
 	a.awaitStatus(`"Items":0`)
 }
 
+// Replication between secured servers with encrypted databases fails without TLS, without the
+// destination's certificate authority (the status then points to its ca.pem), with a read-only API
+// key, and after the API key is revoked. It works with an API key that may write, and with a client
+// certificate.
 func TestSecured_NeedsTrustAndWriteAccess(t *testing.T) {
 	t.Parallel()
 	a, b := startSecured(t, "--encrypted"), startSecured(t, "--encrypted")
@@ -95,6 +101,7 @@ func TestSecured_NeedsTrustAndWriteAccess(t *testing.T) {
 	}
 }
 
+// The task is given the address of node C, but only node A has the database.
 func TestDestination_IsDiscoveredThroughNodeWithoutReplica(t *testing.T) {
 	to := testCluster{nodes.Start(t, nodes.Options{Binary: binary(t), Replicas: 1}), t}
 	from := startPlain(t)

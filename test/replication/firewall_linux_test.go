@@ -26,6 +26,8 @@ func codeBlocks(t *testing.T, language string) (blocks []string) {
 	return blocks
 }
 
+// skipUnlessInstalled skips the test if one of the named programs, or the binary under test, is
+// missing.
 func skipUnlessInstalled(t *testing.T, names ...string) {
 	t.Helper()
 	binary(t)
@@ -36,6 +38,8 @@ func skipUnlessInstalled(t *testing.T, names ...string) {
 	}
 }
 
+// runProgram runs the program args[0] with the given standard input, and fails the test if it
+// fails.
 func runProgram(t *testing.T, input string, args ...string) {
 	t.Helper()
 	cmd := exec.Command(args[0], args[1:]...)
@@ -58,8 +62,12 @@ func newNamespace(t *testing.T) string {
 	return name
 }
 
-// The two namespaces are connected only to each other. The firewall rules are loaded only in the
-// inner one.
+// The inner server is behind a firewall with the rules of the manual, which block incoming
+// connections, and the outer server is outside it. Replication that the outer server initiates then
+// fails, but a hub on the outer server and a sink on the inner one carry data in both directions.
+//
+// Each server has its own network namespace, and the two are connected only to each other. The
+// firewall rules are loaded only in the inner one.
 func TestFirewall_OnlyTheInnerSideConnects(t *testing.T) {
 	t.Parallel()
 	if skipUnlessInstalled(t, "ip", "nft"); os.Geteuid() != 0 {

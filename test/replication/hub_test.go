@@ -10,7 +10,9 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
-// grantAndConnect gives a sink access to the hub "stores", and connects it.
+// grantAndConnect gives a sink access to the hub "stores", and connects it. "hub grant" writes the
+// credentials to a file named after accessName, with the extension .sink, which "sink add" reads.
+// grantFlags may limit the access to certain document IDs.
 func grantAndConnect(hub, sink *server, name string, paths ...string) {
 	hub.t.Helper()
 	hub.run(append([]string{"replication", "hub", "grant", hub.shopURL, "stores", name}, paths...)...)
@@ -42,8 +44,8 @@ func TestFilters_GiveEachSinkItsOwnDocuments(t *testing.T) {
 	}
 }
 
-// The five tests below address the objections to a connection that the receiving side opens. See
-// ADR 0102.
+// With a hub and a sink, the receiver of the hub's data opens the connection. ADR 0102 lists five
+// objections to that design, and each of the five TestHubAndSink tests covers one of them.
 
 func TestHubAndSink_HubStaysInControl(t *testing.T) {
 	t.Parallel()
@@ -139,6 +141,7 @@ func (c testCluster) mustRequest(node int, request string, body any) {
 	c.WaitUntil(request, func() error { return c.Do(c.t.Context(), node, request, body, nil) })
 }
 
+// addSink creates a sink task for the hub "stores" at hubURL, which replicates in both directions.
 func (c testCluster) addSink(name string, node int, url string) {
 	c.t.Helper()
 	c.mustRequest(0, "PUT admin/connection-strings", nodes.Object{"Name": name, "Type": "Raven", "Database": nodes.Database, "TopologyDiscoveryUrls": []string{url}})
@@ -184,7 +187,9 @@ func TestHubAndSink_BothEndsFailOver(t *testing.T) {
 	sink.awaitConnected(1, "sink", hub.PublicURLs()[0]) // the sink's cluster has now saved the hub's topology
 	hub.Kill(0)
 	exchange(2)
-	sink.Kill(0) // the next owner has never connected to the node in the connection string
+	// The sink task moves to another node. The hub's node A, the only one in the connection string,
+	// is down, so the new owner depends on the saved topology.
+	sink.Kill(0)
 	exchange(3)
 
 	hub.mustRequest(1, "PUT admin/tasks/pull-replication/hub", nodes.Object{"Name": "stores", "Mode": "HubToSink,SinkToHub", "MentorNode": "C"})
@@ -194,7 +199,8 @@ func TestHubAndSink_BothEndsFailOver(t *testing.T) {
 
 func TestHubAndSink_SeveralConnectionsApplyEachChangeOnce(t *testing.T) {
 	hub, sink := startHubAndSink(t)
-	sink.addSink("second", 1, hub.PublicURLs()[1]) // simulates a former owner that keeps running
+	// a second task simulates a former owner of the first that keeps running
+	sink.addSink("second", 1, hub.PublicURLs()[1])
 	sink.awaitConnected(2, "sink", hub.PublicURLs()[0])
 	sink.awaitConnected(2, "second", hub.PublicURLs()[1])
 	var response struct{ OngoingTasks []any }

@@ -21,8 +21,9 @@ type socket struct {
 	listening               bool
 }
 
-// sockets returns the open sockets of the server's process, from the tables in /proc. There, ports
-// are hexadecimal, and the state 0A means listening.
+// sockets returns the open sockets of the server's process, from the tables in /proc. In a row of
+// those tables, fields 1 and 2 are the local and the remote address, with hexadecimal ports. Field
+// 3 is the state, where 0A means listening, and field 9 is the socket's inode.
 func (s *server) sockets() (list []socket) {
 	s.t.Helper()
 	proc, fdTargets := fmt.Sprintf("/proc/%d", s.pid), map[string]bool{}
@@ -48,7 +49,9 @@ func (s *server) sockets() (list []socket) {
 	return list
 }
 
-// listedPorts returns the ports that the manual lists as open for a node with default settings.
+// listedPorts returns the server's port for each setting that the table of incoming ports in
+// docs/firewall.md marks as "open". The table has one column for secured servers and one for
+// unsecured servers.
 func (s *server) listedPorts() (ports []string) {
 	s.t.Helper()
 	for _, row := range regexp.MustCompile("(?m)^\\| `([\\w.]+)` \\|[^|]*\\| ([^|]*) \\| ([^|]*) \\|").FindAllStringSubmatch(readFirewallDoc(s.t), -1) {
@@ -70,6 +73,10 @@ func (s *server) listedPorts() (ports []string) {
 	return ports
 }
 
+// The test starts a secured and an unsecured cluster of two nodes each, and each cluster opens a
+// replication connection to the other. Each node must listen on exactly the ports that the manual
+// lists. Each of its other sockets must be a TCP connection to such a port, on this node or
+// another.
 func TestPorts_MatchTheManual(t *testing.T) {
 	t.Parallel()
 	first := startSecured(t)

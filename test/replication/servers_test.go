@@ -17,6 +17,7 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
+// loopbackOnlyArgs lets a server connect to 127.0.0.1, and to no other host.
 var loopbackOnlyArgs = []string{"--Outgoing.AllowLoopback=true", "--Outgoing.AllowedHosts=127.0.0.1"}
 
 // binary returns the path of the program under test. It skips the test if there is none.
@@ -29,7 +30,8 @@ func binary(t *testing.T) string {
 	return path
 }
 
-// server is a server process with the database Shop. Its methods run commands as the administrator.
+// server is a server process with the database Shop. Its methods run commands of the rookery CLI as
+// the administrator.
 type server struct {
 	t        *testing.T
 	url, dir string
@@ -40,18 +42,22 @@ type server struct {
 	kill     func()
 }
 
+// startPlain starts an unsecured server, and creates the database Shop.
 func startPlain(t *testing.T) *server {
 	t.Helper()
 	return startServer(t, nil, append(loopbackOnlyArgs, "--ServerUrl=http://127.0.0.1:0")...).createShop()
 }
 
+// startSecured starts a server with TLS and authentication, and creates the database Shop with the
+// given flags of "database create".
 func startSecured(t *testing.T, databaseFlags ...string) *server {
 	t.Helper()
 	return startServer(t, nil, append(loopbackOnlyArgs, "--secure", "--ServerUrl=https://127.0.0.1:0")...).createShop(databaseFlags...)
 }
 
-// startServer starts a server with the given settings, and stops it when the test ends. See
-// server.prefix for prefix.
+// startServer starts a server with the given settings, and kills it when the test ends. It creates
+// no database. prefix is nil, or a command that runs the server and all its CLI commands in a
+// network namespace.
 func startServer(t *testing.T, prefix []string, settings ...string) *server {
 	t.Helper()
 	s := &server{t: t, dir: t.TempDir(), prefix: prefix}
@@ -113,8 +119,8 @@ func (s *server) command(args ...string) *exec.Cmd {
 	return cmd
 }
 
-// tryRun runs a command with the given standard input. If it fails, the error includes its standard
-// error.
+// tryRun runs the rookery CLI with the given standard input, and returns its standard output. If
+// the command fails, the error includes its standard error.
 func (s *server) tryRun(input string, args ...string) (string, error) {
 	cmd := s.command(args...)
 	cmd.Stdin = strings.NewReader(input)
@@ -200,8 +206,8 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// extractCertificate extracts the certificate from a sink file, and returns the path of the new
-// file.
+// extractCertificate copies the client certificate from a .sink file, which "replication hub grant"
+// has written, into a file of its own, and returns that file's path.
 func extractCertificate(t *testing.T, sinkFile string) string {
 	t.Helper()
 	text, err := os.ReadFile(sinkFile)

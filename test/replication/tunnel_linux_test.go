@@ -58,8 +58,9 @@ func freePort(t *testing.T) string {
 	return addressPort(l.Addr().String())
 }
 
-// startBehindTunnel starts a server that announces an address which the other servers' policy
-// rejects, so that the tunnel cannot be bypassed.
+// startBehindTunnel starts a secured server that listens on 127.0.0.1, but announces the address
+// 127.0.0.2. The other server may not connect to that address (see loopbackOnlyArgs), so it cannot
+// bypass the tunnel.
 func startBehindTunnel(t *testing.T) *server {
 	t.Helper()
 	url := "https://127.0.0.1:" + freePort(t)
@@ -68,9 +69,11 @@ func startBehindTunnel(t *testing.T) *server {
 	return s.createShop()
 }
 
-// The test follows the manual, except that it uses other ports, and both sides share a directory
-// instead of copying files. It does not run in parallel, so that its ports stay free while the
-// tunnel is down.
+// The test runs the shell blocks of docs/firewall.md. The first line of a block marks it as the
+// command that opens the tunnel ("# tunnel"), or names the side on which it runs ("# inner" or "#
+// outer"). Unlike the manual, the test uses other ports, and both sides share a directory instead
+// of copying files. It does not run in parallel, so that its ports stay free while the tunnel is
+// down.
 func TestTunnel_WorksAsDocumented(t *testing.T) {
 	skipUnlessInstalled(t, "ssh", "ssh-keygen", sshd)
 	dir := startSSH(t)

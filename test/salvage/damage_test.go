@@ -30,10 +30,13 @@ func garble(b []byte) []byte {
 	return b
 }
 
+// smallShape describes a small database that is closed cleanly.
 func smallShape(seed uint64) salvagetest.Shape {
 	return salvagetest.Shape{Seed: seed, Ops: 400, IDs: 150, HugePerThousand: 8}
 }
 
+// crashShape is like smallShape, but ends with a power cut, so that some commits are only in the
+// journals.
 func crashShape(seed uint64) salvagetest.Shape {
 	s := smallShape(seed)
 	s.Crash = true
@@ -115,8 +118,9 @@ func TestRun_NeedsOnlyRowPages(t *testing.T) {
 	}
 }
 
-// runBytesAt returns the length of the valid page or run at an offset, or the size of one page if
-// there is none.
+// runBytesAt returns the length in bytes of the valid page or overflow run (the consecutive pages
+// of one large value) at an offset in the data file b. If there is none, it returns the size of one
+// page.
 func runBytesAt(b []byte, at int) int {
 	if p := b[at:]; int(page.Number(p))*page.SizeBytes == at && page.Verify(p, page.Number(p)) == nil {
 		return page.RunLen(p) * page.SizeBytes
@@ -130,7 +134,8 @@ func removeJournals(t testing.TB, disk *memfs.FS) {
 }
 
 // The data file is truncated at a random offset, with or without trailing garbage, or to zero
-// length.
+// length. All pages from the cut onward count as corrupted; 1<<14 is beyond the end of these
+// databases.
 func TestRun_RecoversTruncatedDataFile(t *testing.T) {
 	tiertest.Medium(t)
 	random := rand.New(rand.NewPCG(3, 4))
@@ -148,7 +153,7 @@ func TestRun_RecoversTruncatedDataFile(t *testing.T) {
 			}
 			return b
 		})
-		removeJournals(t, db.Disk) // recycled journals may contain the truncated pages
+		removeJournals(t, db.Disk) // otherwise salvage might restore the truncated pages from old journals
 		got := runSalvage(t, db.Disk)
 		got.wantNothingInvented(t, db)
 		corrupted := map[page.No]bool{}
@@ -185,8 +190,9 @@ func TestRun_ReadsJournalsAlone(t *testing.T) {
 	}
 }
 
-// Damage anywhere in a journal loses only later changes, and the report says that something is
-// missing.
+// Whatever part of the journals is damaged, nothing is invented, and every document that has not
+// changed since the data file was last synced is recovered. To show that the damage matters, some
+// rounds must lose journal records, and some pages must be reported as outdated.
 func TestRun_AppliesValidJournalRecords(t *testing.T) {
 	tiertest.Medium(t)
 	random := rand.New(rand.NewPCG(5, 6))
@@ -237,8 +243,8 @@ func damageJournals(t testing.TB, disk *memfs.FS, random *rand.Rand) {
 	}
 }
 
-// A gap in the journals is reported, the pages that changed in it are listed, and all earlier
-// writes are recovered.
+// A missing journal file is reported as a gap, and all writes from before the gap are recovered.
+// Pages that may have changed during the gap are counted as outdated.
 func TestRun_RecoversWritesBeforeJournalGap(t *testing.T) {
 	outdated := 0
 	for seed := range uint64(numRounds(t, 10, 5)) {
@@ -309,8 +315,8 @@ func TestRun_UsesNewerHeader(t *testing.T) {
 	}
 }
 
-// If all journals are lost, pages from later transactions reveal that the end of the log is
-// missing.
+// If all journals are lost, salvage still notices that the end of the log is missing, because the
+// data file has pages from transactions that are newer than the headers.
 func TestRun_ReportsLostJournalTail(t *testing.T) {
 	db := salvagetest.Build(t, smallShape(2))
 	old := salvagetest.Build(t, salvagetest.Shape{Seed: 2, Ops: 60, IDs: 150, HugePerThousand: 8})
@@ -368,7 +374,9 @@ func TestRun_AcceptsBareDataFile(t *testing.T) {
 	}
 }
 
-// The content of a misplaced page was once stored, but may not be the newest version.
+// A misplaced page is valid, but is stored at another page's position. Its content was once
+// committed, but may not be the newest version, so its documents go to the file of possibly deleted
+// documents. The test expects this only of documents that fit on one page.
 func TestRun_TreatsMisplacedPagesAsPossiblyDeleted(t *testing.T) {
 	db := salvagetest.Build(t, salvagetest.Shape{Seed: 6, Ops: 400, IDs: 150})
 	// shift all pages down by one

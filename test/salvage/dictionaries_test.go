@@ -44,8 +44,10 @@ func destroyDictionaries(data []byte) (n int) {
 	return n
 }
 
-// The dictionaries are found in either sidecar file or in the data file, so any two of the three
-// may be lost.
+// The compression dictionaries are stored in three places: in the data file, and in the files
+// dictionaries.one and dictionaries.two. Any two of the three may be lost. Odd seeds encrypt the
+// database. After one of the two files has been garbled, every fourth seed also destroys the
+// dictionaries in the data file, and the other seeds remove both files.
 func TestRun_FindsDictionariesInThreePlaces(t *testing.T) {
 	for seed := range uint64(numRounds(t, 6, 2)) {
 		shape := salvagetest.Shape{Seed: seed, Ops: 600, IDs: 200, Compress: true}

@@ -27,7 +27,9 @@ func salvageFixture(t testing.TB, fixture *salvagetest.Fixture, shape salvagetes
 	return runSalvage(t, fixture.Disk, overrides...)
 }
 
-// Importing the output for an intact database yields the same database, with all extensions.
+// Importing the dump of live documents that salvage writes for an intact database yields the same
+// database, with all extensions. The dump of possibly deleted documents only has to import without
+// errors.
 func TestRun_RecoversExtensions(t *testing.T) {
 	tiertest.Medium(t)
 	for seed := range uint64(numRounds(t, 16, 2)) {
@@ -50,6 +52,7 @@ func TestRun_RecoversExtensions(t *testing.T) {
 	}
 }
 
+// wantSameFacts checks that got has exactly the facts in want; see salvagetest.Facts.
 func wantSameFacts(t testing.TB, want []string, got salvagetest.Facts) {
 	t.Helper()
 	missing := 0
@@ -66,7 +69,7 @@ func wantSameFacts(t testing.TB, want []string, got salvagetest.Facts) {
 }
 
 // From a corrupted database, everything on intact pages is recovered, and the output contains only
-// facts that were once true.
+// facts (see salvagetest.Facts) that were once true.
 func TestRun_RecoversExtensionsOnIntactPages(t *testing.T) {
 	tiertest.Medium(t)
 	numRecovered, numLost, intactDocuments := map[string]int{}, map[string]int{}, 0
@@ -79,7 +82,8 @@ func TestRun_RecoversExtensionsOnIntactPages(t *testing.T) {
 		}
 		return ""
 	}
-	// the page layout, and so the damage, differs from run to run
+	// The page layout, and so the damage, differs from run to run. Therefore add rounds, up to 100
+	// in all, until each kind of fact has been both recovered and lost.
 	for seed := uint64(0); seed < uint64(numRounds(t, 16, 4)) || uncoveredKind() != "" && seed < 100; seed++ {
 		shape := fixtureShape(seed%4, 250)
 		fixture := salvagetest.BuildFixture(t, shape)
@@ -120,8 +124,9 @@ func TestRun_RecoversExtensionsOnIntactPages(t *testing.T) {
 	}
 }
 
-// wantNoneResurrected checks that a document with no corrupted pages has none of its deleted
-// extensions. It returns the number of such documents.
+// wantNoneResurrected checks that for a document with no corrupted pages, nothing obsolete was
+// recovered, such as an older version or a deleted extension. Empty attachments are not checked. It
+// returns the number of such documents.
 func wantNoneResurrected(t testing.TB, fixture *salvagetest.Fixture, recovered salvagetest.Facts, corrupted map[page.No]bool) int {
 	t.Helper()
 	intact := map[string]bool{}

@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
-// salvageBytes salvages an environment that consists of these files, and expects no error.
+// salvageBytes salvages an environment that consists of a data file, one header and one journal
+// with the given contents, and expects no error.
 func salvageBytes(t *testing.T, data, header, log []byte) salvageResult {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -39,8 +40,9 @@ func FuzzRun(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data, header, log []byte) { salvageBytes(t, data, header, log) })
 }
 
-// FuzzPages feeds Run pages with arbitrary content and valid checksums. It seals the pages after
-// the fuzzer has changed them, so that the fuzzer reaches the code beyond the checksum.
+// FuzzPages feeds Run pages with arbitrary content and valid checksums. It recomputes the checksums
+// (page.Seal) after the fuzzer has changed the pages, so that the fuzzer reaches the code beyond
+// the checksum test.
 func FuzzPages(f *testing.F) {
 	disk := salvagetest.BuildRaw(f, salvagetest.Row(f, "a/1", 1, `{"a":1}`), salvagetest.Row(f, "a/2", 2, `{"t":"`+string(bytes.Repeat([]byte("x"), 20_000))+`"}`))
 	f.Add(readFile(f, disk, salvagetest.DataFile)[:12*page.SizeBytes])
@@ -56,7 +58,8 @@ func FuzzPages(f *testing.F) {
 	})
 }
 
-// FuzzRecord feeds Run journal records with arbitrary payloads and valid hashes.
+// FuzzRecord feeds Run journal records with arbitrary payloads and valid hashes. The journal has
+// one to four records with the same payload.
 func FuzzRecord(f *testing.F) {
 	dataPage := make([]byte, page.SizeBytes)
 	page.Init(dataPage, 5, page.SectionData)

@@ -21,8 +21,9 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
-// This test uses values near the maximum size (an overflow run holds 508 MB), in a sparse file of 9
-// GB, so that offsets exceed 4 GiB. It takes a minute and 2 GB of memory, and runs only with
+// This test writes a data file by hand, with four documents of 200 MB, and one row of an unknown
+// kind that is near the maximum size of a value (508 MB). The file is sparse and 9 GB long, so that
+// offsets exceed 4 GiB. The test takes a minute and 2 GB of memory, and runs only with
 // ROOKERY_SALVAGE_HUGE=1.
 func TestRun_RecoversHugeValues(t *testing.T) {
 	if os.Getenv("ROOKERY_SALVAGE_HUGE") == "" {
@@ -32,7 +33,8 @@ func TestRun_RecoversHugeValues(t *testing.T) {
 	file, err := os.Create(dir + "/data")
 	must(t, err)
 	want := map[uint64]bool{}
-	for i, at := range []page.No{10, 1<<18 + 5, 1<<19 + 77, 1 << 20} { // 80 KB, 2 GiB, 4 GiB, 8 GiB
+	// at the offsets 80 KB, 2 GiB, 4 GiB and 8 GiB
+	for i, at := range []page.No{10, 1<<18 + 5, 1<<19 + 77, 1 << 20} {
 		text := hugeBody(200<<20, byte(i))
 		doc, err := jsondoc.Parse(text)
 		must(t, err)
@@ -71,11 +73,15 @@ func hugeBody(n int, seed byte) []byte {
 	return append(text, `"}`...)
 }
 
+// hugeRun returns an overflow run for the page number at, which holds doc as the i-th document. The
+// IDs are "a", "b" and so on.
 func hugeRun(at page.No, i int, doc jsondoc.Doc) []byte {
 	id := string(rune('a' + i))
 	return sealRun(at, row.Append(nil, docrow.DocumentKind, salvagetest.Fields(id, int64(i+1), doc)...))
 }
 
+// newOverflowRun returns an overflow run, the consecutive pages that hold one large value, with a
+// valid checksum. Its first page has the number at.
 func sealRun(at page.No, value []byte) []byte {
 	run := make([]byte, page.RunPages(len(value))*page.SizeBytes)
 	page.Init(run, at, page.Overflow)
@@ -86,7 +92,8 @@ func sealRun(at page.No, value []byte) []byte {
 	return run
 }
 
-// wantTexts checks, by hash, that the file has the first 100 MB of each document's text.
+// wantTexts checks that for each of wantHashes, the dump in the named file has a document whose
+// first 100 MB have that hash. It removes the hashes that it finds from the map.
 func wantTexts(t *testing.T, name string, want map[uint64]bool) {
 	t.Helper()
 	file, err := os.Open(name)

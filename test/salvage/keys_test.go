@@ -43,8 +43,9 @@ func TestRun_DecryptsPages(t *testing.T) {
 	}
 }
 
-// Encrypted journals are applied, and torn pages are recovered from their images. Without headers,
-// the records supply the environment ID on which the keys depend.
+// Encrypted journals are applied, and torn pages are recovered from the files images.one and
+// images.two, in which an encrypted environment keeps copies of pages to repair torn writes.
+// Without headers, the journal records supply the environment ID on which the keys depend.
 func TestRun_DecryptsJournalsAndImages(t *testing.T) {
 	images, applied := 0, 0
 	for seed := range uint64(numRounds(t, 10, 4)) {

@@ -63,7 +63,9 @@ func TestRun_RejectsUnusableDirectories(t *testing.T) {
 	defer env.Close()
 	lock, err := db.Disk.Lock(salvagetest.Dir + "/lock")
 	if err == nil {
-		defer lock.Close() // a read-only environment does not take the lock
+		// The read-only environment has not taken the lock, so the test holds it, as a running
+		// server would.
+		defer lock.Close()
 	}
 	wantError[*salvage.BusyError](t, defaultOptions(db.Disk))
 }
@@ -192,14 +194,14 @@ func TestRun_FailsCleanlyWhenItCannotWrite(t *testing.T) {
 	}
 }
 
-// A change of the files between the two passes is detected.
+// Run reads the data file twice, and detects a change of the file between the two passes.
 func TestRun_DetectsChangedFiles(t *testing.T) {
 	db := salvagetest.Build(t, smallShape(1))
 	changed := false
 	size := int64(len(readFile(t, db.Disk, salvagetest.DataFile)))
 	opts := defaultOptions(db.Disk)
 	opts.Progress = func(done, total int64) {
-		if done != total-size || changed { // wait for the end of the first pass
+		if done != total-size || changed { // the first pass ends when only one more read of the data file remains
 			return
 		}
 		changed = true

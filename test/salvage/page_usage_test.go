@@ -25,20 +25,22 @@ func emptyPage(no page.No, kind page.Kind, tx uint64, owner page.No) []byte {
 	return p
 }
 
-// journalChange is the change of one page, in its own journal record.
+// journalChange is the payload of one journal record, which changes one page or overflow run,
+// together with the record's transaction.
 type journalChange struct {
 	tx      uint64
 	payload []byte
 }
 
-// newPageChange returns the change that writes run as a new page, in the run's own transaction.
+// newPageChange returns the change that writes run, a page or an overflow run, to a place that was
+// free. The change belongs to the transaction that the page header names.
 func newPageChange(run []byte) journalChange {
 	clear(page.MAC(run))
 	return journalChange{tx: page.Tx(run), payload: journal.AppendPage(nil, uint64(page.Number(run)), xxh3.Hash(run), nil, run)}
 }
 
-// salvagePages salvages a data file with the given runs, and a journal with the given changes.
-// There are no headers.
+// salvagePages salvages a data file of 64 pages that holds only the pages and overflow runs in
+// stored, and a journal with the given changes. There are no header files.
 func salvagePages(t *testing.T, stored [][]byte, log ...journalChange) salvageResult {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -57,7 +59,8 @@ func salvagePages(t *testing.T, stored [][]byte, log ...journalChange) salvageRe
 	return runSalvage(t, disk)
 }
 
-// longRun returns an overflow run of four pages that holds a document.
+// longRun returns an overflow run of four pages that holds the document id. It starts at page no,
+// and was written by transaction tx.
 func longRun(t *testing.T, no page.No, tx uint64, id string) []byte {
 	t.Helper()
 	doc, err := jsondoc.Parse([]byte(`{"t":"` + strings.Repeat("long ", 5000) + `"}`))
@@ -71,7 +74,9 @@ func longRun(t *testing.T, no page.No, tx uint64, id string) []byte {
 }
 
 // If a page and an overflow run overlap, the newer one wins, whether it is in the data file or in
-// the journal.
+// the journal. The run with document "a" covers pages 10 to 13, and was written by transaction 5.
+// Each case lists the contents of the data file, the changes in the journal, and the ID that is
+// expected among the live and among the possibly deleted documents.
 func TestRun_PrefersNewerPageInsideOverflowRun(t *testing.T) {
 	check := func(name string, stored [][]byte, log []journalChange, liveID, deletedID string) {
 		t.Helper()
@@ -107,6 +112,8 @@ func (o salvageResult) wantOnly(t *testing.T, name, liveID, deletedID string) {
 }
 
 // If the newest version of a page cannot be rebuilt, an older one is used, and the page is listed.
+// Transaction 5 writes a run of four pages. All four count as outdated if later transactions are
+// missing from the journal, or if a later change to the run has a wrong hash (1234).
 func TestRun_ListsOutdatedPages(t *testing.T) {
 	check := func(name string, outdated int, log ...journalChange) {
 		t.Helper()

@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/test/salvage/salvagetest"
 )
 
-// Rows of unknown kinds are counted, and never mistaken for documents.
+// Rows of unknown kinds, here 9 and 200, are counted, and never mistaken for documents. The size of
+// a row is the sum of its fields: the first row of kind 9 has 9 bytes.
 func TestRun_CountsUnknownKinds(t *testing.T) {
 	const attachments = 6
 	long := bytes.Repeat([]byte("long"), 10_000)
@@ -36,8 +37,8 @@ func TestRun_CountsUnknownKinds(t *testing.T) {
 	}
 }
 
-// Deleted rows that were never overwritten are found, even in pages that are in use, and are kept
-// apart from live rows.
+// Deleted rows that were never overwritten are found, even in pages that are in use, and are
+// written to the file of possibly deleted documents, apart from live rows.
 func TestRun_SeparatesDeletedRows(t *testing.T) {
 	long := `{"t":"` + strings.Repeat("x", 20_000) + `"}`
 	disk := salvagetest.BuildRawDeleted(t, 2,
@@ -86,7 +87,7 @@ func TestRun_RejectsMalformedRows(t *testing.T) {
 }
 
 // For a damaged overflow value, the report always lists the pages, and names the document if its ID
-// is readable.
+// is readable. Each case flips one bit at an offset from the start of the overflow run of Long/1.
 func TestRun_ReportsDamagedOverflowValues(t *testing.T) {
 	body := `{"text":"` + strings.Repeat("0123456789", 5000) + `"}`
 	checkBitFlip := func(name, wantID string, offset int) {

@@ -34,7 +34,8 @@ type salvageResult struct {
 	deleted   map[string]string
 }
 
-// runSalvage salvages the environment on disk, and checks that the source is unchanged.
+// runSalvage salvages the environment on disk. It checks that the source is unchanged, and that no
+// temporary file is left behind.
 func runSalvage(t testing.TB, disk *memfs.FS, overrides ...func(*salvage.Options)) salvageResult {
 	t.Helper()
 	opts := salvage.Options{FS: disk, Dir: salvagetest.Dir, Out: outDir, Now: newTickingClock()}
@@ -118,7 +119,9 @@ func (o salvageResult) wantIntactRecovered(t testing.TB, db *salvagetest.Databas
 				continue
 			}
 			pagesIntact = false
-			if got != live.JSON && !o.listsDamaged(no) { // otherwise it was recovered from the journals
+			// A document on a corrupted page can still be recovered from the journals. The page
+			// then need not be listed.
+			if got != live.JSON && !o.listsDamaged(no) {
 				t.Errorf("page %d, which held %q, is destroyed, and the report does not say so", no, id)
 			}
 		}
@@ -153,8 +156,8 @@ func (o salvageResult) wantDeletedAbsent(t testing.TB, db *salvagetest.Database,
 	}
 }
 
-// numRounds returns how many databases a test should corrupt: full, or short with -short.
-// ROOKERY_SALVAGE_FILES overrides both.
+// numRounds returns how many databases a test should corrupt: shortRounds with "go test -short",
+// and otherwise normalRounds. ROOKERY_SALVAGE_FILES overrides both.
 func numRounds(t testing.TB, full, short int) int {
 	t.Helper()
 	if n, err := strconv.Atoi(os.Getenv("ROOKERY_SALVAGE_FILES")); err == nil {
@@ -241,7 +244,8 @@ func corruptAndSalvage(t *testing.T, seed uint64, share float64) (*salvagetest.D
 	return db, got
 }
 
-// corruptOtherFiles destroys the headers or all journals, depending on the seed.
+// corruptOtherFiles destroys both headers if seed%5 is 1, all journals if it is 2, and otherwise
+// nothing.
 func corruptOtherFiles(db *salvagetest.Database, seed uint64) {
 	for _, name := range db.Disk.Files() {
 		isHeader := strings.Contains(name, "/header.")

@@ -19,7 +19,8 @@ import (
 )
 
 // If some pages survive only in older versions, their rows contradict each other. The tests in this
-// file construct such rows, all of them in use.
+// file construct such rows. None of the rows is in free space, so all look current, and salvage
+// must choose between them by their etags.
 
 func bigEndian(n int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }
 
@@ -41,8 +42,10 @@ func documentRow(t testing.TB, etag int64, counters, series string) []byte {
 	return row.Append(nil, docrow.DocumentKind, fields...)
 }
 
-// counterGroupRow returns a row of document d's counters, whose group starts at the name first. A
-// negative value marks a deleted counter.
+// counterGroupRow returns a row with a group of document d's counters. A document's counters are
+// split into groups by name, and this group covers the names from firstName onward. names lists the
+// counters, separated by spaces, and values has their values in the same order. A negative value
+// marks a deleted counter.
 func counterGroupRow(first string, etag int64, names string, values ...int64) []byte {
 	var g countrow.Group
 	for i, name := range strings.Fields(names) {
@@ -70,7 +73,8 @@ func segmentRow(t testing.TB, name string, etag int64, value float64, times ...t
 }
 
 // wantExtensions salvages rows, imports the output, and compares the facts of the given kind with
-// want. The report's damaged values must mention wantReported, or be empty if it is "".
+// want, which omits their common prefix; see salvagetest.Facts. The report's damaged values must
+// mention wantReported, or be empty if it is "".
 func wantExtensions(t *testing.T, kind string, rows [][]byte, wantReported string, want ...string) {
 	t.Helper()
 	disk := salvagetest.BuildRaw(t, rows...)
@@ -100,13 +104,16 @@ func TestExtensions_NewerCounterGroupWins(t *testing.T) {
 		wantExtensions(t, "counter", rows, wantReported, want...)
 	}
 	document := documentRow(t, 20, `["a","M","z"]`, "")
-	// The first group is from before it was split, so the second group is newer.
+	// Two groups overlap in M and z, and the one with the higher etag wins. In the first case, the
+	// group with all three counters is from before a split. In the second case, it is the newer
+	// one.
 	check("", [][]byte{document, counterGroupRow("", 10, "a M z", 1, 1, 1), counterGroupRow("m", 12, "M z", 2, 3)}, "M is 2", "a is 1", "z is 3")
 	check("", [][]byte{document, counterGroupRow("m", 12, "M z", 2, 3), counterGroupRow("", 15, "a M z", 1, 1, 1)}, "M is 1", "a is 1", "z is 1")
 	// A counter is deleted in the newer group.
 	check("", [][]byte{document, counterGroupRow("", 10, "a M z", 1, 1, 1), counterGroupRow("m", 12, "M z", -2, 3)}, "a is 1", "z is 3")
-	// An unlisted counter was either deleted before the document was written, or created by a later
-	// version of the document that is lost.
+	// A counter that the document does not list is dropped if its group is older than the document,
+	// because it was deleted. It is kept if its group is newer, because a later version of the
+	// document, which is lost, has listed it.
 	check("", [][]byte{document, counterGroupRow("", 10, "a M old z", 1, 1, 1, 1)}, "M is 1", "a is 1", "z is 1")
 	check("", [][]byte{document, counterGroupRow("", 30, "a M new z", 1, 1, 1, 1)}, "M is 1", "a is 1", "new is 1", "z is 1")
 	// Losses are reported.
@@ -115,6 +122,8 @@ func TestExtensions_NewerCounterGroupWins(t *testing.T) {
 	check("", [][]byte{counterGroupRow("", 10, "a", -1)}) // all counters were deleted, and no document lists them
 }
 
+// The numbers passed to segmentRow are the etag, the value, and then the times. An expected entry
+// has the form "SERIES at TIME by TAG is [VALUES]", and all tags are empty.
 func TestExtensions_NewerSegmentWins(t *testing.T) {
 	check := func(wantReported string, rows [][]byte, want ...string) {
 		t.Helper()
@@ -129,7 +138,8 @@ func TestExtensions_NewerSegmentWins(t *testing.T) {
 	check("", [][]byte{document, segmentRow(t, "HR", 12, 1, 1, 2, 5), segmentRow(t, "HR", 10, 9, 2, 3)}, entry1, entry2, "HR at 5 by  is [1]")
 	// Two versions of one segment.
 	check("", [][]byte{document, segmentRow(t, "HR", 9, 9, 1, 2, 3), segmentRow(t, "HR", 10, 1, 1, 2)}, entry1, entry2)
-	// An unlisted series is either older or newer than the document.
+	// A series that the document does not list is dropped if it is older than the document, and
+	// kept if it is newer.
 	check("", [][]byte{document, segmentRow(t, "HR", 10, 1, 1, 2), segmentRow(t, "old", 10, 1, 1)}, entry1, entry2)
 	check("", [][]byte{document, segmentRow(t, "HR", 10, 1, 1, 2), segmentRow(t, "new", 30, 1, 1)}, entry1, entry2, "new at 1 by  is [1]")
 	check(`d: its time series "HR" is lost`, [][]byte{document})

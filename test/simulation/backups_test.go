@@ -8,13 +8,14 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// backupProposals builds the commands that concern backups. It is separate from proposals, because
-// in a single list each command would come up in too few seeds.
+// backupProposals lists functions that build the commands that concern backups, or return nil to
+// propose nothing. It is separate from the list named proposals, because in a single list each
+// command would come up in too few seeds.
 var backupProposals = []func(c *client, name string) state.Command{
 	scheduleBackup,
 	scheduleServerWideBackup,
 	// No node runs this restore, as if its node had crashed. The node named in the command
-	// therefore abandons it.
+	// therefore treats the restore as interrupted, and deletes the database.
 	func(c *client, _ string) state.Command {
 		id := state.NewDatabaseID(c.rand)
 		return state.BeginRestore{Name: "restored", Tag: c.proc.NodeTag(), DatabaseID: id, TopologyID: id, ClusterTransactionID: id}
@@ -38,11 +39,13 @@ func administerBackups(c *client) {
 	}
 }
 
-// yearlyBackup is never due during a run. Its task is claimed, moved and deleted, but writes no
-// files.
+// yearlyBackup is due on July 1, and so never during a run, whose clock starts on January 1. Its
+// task is claimed, moved and deleted, but writes no files.
 var yearlyBackup = json.RawMessage(`{"FullBackupFrequency":"0 0 1 7 *","LocalSettings":{"FolderPath":"/backups"}}`)
 
-// scheduleBackup creates, renames, disables or deletes a backup task.
+// nextBackupCommand returns a command that creates a backup task if the checked database has none.
+// Otherwise the command deletes the task or renames it. A created or renamed task is sometimes
+// paused.
 func scheduleBackup(c *client, _ string) state.Command {
 	d, ok := c.proc.Cluster().State().Database(dbName)
 	if !ok {
@@ -61,6 +64,8 @@ func scheduleBackup(c *client, _ string) state.Command {
 	return state.PutBackup{Name: d.Name, DatabaseID: d.ID, Backup: b, Paused: new(c.rand.IntN(4) == 0)}
 }
 
+// nextServerWideBackupCommand returns a command that creates a server-wide backup if there is none.
+// Otherwise it returns a command that deletes the backup, or sometimes nil.
 func scheduleServerWideBackup(c *client, _ string) state.Command {
 	if all := c.proc.Cluster().State().ServerWideBackups; len(all) > 0 {
 		if c.rand.IntN(3) == 0 {

@@ -71,9 +71,13 @@ func (sim *simulation) checkData(size int) *process {
 	return proc
 }
 
+// kindCoverageName returns the name under which logChecker.coverage counts a kind of replicated
+// item.
 func kindName(k bundle.Kind) string { return fmt.Sprint("kind ", k) }
 
-// describeDivergence describes how the nodes differ, or returns "" if they have converged.
+// describeDivergence describes how the replicas differ, or returns "" if they have converged: each
+// knows a leader, and all have the same cluster state and the same documents. If a node can no
+// longer follow the Raft log (sim.failedLogNode), only the documents are compared.
 func (sim *simulation) describeDivergence(size int) string {
 	var firstDump, firstState string
 	replicas := sim.replicaNodes(size)
@@ -105,8 +109,8 @@ func (sim *simulation) describeDivergence(size int) string {
 	return ""
 }
 
-// describeVectors formats a replica's known and settled change vectors: which writes it has, and
-// what it knows about the other replicas.
+// describeVectors formats two change vectors of a replica. The known vector covers the writes that
+// the replica has, and the settled vector the writes that it knows all replicas to have.
 func describeVectors(proc *process) (text string) {
 	db := proc.db(context.Background())
 	err := db.View(func(tx *storage.ReadTx) error {
@@ -124,7 +128,8 @@ func describeVectors(proc *process) (text string) {
 	return text
 }
 
-// holdsDatabase reports whether the cluster has assigned a replica of the database to n.
+// holdsDatabase reports whether the cluster has assigned a replica of the checked database to n,
+// according to the first node. It returns false while the first node is down.
 func (sim *simulation) holdsDatabase(n *node) bool {
 	proc := sim.nodes[0].current()
 	if proc == nil || proc.Server == nil {
@@ -134,6 +139,8 @@ func (sim *simulation) holdsDatabase(n *node) bool {
 	return ok && d.Topology.Has(tagsByAddress(proc)[n.address])
 }
 
+// lineDifference shows up to eight lines each of a and b, starting at the first line in which they
+// differ.
 func lineDifference(a, b string) string {
 	linesA, linesB := strings.Split(a, "\n"), strings.Split(b, "\n")
 	for i := range min(len(linesA), len(linesB)) {
@@ -144,6 +151,7 @@ func lineDifference(a, b string) string {
 	return fmt.Sprintf("%d and %d lines", len(linesA), len(linesB))
 }
 
+// stateDigest returns the log index and the hash of the cluster state that proc has applied.
 func stateDigest(proc *process) string {
 	s := proc.Cluster().State()
 	return fmt.Sprintf("%d %x", s.Index, sha256.Sum256(state.AppendState(nil, s)))
@@ -161,7 +169,7 @@ func (sim *simulation) dumpReplica(proc *process) string {
 				return err
 			}
 			if d.Flags&docstore.FromIndex != 0 {
-				continue // each replica writes its own output documents; see describeTotalsMismatch
+				continue // each replica's totalsIndex writes its own output documents; see describeTotalsMismatch
 			}
 			current := fmt.Sprint(d.ChangeVector, " ", d.Flags, " ", string(d.Data.Text()))
 			series := string(d.Extensions.TimeSeries)
@@ -206,6 +214,7 @@ func (sim *simulation) dumpReplica(proc *process) string {
 	return b.String()
 }
 
+// writeSeries prints the entries of a document's time series "heart", which appendEntry writes.
 func writeSeries(out io.Writer, r snapshotReader, id string) error {
 	series, _, ok, err := r.store.Series(r.tx, id, "heart")
 	if err != nil || !ok {
@@ -259,6 +268,8 @@ type snapshotReader struct {
 	tx    *storage.ReadTx
 }
 
+// find returns the value of the item with the given key, and whether the item exists. See
+// model.items for the keys and values.
 func (r snapshotReader) find(key string) (value string, ok bool, err error) {
 	kind, rest, _ := strings.Cut(key, " ")
 	switch kind {

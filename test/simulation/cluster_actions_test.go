@@ -40,7 +40,8 @@ func nextIdentity(c *client) error {
 	return nil
 }
 
-// transact writes a document with a cluster-wide transaction.
+// putInClusterTransaction writes a new document with a cluster-wide transaction, and records it in
+// the model.
 func transact(c *client) error {
 	id := fmt.Sprint("decided/", c.number)
 	item := c.sim.model.beginWrite("document "+id, fmt.Sprint(c.number))
@@ -52,8 +53,9 @@ func transact(c *client) error {
 	return err
 }
 
-// proposals builds one command of each type that an operator can issue. Most of them target a side
-// database that exists only for this purpose.
+// proposals has a function for each type of command that an operator can issue. A function returns
+// nil if it has nothing to propose. Most of the commands target the side database with the given
+// name, so that they cannot disturb the checked database.
 var proposals = []func(c *client, name string) state.Command{
 	func(c *client, name string) state.Command { return c.sim.newDatabase(name, 2) },
 	func(c *client, name string) state.Command {
@@ -90,7 +92,9 @@ var proposals = []func(c *client, name string) state.Command{
 	},
 	func(c *client, name string) state.Command {
 		if c.sim.seed%2 == 0 {
-			name = dbName // in these seeds the spare node is never removed
+			// with an even seed the spare node is never removed, so it may get a replica of the
+			// checked database
+			name = dbName
 		}
 		d, ok := c.proc.Cluster().State().Database(name)
 		for _, n := range c.proc.Cluster().State().Nodes {
@@ -139,8 +143,10 @@ func administer(c *client) error {
 	return c.errOrDied(err)
 }
 
-// newDatabase returns the command that creates a database. In every fourth seed, conflicts without
-// a script stay unresolved, so that the replicas must also agree on conflicting versions.
+// newDatabase returns the command that creates a database. Scripts resolve the conflicts in the
+// collections Merged and Imported. In the other collections the latest version wins, except in
+// every fourth seed. There the conflicts stay unresolved, so that the replicas must also agree on
+// conflicting versions.
 func (sim *simulation) newDatabase(name string, replicas int) state.CreateDatabase {
 	record := `{"DatabaseName":%q,"Topology":{"DynamicNodesDistribution":%t},"Revisions":{"Default":{"Disabled":false,"MinimumRevisionsToKeep":3}},"DocumentsCompression":{"Collections":["Hot","Owned"]},` +
 		`"Expiration":{"DeleteFrequencyInSec":1},` +
@@ -157,7 +163,9 @@ func changeMembers(c *client) error {
 	tag, isMember := tags[spare.address]
 	switch {
 	case isMember && c.sim.seed%2 == 0:
-		return errSkipped // the spare node may have a replica, whose unreplicated writes would be lost with it
+		// with an even seed the spare node may have a replica, whose unreplicated writes would be
+		// lost with it
+		return errSkipped
 	case !isMember:
 		change.Add = &cluster.NewNode{Address: spare.address}
 	case c.rand.IntN(2) == 0:

@@ -45,11 +45,12 @@ type simulation struct {
 	startedAt time.Time
 	network   clustertest.Network
 	nodes     []*node
-	clients   sync.WaitGroup
-	closing   sync.WaitGroup // dead processes whose goroutines are still shutting down
-	trace     trace
-	model     model
-	log       logChecker
+	// clients tracks the goroutines that run actions and faults.
+	clients sync.WaitGroup
+	closing sync.WaitGroup // dead processes whose goroutines are still shutting down
+	trace   trace
+	model   model
+	log     logChecker
 
 	etlDestination loadtest.Store // the destination of ETL tasks
 
@@ -59,7 +60,7 @@ type simulation struct {
 	skews         []time.Duration // the initial clock skew of each node; nil means none
 	stage         string          // the running stage; empty during the random faults
 	extraActions  int             // the number of actions that runExtraAction has run
-	failedLogNode *node           // the node whose Raft log has failed after a rollback, or nil
+	failedLogNode *node           // the node that a rollback has left unable to follow the Raft log, or nil
 }
 
 // invariant names a guarantee in the error that reports its violation.
@@ -117,9 +118,11 @@ type node struct {
 	address string
 	disk    *memfs.FS
 	skew    time.Duration // offset of its clock
-	starts  int
-	// a lock that holds an element while a process is being started or stopped; guards the fields
-	// above
+	// starts counts the processes that were started on the node.
+	starts int
+	// lifecycleLock guards the fields above. It holds an element while a process is being started
+	// or stopped. It is a channel, because virtual time cannot advance while a goroutine waits for
+	// a mutex.
 	lifecycleLock chan struct{}
 	crash         *scheduledCrash // the power cut that is scheduled for the current process, or nil
 
@@ -136,7 +139,8 @@ type scheduledCrash struct {
 	happened atomic.Bool
 }
 
-// process is one run of the server on a node, from its start to its end.
+// process is one run of the server on a node, from its start to its end. Server is nil until the
+// server has opened, and stays nil if it fails to open.
 type process struct {
 	*server.Server
 	node   *node
@@ -171,7 +175,8 @@ func (n *node) current() *process {
 	return n.running
 }
 
-// start starts a process on n's disk. The process may die immediately.
+// start starts a process on n's disk. If the disk is full, it retries until the server opens. A
+// scheduled crash may kill the process while it starts.
 func (n *node) start() {
 	sim := n.sim
 	cfg, _, err := config.Parse(append(sim.observerSettings(), "--DataDir="+dataDir,
@@ -190,7 +195,9 @@ func (n *node) start() {
 	}
 	proc := &process{node: n, port: sim.network.Join(n.address), disk: errorfs.New(n.disk), closed: make(chan struct{})}
 	sim.tracef("%s starts", n.address)
-	skew := n.skew // fixed for each process, because clock jumps do not affect the monotonic clock
+	// A process keeps its skew for its whole life. Changing it would also shift the monotonic clock
+	// reading in the results of Now, which a real clock jump does not do.
+	skew := n.skew
 	n.mu.Lock()
 	n.running = proc
 	n.mu.Unlock()
@@ -236,7 +243,8 @@ func (n *node) kill(mode memfs.CrashMode, seed uint64, opts ...memfs.Option) {
 	n.sim.closing.Go(proc.close)
 }
 
-// die marks the process as dead. Nothing that it does from now on counts.
+// die marks the process as dead, and cuts it off from the network. Its goroutines may still run,
+// but the simulation ignores their responses and the log entries that they apply.
 func (p *process) die() {
 	p.dead.Store(true)
 	p.port.Crash()
@@ -326,7 +334,7 @@ func (sim *simulation) waitUntil(description string, limit time.Duration, descri
 	}
 }
 
-// pause advances virtual time by duration.
+// sleep blocks the goroutine for a duration of virtual time.
 func pause(duration time.Duration) { time.Sleep(duration) } //nolint:forbidigo // virtual time
 
 // close stops all nodes, and waits for their goroutines.
@@ -380,8 +388,8 @@ func (h traceHandler) WithGroup(string) slog.Handler { return h }
 type logChecker struct {
 	mu        sync.Mutex
 	entries   map[uint64]string // the entry at each index
-	tickets   map[uint64]uint64 // the index at which each proposal was applied
-	coverage  map[string]int    // coverage counts, such as commands by type
+	tickets   map[uint64]uint64 // the index at which each proposal was applied, by its ticket
+	coverage  map[string]int    // how often the seed has exercised each part of wantedCoverage
 	clusterID string
 }
 
@@ -403,8 +411,8 @@ func (c *logChecker) record(sim *simulation, proc *process, applied cluster.Appl
 		sim.t.Error(err)
 	}
 	if errors.As(applied.Err, new(*values.TransactionConflictError)) {
-		// a node that replays its log after a restart does not recompute this error; the register
-		// history checks it
+		// A node that replays its log after a restart does not recompute this error, so it cannot
+		// be compared. checkRegisters verifies the outcomes of transactions instead.
 		applied.Err = nil
 	}
 	text := fmt.Sprintf("%d %s %s %v", applied.Term, applied.Command.Type(), command, applied.Err)

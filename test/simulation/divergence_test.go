@@ -28,7 +28,8 @@ const replicationTime = 150 * time.Millisecond
 // reconnectTime is long enough for replication to resume after a link has healed.
 const reconnectTime = 7 * time.Second
 
-// divergenceEvents returns the events that every plan has. They are numbered from first.
+// divergenceEvents returns the events that every plan has: one of divergenceActions for every three
+// seconds of the plan, and divergenceFault twice. Their numbers start at firstNumber.
 func divergenceEvents(seed uint64, p plan, first int) (events []event) {
 	r := rand.New(rand.NewPCG(seed, 10))
 	add := func(e event, latest time.Duration) {
@@ -46,10 +47,13 @@ func divergenceEvents(seed uint64, p plan, first int) (events []event) {
 	return events
 }
 
-// diverge gives every background job work on the documents that a node owns, and then blocks the
-// node's outgoing traffic. The node updates the documents while the jobs on other nodes still see
-// the old versions. Meanwhile, this node and another one hand out the same HiLo range, which is
-// returned afterwards.
+// diverge gives every background job work on the documents that a node owns (see owned_test.go),
+// and then blocks the node's outgoing traffic. The node updates the documents while the jobs on
+// other nodes still see the old versions.
+//
+// Meanwhile, this node and another one each hand out a HiLo range with the same numbers. This
+// node's client uses all of them. The other client uses one, and gives back the rest once the link
+// works again. Both nodes then hand out another range, which must not repeat an ID.
 //
 // Other faults may make any of these steps fail, so their errors only go to the trace.
 func diverge(f *faultRun) {

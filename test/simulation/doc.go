@@ -1,6 +1,6 @@
 // Package simulation is a deterministic simulation of a cluster. It runs complete nodes in one
 // process, with the production code for Raft, server, replication and storage, on in-memory disks
-// and links, in the virtual time of testing/synctest.
+// and links, in the virtual time of testing/synctest. Start at TestSeed (simulation_test.go).
 //
 // A seed determines everything. It yields a plan (plan_test.go): the number of nodes, what clients
 // do and when, and which faults hit which node. The faults are:
@@ -11,7 +11,13 @@
 //   - full and failing disks;
 //   - clock jumps;
 //   - leadership transfers;
-//   - a node that joins, becomes a watcher, and is removed.
+//   - a node that joins, becomes a watcher (a node without a vote), and is removed.
+//
+// The cluster is formed with one to three nodes; a parameter named size is always that number. One
+// more node, the spare node, starts outside the cluster, and is the only one that joins and leaves.
+// The checked database (dbName) is the one whose contents the checks verify. The side databases,
+// side0 and side1, exist only as targets for administrative commands. With an even seed, the spare
+// node is never removed, and so may get a replica of the checked database.
 //
 // Clients (documents_test.go, cluster_actions_test.go) record which writes were acknowledged
 // (model_test.go). Once all faults have ended, the cluster has 10 seconds to converge. Then
@@ -20,29 +26,33 @@
 // linearizable.
 //
 // Every seed also has skewed clocks, and runs background jobs on nodes other than the preferred
-// one. A document that only one node's clients write must never lose an update to those jobs
-// (owned_test.go), and HiLo must never repeat an ID, although clients return their ranges
-// (hilo_test.go). Short partitions are timed to provoke both failures (divergence_test.go).
+// one, which is the first member of the database group. A document that only one node's clients
+// write must never lose an update to those jobs (owned_test.go), and HiLo must never repeat an ID,
+// although clients give back the unused parts of their ranges (hilo_test.go). Short partitions are
+// timed to provoke such lost updates and repeated IDs (divergence_test.go).
 //
 // Three stages follow the random faults. The flag -skip-stages omits them.
 //
 //   - restore (ledger_test.go): the database is restored to a time between cluster-wide
-//     transactions. Each transaction must be complete or absent, and atomic guards must hold.
+//     transactions. Each transaction must be complete or absent, and atomic guards must still
+//     detect conflicting writes.
 //   - rollback (rollback_test.go): a node gets an old snapshot of its disk, an old copy of its
 //     folder Databases, or no such folder, and accepts writes before it reaches a peer. Only writes
-//     that never left the rolled-back part of the disk may be lost. This stage needs two replicas.
+//     that the rollback has undone, and that had reached no other node, may be lost. This stage
+//     needs two replicas.
 //   - recovery (ledger_test.go): all nodes but one are destroyed, and the cluster is recovered from
-//     the survivor. Guards must hold, and each acknowledged save must be applied. This stage needs
-//     two nodes.
+//     the survivor. Atomic guards must still work, and each cluster-wide transaction that is
+//     acknowledged afterwards must be applied. This stage needs two nodes.
 //
-// Throughout, the workers of a subscription follow its owner (workers_test.go), and must miss
-// nothing. failovers_test.go has a separate scenario in which the subscription's owner is lost
-// repeatedly, and etl_test.go has one for the owner of an ETL task.
+// Throughout, the workers of a subscription reconnect to whichever node owns it (workers_test.go),
+// and must miss nothing. failovers_test.go has a separate scenario in which the subscription's
+// owner is lost repeatedly, and etl_test.go has one for the owner of an ETL task.
 //
 // Virtual time does not advance while a goroutine waits for a mutex. A lock that is held while
 // waiting for a timer or for another node must therefore be a channel.
 //
 // Each seed runs in its own process, on one CPU. A seed is repeatable only if the Go runtime is
-// deterministic too, so "make simulation" builds the tests with the overlay that the command
-// repeatable writes. Without the overlay, a seed fixes the plan but not the execution.
+// deterministic too, so "make simulation" builds the tests with a patched runtime, from the overlay
+// that the program in the directory "repeatable" writes. Without the overlay, a seed fixes the plan
+// but not the execution.
 package simulation

@@ -15,11 +15,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// sharedCount is the number of documents of each kind that clients share.
+// sharedCount is the number of documents with each ID prefix that clients share. It is small, so
+// that clients often write the same document.
 const sharedCount = 3
 
-// sharedPrefixes lists the ID prefixes of the documents that exist from the start, and that receive
-// extensions and conflicts.
+// sharedPrefixes lists the ID prefixes of the documents that exist from the start. In this order,
+// they receive counters, time series entries, attachments, and conflicting versions.
 var sharedPrefixes = []string{"counts/", "series/", "files/", "torn/"}
 
 // documentActions lists the client actions on documents. Together they produce every kind of item
@@ -40,6 +41,7 @@ var documentActions = []action{
 	{"clean tombstones", 4, cleanTombstones},
 }
 
+// parseDoc formats JSON text as fmt.Sprintf does, and parses it.
 func (c *client) parseDoc(format string, args ...any) jsondoc.Doc {
 	doc, err := jsondoc.Parse(fmt.Appendf(nil, format, args...))
 	if err != nil {
@@ -68,7 +70,8 @@ func (c *client) hasDocument(id string) (ok bool) {
 	return ok && err == nil
 }
 
-// putOnce writes a document that is never written again.
+// putWriteOnceDocument writes a new document, which is never overwritten, and records it in the
+// model.
 func putOnce(c *client) error {
 	id := fmt.Sprint("once/", c.number)
 	value := fmt.Sprint(c.number, strings.Repeat(".", c.rand.IntN(3)*c.rand.IntN(3000)))
@@ -78,7 +81,8 @@ func putOnce(c *client) error {
 	return err
 }
 
-// deleteOnce deletes a document that putOnce wrote, if the client's node has it.
+// deleteWriteOnceDocument deletes a document that putWriteOnceDocument wrote, if the client's node
+// has it.
 func deleteOnce(c *client) error {
 	key, item := c.sim.model.pickForDeletion(c.rand, "document once/")
 	id := strings.TrimPrefix(key, "document ")
@@ -100,6 +104,8 @@ func overwriteMerged(c *client) error {
 	return c.runCommand(&database.Put{In: docstore.Put{ID: "merged/1", Data: c.parseDoc(`{"v":%d,"@metadata":{"@collection":"Merged"}}`, c.number)}})
 }
 
+// increment adds a random amount, which may be negative, to the counter "likes" of a shared
+// document.
 func increment(c *client) error {
 	id, n := fmt.Sprint("counts/", c.rand.IntN(sharedCount)), int64(c.rand.IntN(20)-5)
 	if !c.hasDocument(id) {
@@ -116,6 +122,8 @@ func entryTime(number int) timeseries.Instant {
 	return timeseries.InstantOf(time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)) + timeseries.Instant(number)*1000
 }
 
+// appendEntry appends an entry to the time series "heart" of a shared document. Both its timestamp
+// and its value derive from the action's number, so no other client writes it.
 func appendEntry(c *client) error {
 	id := fmt.Sprint("series/", c.rand.IntN(sharedCount))
 	if !c.hasDocument(id) {
@@ -170,6 +178,7 @@ func attachmentContent(number int) string {
 	return fmt.Sprintf("content %d %s", number, strings.Repeat("x", number%7*1000))
 }
 
+// attach adds an attachment to a shared document. Its name is the action's number.
 func attach(c *client) error {
 	id := fmt.Sprint("files/", c.rand.IntN(sharedCount))
 	if !c.hasDocument(id) {
@@ -187,6 +196,7 @@ func attach(c *client) error {
 	return err
 }
 
+// detach deletes an attachment that attach has added, if the client's node has it.
 func detach(c *client) error {
 	key, item := c.sim.model.pickForDeletion(c.rand, "attachment ")
 	if item == nil || c.db == nil {

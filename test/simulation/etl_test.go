@@ -25,9 +25,10 @@ var etlSeedsFlag = flag.Int("etl-seeds", 0, "how many seeds TestETLFailovers run
 
 const etlTask = "export"
 
-// The owner of an ETL task is lost repeatedly under load, while the task's fenced destination
-// fails, responds late and loses commits. The destination must end up with the final state of each
-// document, and must receive no version twice.
+// The owner of an ETL task is lost repeatedly under load. Meanwhile the task's destination
+// sometimes fails, responds late, or commits a batch and still reports an error. The destination is
+// fenced: it stores the task's position and the owner's term, so that it can reject a former owner.
+// It must end up with the final state of each document, and must receive no version twice.
 func TestETLFailovers(t *testing.T) {
 	if *etlSeedsFlag == 0 {
 		t.Skip("no -etl-seeds: see make etl-failovers")
@@ -71,8 +72,8 @@ func TestETLFailoverSeed(t *testing.T) {
 	})
 }
 
-// createETLTask creates an ETL task for the orders. Its destination stores positions, and fails one
-// call in twenty.
+// createETLTask creates an ETL task for the collection Orders. Its destination is fenced, and one
+// call in twenty gets a fault.
 func (sim *simulation) createETLTask() {
 	faults := rand.New(rand.NewPCG(sim.seed, 9))
 	sim.etlDestination.Configure(func(b *loadtest.Behavior) {
@@ -100,8 +101,8 @@ func (sim *simulation) createETLTask() {
 	}
 }
 
-// failETLOwner cuts the power or the network of the task's owner at a random time. It restores the
-// node once another node has loaded a batch.
+// failETLOwner cuts the power or the network of the task's owner at a random time, while clients
+// write orders. It restarts or reconnects the node once another node has loaded a batch.
 func (sim *simulation) failETLOwner() {
 	writeCtx, stop := context.WithCancel(sim.t.Context())
 	defer sim.clients.Wait()
@@ -141,8 +142,8 @@ func (sim *simulation) failETLOwner() {
 	sim.waitUntil("the node is back", regroupTimeout, sim.describeUnhealthy)
 }
 
-// checkExport ends the destination's faults. It then checks that the destination gets the final
-// state of each order, and keeps no deleted order.
+// checkETLDestination ends the destination's faults. It then checks that the destination gets the
+// final state of each order, and keeps no deleted order.
 func (sim *simulation) checkExport(proc *process) {
 	sim.etlDestination.Configure(func(b *loadtest.Behavior) { b.Fault = nil })
 	for _, paused := range []bool{true, false} { // pausing and resuming ends the task's backoff
@@ -155,12 +156,14 @@ func (sim *simulation) checkExport(proc *process) {
 		pause(100 * time.Millisecond)
 	}
 	sim.waitUntil("the destination has all orders", convergeTimeout, func() string { return sim.exportMismatch(proc) })
-	pause(loadtest.LateBy) // late commits must change nothing
+	pause(loadtest.LateBy) // calls that the fault loadtest.Late has delayed must change nothing when they complete
 	if problem, violations := sim.exportMismatch(proc), sim.etlDestination.Record().Violations; problem != "" || len(violations) > 0 {
 		sim.t.Errorf("after the late commits: mismatch: %s, violations %q; want none", problem, violations)
 	}
 }
 
+// describeETLMismatch describes how the orders in the destination differ from the orders in proc's
+// replica, or returns "".
 func (sim *simulation) exportMismatch(proc *process) string {
 	db, latest := proc.db(sim.t.Context()), sim.etlDestination.Record().Latest("all")
 	if db == nil {
@@ -179,7 +182,8 @@ func (sim *simulation) exportMismatch(proc *process) string {
 		}
 		maps.DeleteFunc(latest, func(id string, _ loadtest.Delivery) bool {
 			_, _, err := db.Store().Get(tx, id)
-			return kind.Of(err) == kind.Conflict // the document is sent once its conflict is resolved
+			// not a missed delete: a document in conflict is sent once it is resolved
+			return kind.Of(err) == kind.Conflict
 		})
 		return nil
 	}); err != nil {

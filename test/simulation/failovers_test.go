@@ -28,10 +28,11 @@ const (
 	failoversPerSeed = 20
 	// gapMax is the longest allowed time from the loss of the owner to the next batch.
 	gapMax = time.Second
-	// splitVoteMax is the time that each election without a winner may add, if the owner was the
-	// leader: two election timeouts.
+	// splitVoteMax is the time that each split vote (an election without a winner) may add to
+	// gapMax, if the owner was the leader: two election timeouts.
 	splitVoteMax = 600 * time.Millisecond
-	// joinGracePeriod is how long the observer tolerates an unresponsive new node.
+	// joinGracePeriod is how long the observer tolerates an unresponsive new node. The scenarios
+	// wait this long before the first failure, so that it is detected without that delay.
 	joinGracePeriod = 6 * time.Second
 )
 
@@ -93,8 +94,9 @@ func (c *consumer) awaitBatch() *process {
 	return c.lastSender
 }
 
-// failOver cuts the power or the network of the owner at a random time, and returns the time until
-// another node has sent a batch. It then restores the node.
+// failSubscriptionOwner cuts the power or the network of the subscription's owner at a random time,
+// while clients write orders. It returns the gap: the time until another node has sent a batch.
+// Before it returns, it restarts or reconnects the node, and waits until the cluster is healthy.
 func (sim *simulation) failOver(c *consumer) time.Duration {
 	writeCtx, stop := context.WithCancel(sim.t.Context())
 	defer sim.clients.Wait()
@@ -130,7 +132,9 @@ func (sim *simulation) failOver(c *consumer) time.Duration {
 	return gap
 }
 
-// describeUnhealthy describes why it is not yet safe to fail another node, or returns "".
+// describeUnhealthy describes why it is not yet safe to fail another node, or returns "". All nodes
+// must report a leader and a complete database group, and a probe document that it writes on each
+// node must reach the others.
 func (sim *simulation) describeUnhealthy() string {
 	for _, n := range sim.nodes {
 		proc := n.current()
@@ -141,7 +145,7 @@ func (sim *simulation) describeUnhealthy() string {
 			return n.address + " reports a missing member or no leader"
 		}
 	}
-	for _, n := range sim.nodes { // a connection that was cut may look alive for seconds
+	for _, n := range sim.nodes { // probe with writes, because a connection that was cut may look alive for seconds
 		ctx, cancel := context.WithTimeout(sim.t.Context(), regroupTimeout)
 		defer cancel()
 		c := &client{sim: sim, proc: n.current(), ctx: ctx, db: n.current().db(ctx)}
@@ -157,7 +161,10 @@ func (sim *simulation) describeUnhealthy() string {
 }
 
 var (
-	printedGap       = regexp.MustCompile(`gap: (\S+)`)
+	// printedGap matches the line that TestFailoverSeed logs for each failover.
+	printedGap = regexp.MustCompile(`gap: (\S+)`)
+	// printedDelivered matches the line with a seed's numbers of all deliveries and of repeated
+	// ones.
 	printedDelivered = regexp.MustCompile(`delivered: (\d+) (\d+)`)
 )
 

@@ -14,14 +14,16 @@ const hiLoPrefix = "orders"
 // rangeSize is the size of a client's first range.
 const rangeSize = 32
 
-// hiLoRange is a range that a client holds. The client has used the numbers up to last.
+// hiLoRange is a range that a client holds. The range ends at high, and the client has used the
+// numbers up to last.
 type hiLoRange struct {
 	prefix     string
 	last, high int64
 }
 
-// takeRange takes a HiLo range and uses count of its numbers. It checks that no client has had one
-// of the resulting IDs before. As in the official clients, an ID ends in the tag of the range.
+// takeRange takes a HiLo range for an ID prefix, and uses count of its numbers. It checks that no
+// client has had one of the resulting IDs before. As in the official clients, an ID ends in a
+// suffix that the server chooses for the range, which is normally the node's tag.
 func (c *client) takeRange(prefix string, count int64) (hiLoRange, error) {
 	if c.db == nil {
 		return hiLoRange{}, errSkipped
@@ -48,7 +50,8 @@ func (c *client) takeRange(prefix string, count int64) (hiLoRange, error) {
 	return r, nil
 }
 
-// returnRange returns the unused end of a range to the client's node.
+// returnRange gives the unused end of a range back to the client's node, which may then issue those
+// numbers again.
 func (c *client) returnRange(r hiLoRange) error {
 	err := c.runCommand(&database.ReturnHiLo{Tag: r.prefix, Last: r.last, End: r.high})
 	c.sim.tracef("%s: range of %s returned from %d to %d: %v", c.proc.node.address, r.prefix, r.last+1, r.high, err)

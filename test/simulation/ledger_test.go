@@ -53,8 +53,8 @@ func (s session) load(id string) (version int, vector string) {
 }
 
 // commit runs a transaction, and reports whether it was acknowledged. It returns false for a
-// concurrency conflict. seen has the change vector that the client loaded for each document in cmd,
-// or "" for a new document.
+// concurrency conflict. loadedVectors has the change vector that the client loaded for each
+// document in cmd, or "" for a new document.
 func (s session) commit(cmd values.Transaction, seen ...string) bool {
 	cmd.Name = s.database
 	_, _, err := s.proc.ClusterTx().Transact(s.sim.t.Context(), "", cmd, seen)
@@ -70,8 +70,9 @@ func ledgerWrite(id string, version int) values.DocumentWrite {
 	return values.DocumentWrite{ID: id, Document: fmt.Appendf(nil, `{"v":%d,"@metadata":{"@collection":"Ledger"}}`, version)}
 }
 
-// save writes a document over the version with the change vector seen, or creates it if seen is
-// empty. It reports whether that was acknowledged, and if so checks that it was applied.
+// save writes a document over the version with the change vector loadedVector, or creates it if
+// loadedVector is empty. It reports whether that was acknowledged, and if so checks that it was
+// applied.
 func (s session) save(id string, version int, seen string) bool {
 	if !s.commit(values.Transaction{Documents: []values.DocumentWrite{ledgerWrite(id, version)}}, seen) {
 		return false
@@ -96,7 +97,8 @@ func (s session) appendToLedger() {
 	s.sim.model.ledgerLength = n
 }
 
-// entryParts reports which parts of the ledger's transaction n the database has.
+// entryParts reports whether the database has the document and the compare-exchange value that the
+// ledger's transaction n creates.
 func (s session) entryParts(n int) (document, value bool) {
 	version, _ := s.load(ledgerEntry(n))
 	err := s.proc.ClusterTx().ReadValues(s.sim.t.Context(), s.database, func(v *values.View) (err error) {
@@ -122,7 +124,10 @@ func (s session) checkAtomic(minLength int) {
 	}
 }
 
-// checkGuards checks that transactions on an existing document succeed and fail as they should.
+// checkGuards checks that the atomic guard of a document works, and changes or deletes the document
+// in doing so. Creating the document again must fail. Saving or deleting it at its current version
+// must succeed, and a further save over that same version must then fail. checkGuards does nothing
+// if the document does not exist.
 func (s session) checkGuards(id string) {
 	version, initialVector := s.load(id)
 	if initialVector == "" {
@@ -151,16 +156,17 @@ func (s session) checkGuards(id string) {
 	}
 }
 
-// continuousBackup is the format of a backup task's definition. Its argument is the tag of the node
-// that runs the task.
+// continuousBackup is a format string for the definition of a backup task with a continuous log.
+// Its argument is the tag of the node that runs the task.
 const continuousBackup = `{
 	"Name": "continuous", "BackupType": "Snapshot", "Continuous": true, "SkipDrill": true,
 	"FullBackupFrequency": "0 0 1 7 *", "SnapshotSettings": {"ExcludeIndexes": true},
 	"LocalSettings": {"FolderPath": "/continuous"}, "MentorNode": %q, "PinToMentorNode": true
 }`
 
-// restoreLedger appends to the ledger under a continuous backup, and restores the database to a
-// random time in between. The copy must have only complete transactions, and working atomic guards.
+// restoreLedger is the restore stage. It appends to the ledger under a continuous backup, and
+// restores the database to a random time between two of those transactions. The copy must have only
+// complete transactions, and working atomic guards.
 func (sim *simulation) restoreLedger(size int) {
 	ctx, replicas := sim.t.Context(), sim.replicaNodes(size)
 	randomSession := func() session { return session{sim, replicas[sim.rand.IntN(len(replicas))].current(), dbName} }
@@ -211,7 +217,7 @@ func (sim *simulation) restoreLedger(size int) {
 	sim.must("delete the copy", err)
 }
 
-// awaitBackup waits until a task has a full backup, and can restore to a time after point.
+// awaitBackup waits until a task has a full backup, and can restore to a time after restorePoint.
 func (sim *simulation) awaitBackup(proc *process, ref taskconfig.Ref, point time.Time) {
 	sim.waitUntil("the backup is in its target", 2*convergeTimeout, func() string {
 		backups, err := proc.Backups().Status(sim.t.Context(), dbName)
@@ -227,9 +233,13 @@ func (sim *simulation) awaitBackup(proc *process, ref taskconfig.Ref, point time
 	})
 }
 
-// chooseSurvivor returns the node from which the cluster is recovered, and the number of ledger
-// transactions that its Raft log is certain to have. If there are three replicas, that log lacks
-// the last transactions, although their documents may reach the node by replication.
+// chooseSurvivor chooses and prepares the node from which the cluster is recovered. loggedLength is
+// the number of ledger transactions that the node's Raft log is certain to have.
+//
+// With at least three replicas, chooseSurvivor picks a follower, cuts the leader's link to it, and
+// commits more transactions. The survivor's log then lacks the last transactions, although their
+// documents may reach the node by replication. A node that can no longer follow the log after the
+// rollback stage is always chosen, and needs no cut.
 func (sim *simulation) chooseSurvivor(replicas []*node) (survivor *node, logged int) {
 	survivor = sim.failedLogNode
 	if survivor == nil {
@@ -245,7 +255,8 @@ func (sim *simulation) chooseSurvivor(replicas []*node) (survivor *node, logged 
 	}
 	if survivor == replicas[leader] {
 		survivor = replicas[(leader+1)%len(replicas)]
-		session{sim, survivor.current(), dbName}.load(ledgerHead) // waits for the transaction above
+		// waits until this node has applied the transaction above
+		session{sim, survivor.current(), dbName}.load(ledgerHead)
 	}
 	if survivor != sim.failedLogNode {
 		sim.network.CutLink(replicas[leader].address, survivor.address)
@@ -257,7 +268,9 @@ func (sim *simulation) chooseSurvivor(replicas []*node) (survivor *node, logged 
 	return survivor, logged
 }
 
-// recoverCluster destroys all nodes but one, and recovers the cluster from that node.
+// recoverCluster is the recovery stage. It destroys all nodes but one, and recovers the cluster
+// from that node. It checks that the survivor has every ledger transaction that was in its log, and
+// that atomic guards still work.
 func (sim *simulation) recoverCluster(size int) {
 	replicas := sim.replicaNodes(size)
 	if len(replicas[0].current().Cluster().State().Nodes) < 2 {

@@ -10,18 +10,23 @@ import (
 
 // model records what clients know for certain. The final checks compare the cluster with it.
 type model struct {
-	mu          sync.Mutex // guards the fields below
-	items       map[string]*trackedItem
-	order       []string // keys of items, in the order in which their writes began
+	mu sync.Mutex // guards the fields below
+	// items holds the tracked items. A key is "document ID", "attachment ID NAME", or "entry ID
+	// NUMBER" for the time series entry that the action with that number has appended. The value of
+	// an item is the document's field v, the entry's value, or empty for an attachment.
+	items map[string]*trackedItem
+	order []string // keys of items, in the order in which their writes began
+	// counters holds the bounds of the counter "likes", by document ID.
 	counters    map[string]*counterBounds
 	identities  map[string]map[int64]int // how often each value was issued, by identity
 	failedDisks map[*node]bool           // nodes whose disk has had errors
 
-	owned        map[string]*ownedDocument // by ID
-	hiLoIDs      map[string]bool           // the IDs that clients have generated from HiLo ranges
-	ledgerLength int                       // the number of acknowledged transactions in the ledger
+	owned   map[string]*ownedDocument // by document ID; see owned_test.go
+	hiLoIDs map[string]bool           // the IDs that clients have generated from HiLo ranges
+	// the number of acknowledged transactions in the ledger; see ledger_test.go
+	ledgerLength int
 
-	history   []histories.Op // operations on registers
+	history   []histories.Op // operations on registers; see registers_test.go
 	lastStamp time.Duration  // the latest timestamp in history
 }
 
@@ -30,7 +35,7 @@ type model struct {
 type trackedItem struct {
 	value    string
 	acked    bool // the write was acknowledged
-	deleting bool // a client has started to delete it
+	deleting bool // a client has sent a deletion, which may or may not have taken effect
 	deleted  bool // the deletion was acknowledged
 }
 
@@ -46,6 +51,8 @@ func (m *model) init() {
 	m.owned, m.hiLoIDs = map[string]*ownedDocument{}, map[string]bool{}
 }
 
+// beginWrite records an item before its write is sent, since the write may take effect even if it
+// fails.
 func (m *model) beginWrite(key, value string) *trackedItem {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -11,7 +11,8 @@ import (
 )
 
 // regroupTimeout is the time that database groups have to become complete once all faults have
-// ended. Links are retried after up to 5 s, and a replica may be filled and then deleted.
+// ended. Links are retried after up to 5 s, and the observer may have to bring a replacement up to
+// date, and then delete a surplus replica.
 const regroupTimeout = 30 * time.Second
 
 // observerSettings returns observer timeouts that are shorter than most faults, unless
@@ -32,7 +33,9 @@ func (sim *simulation) observerSettings() []string {
 // database may get one only in seeds in which that node is never removed.
 func (sim *simulation) mayUseSpareNode(name string) bool { return name != dbName || sim.seed%2 == 0 }
 
-// controlObserver issues one of the commands with which an operator controls the observer.
+// controlObserver issues one of the commands that affect the observer's work. It suspends or
+// resumes the observer, creates a side database, switches a database's dynamic distribution on or
+// off, or adds or promotes a replica.
 func controlObserver(c *client) error {
 	name := fmt.Sprint("side", c.rand.IntN(2))
 	if c.sim.mayUseSpareNode(dbName) && c.rand.IntN(2) == 0 {
@@ -56,8 +59,9 @@ func controlObserver(c *client) error {
 	return c.errOrDied(err)
 }
 
-// replicaNodes returns the nodes that have the checked database. If the database may not use the
-// spare node, these include the nodes that it was created on.
+// replicaNodes returns the nodes that should have a replica of the checked database: the nodes in
+// its group. If the database may not use the spare node, no replica can move, so the result always
+// includes the size nodes that it was created on.
 func (sim *simulation) replicaNodes(size int) (list []*node) {
 	for i, n := range sim.nodes {
 		if sim.holdsDatabase(n) || i < size && !sim.mayUseSpareNode(dbName) {
@@ -67,8 +71,9 @@ func (sim *simulation) replicaNodes(size int) (list []*node) {
 	return list
 }
 
-// checkGroups waits until no node is marked as unreachable, and every database group has exactly as
-// many members as its replication factor, and no other replicas.
+// checkGroups resumes the observer if it is suspended. It then waits until no node is marked as
+// unreachable, and every enabled database has exactly as many members as its replication factor,
+// and no other replicas. Finally, it adds the observer's decisions to the trace and the coverage.
 func (sim *simulation) checkGroups() {
 	proc := sim.nodes[0].current()
 	sim.waitUntil("the observer has repaired all groups", regroupTimeout, func() string {
@@ -100,6 +105,7 @@ func (sim *simulation) checkGroups() {
 	}
 }
 
+// decisionCoverageName returns the name under which logChecker.coverage counts a kind of decision.
 func decisionName(a state.Action) string { return "the decision " + string(a) }
 
 // wantedDecisions returns the names of all actions that the observer can take on a group.

@@ -30,6 +30,10 @@ func administerOngoing(c *client) {
 	}
 }
 
+// nextOngoingCommand returns the next command in the life cycle of an ETL task on the checked
+// database, or nil. It first creates the connection string unusableConnection. After that, it
+// creates, renames or deletes the task that uses it, or tries to delete the connection string. A
+// task's Key is 0 until the task exists.
 func nextOngoingCommand(c *client) state.Command {
 	d, ok := c.proc.Cluster().State().Database(dbName)
 	if !ok {

@@ -26,10 +26,10 @@ import (
 // ownedDocument is the model of an owned document. Only the client that has set busy uses it.
 type ownedDocument struct {
 	busy         bool
-	replica      string // identifies the copy of the replica's files that received the last update
+	replica      string // the ID and the rollback count of the replica that received the last update
 	attempted    int    // the last version that a client sent
 	acknowledged int    // the last version that the node acknowledged
-	mayExpire    bool   // the acknowledged version or a later one has expired
+	mayExpire    bool   // the acknowledged version or a later one has an @expires time in the past
 	mayConflict  bool   // the acknowledged version or a later one was put in conflict
 }
 
@@ -38,7 +38,7 @@ type ownedDocument struct {
 type trigger struct {
 	name       string
 	collection string
-	metadata   string // further properties of @metadata
+	metadata   string // further properties of @metadata, as JSON text that starts with a comma
 	// command, unless it is nil, returns a command that is committed with the update.
 	command func(c *client, id string, version int) database.Command
 }
@@ -51,7 +51,9 @@ const (
 )
 
 // triggers has one trigger for each kind of background write. The clock of a synctest bubble starts
-// on 1 January 2000, so these times are in the past for any clock skew.
+// on 1 January 2000, so these times are in the past for any clock skew. A time series entry from
+// the day before is rolled up, and one from 1990 is deleted, because it is beyond the retention
+// time in jobsRecord.
 var triggers = []trigger{
 	{name: rollupTrigger, collection: "Owned", command: appendToNewSeries(time.Date(1999, 12, 31, 0, 0, 0, 0, time.UTC))},
 	{name: retentionTrigger, collection: "Owned", command: appendToNewSeries(time.Date(1990, 1, 1, 0, 0, 0, 0, time.UTC))},
@@ -60,8 +62,9 @@ var triggers = []trigger{
 	{name: conflictTrigger, collection: "Imported", command: importConflict},
 }
 
-// appendToNewSeries appends to a series with a new name, so that a policy adds or removes a name in
-// the metadata of the document.
+// appendToNewSeries returns a trigger.command that appends an entry to a time series with a new
+// name. The job for time series policies then has to rewrite the list of series in the document's
+// metadata: a rollup adds a series, and retention removes the emptied one.
 func appendToNewSeries(at time.Time) func(*client, string, int) database.Command {
 	return func(_ *client, id string, version int) database.Command {
 		entries := []timeseries.Entry{{At: timeseries.InstantOf(at), Values: []float64{1}}}
@@ -69,8 +72,10 @@ func appendToNewSeries(at time.Time) func(*client, string, int) database.Command
 	}
 }
 
-// importConflict adds a conflicting version with the same v. The script of the collection keeps the
-// lowest v, so an update is lost if it has to compete with the resolution of an older conflict.
+// importConflict returns a command that adds a conflicting version with the same v. The
+// collection's conflict resolution script keeps the lowest v. If the server wrongly made a later
+// update compete with the resolution of this conflict, the update would therefore be lost, and the
+// checks would notice.
 func importConflict(c *client, id string, version int) database.Command {
 	return &database.AddConflict{In: docstore.Version{Document: docstore.Document{
 		ID:           id,
@@ -163,7 +168,9 @@ func (c *client) updateOwned(t trigger, triggerJob bool) error {
 	_, replicaID := c.db.Store().LastWriter()
 	replica := fmt.Sprint(replicaID, " ", c.proc.node.rollbacks)
 	if replica != d.replica && version != d.attempted {
-		return errSkipped // a new or rolled-back replica has not yet received the updates of its predecessor
+		// the node's replica was replaced or rolled back, and has not yet received the earlier
+		// updates
+		return errSkipped
 	}
 	if problem := d.describeViolation(version); problem != "" {
 		c.sim.reportViolation(lostUpdate, "%s on its own node: %s", id, problem)
@@ -233,7 +240,8 @@ func extendOwned(c *client) error {
 	return c.runCommand(&database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: name, Content: content}})
 }
 
-// jobsRecord configures the jobs that only owned documents need.
+// jobsRecord holds the fields of the database record for the jobs that only owned documents need.
+// Time series are rolled up by the minute, and their raw entries are kept for 30 days.
 const jobsRecord = `{
 	"Refresh": {"RefreshFrequencyInSec": 1},
 	"TimeSeries": {"PolicyCheckFrequency": "00:00:01", "Collections": {"Owned": {
@@ -246,7 +254,8 @@ const jobsRecord = `{
 	}}}
 }`
 
-// totalsIndex writes a document for each node, with the sum of the versions that the node owns.
+// totalsIndex is a map-reduce index that writes an output document for each node, with the sum of
+// the field v over that node's documents in the collection Owned.
 const totalsIndex = `{"Totals": {
 	"Name": "Totals",
 	"Maps": ["from d in docs.Owned select new { d.node, d.v }"],
@@ -254,8 +263,8 @@ const totalsIndex = `{"Totals": {
 	"OutputReduceToCollection": "Totals"
 }}`
 
-// startJobs configures the background jobs, and assigns each task to a node other than the
-// preferred one, if there is one.
+// startJobs configures the background jobs. If the cluster has several nodes, it assigns each task
+// to a node other than the first member of the database group, which is the preferred node.
 func (sim *simulation) startJobs(size int) {
 	ctx, proc := sim.t.Context(), sim.nodes[0].current()
 	_, err := proc.PutRecordFields(ctx, "", state.PutRecordFields{Name: dbName, Fields: json.RawMessage(jobsRecord)})

@@ -14,11 +14,14 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
-// event is an action or a fault that starts at a given time. Its kind and its random source are
-// fixed before the run begins, so removing one event changes no other.
+// event is an action or a fault that starts at a given time; exactly one of the two is set. Its
+// kind and its random source are fixed before the run begins, so removing one event changes no
+// other.
 type event struct {
-	at     time.Duration
+	at time.Duration
+	// number is unique among the events of a run, and seeds the event's random source.
 	number int
+	// node is an index into simulation.nodes.
 	node   int
 	action *action
 	fault  *fault
@@ -26,7 +29,8 @@ type event struct {
 
 // action is an operation that a client performs.
 type action struct {
-	name   string
+	name string
+	// weight is the relative frequency with which newPlan picks the action.
 	weight int
 	run    func(c *client) error
 }
@@ -39,7 +43,9 @@ type fault struct {
 
 // plan is the schedule of events that a seed produces.
 type plan struct {
-	size          int
+	// size is the number of nodes that form the cluster, without the spare node.
+	size int
+	// length is the period in which events start.
 	length        time.Duration
 	networkFaults clustertest.Faults
 	skews         []time.Duration // clock skew of each node, including the spare node
@@ -101,11 +107,13 @@ func newPlan(seed uint64) plan {
 
 // client performs one action on one node, through the process that runs there.
 type client struct {
-	sim         *simulation
-	proc        *process
-	db          *database.DB
-	ctx         context.Context //nolint:containedctx // the struct lives for one operation
-	rand        *rand.Rand
+	sim  *simulation
+	proc *process
+	// db is the node's replica of the checked database, or nil if it is not open there.
+	db   *database.DB
+	ctx  context.Context //nolint:containedctx // the struct lives for one operation
+	rand *rand.Rand
+	// number is the number of the event. Actions use it for unique IDs and values.
 	number      int
 	traceDetail string // appended to the action's line in the trace
 	isFinal     bool   // this client reads after all others have finished
@@ -297,6 +305,8 @@ func (sim *simulation) heal() {
 	sim.tracef("all faults have ended")
 }
 
+// markDiskFailed records that errors were injected into n's disk, after which its process may fail
+// to close.
 func (m *model) failDisk(n *node) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

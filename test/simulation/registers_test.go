@@ -13,8 +13,10 @@ import (
 	"github.com/rookerydb/rookery/test/histories"
 )
 
-// Registers are compare-exchange values, and documents that only cluster-wide transactions write.
-// Their history must be linearizable.
+// A register is a named integer that clients read and conditionally replace. The history of those
+// operations must be linearizable. There are two groups of registers, named by these constants:
+// compare-exchange values, and documents that only cluster-wide transactions write. A register that
+// does not exist has the value 0.
 const (
 	valueRegisters    = "compare-exchange values"
 	documentRegisters = "documents of cluster-wide transactions"
@@ -80,9 +82,11 @@ func (c *client) writeAndRecord(op histories.Op, send func(ctx context.Context, 
 	return err
 }
 
+// parseRegister returns the integer in the property Object of a compare-exchange value or a
+// document.
 func parseRegister(value []byte) int {
 	var v struct{ Object int }
-	_ = json.Unmarshal(value, &v) // leaves 0, which no client writes
+	_ = json.Unmarshal(value, &v) // a missing value yields 0, which no client stores
 	return v.Object
 }
 
@@ -104,8 +108,8 @@ func readValues(c *client) error {
 	return err
 }
 
-// writeValue replaces the compare-exchange value that the client's node has, unless another client
-// changes it first.
+// writeValueRegister reads a compare-exchange value on the client's node, and replaces it, unless
+// another client changes it first.
 func writeValue(c *client) error {
 	op, key := c.beginOp(valueRegisters), registerKeys[c.rand.IntN(len(registerKeys))]
 	var index uint64
@@ -132,7 +136,8 @@ func readRegisters(c *client) error {
 	return err
 }
 
-// loadRegisters loads the documents as a cluster-wide session does.
+// loadDocumentRegisters loads all document registers as a cluster-wide session does, and records
+// the read. It returns their values and change vectors, by ID.
 func (c *client) loadRegisters() (numbers map[string]int, vectors map[string]string, err error) {
 	op, vectors := c.beginOp(documentRegisters), map[string]string{}
 	err = c.errOrDied(c.proc.ClusterTx().View(c.ctx, dbName, registerKeys, new(database.SnapshotHold), func(v clustertx.Snapshot) error {
@@ -153,7 +158,9 @@ func (c *client) loadRegisters() (numbers map[string]int, vectors map[string]str
 	return op.Reads, vectors, err
 }
 
-// swapRegisters loads the documents on one node, and replaces or deletes some of them on another.
+// swapDocumentRegisters loads the document registers on one node, and replaces or deletes one or
+// two of them on a random node, provided that they have not changed. The history records a deletion
+// as a write of 0.
 func swapRegisters(c *client) error {
 	numbers, vectors, err := c.loadRegisters()
 	if err != nil {

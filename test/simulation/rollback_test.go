@@ -48,9 +48,10 @@ const (
 	missingDatabases rollbackKind = "no folder Databases"
 )
 
-// rollBack rolls back the files of one node in a healthy cluster. The node then accepts writes
-// before it reaches a peer. Every write that had reached a peer, and every write after the
-// rollback, must end up on all replicas.
+// rollBack is the rollback stage. It rolls back the files of one node in a healthy cluster. The
+// node then accepts writes before it reaches a peer, and in a quarter of the seeds loses power once
+// more in between. Every write that had reached a peer, and every write after the rollback, must
+// end up on all replicas.
 //
 // This is a separate stage, not one of the random faults. A node that loses its Raft log uses up
 // the cluster's fault tolerance, so a second fault at the same time may lose committed entries.
@@ -66,7 +67,8 @@ func (sim *simulation) rollBack(size int, workers *consumer) {
 		_, err := n.current().Propose(sim.t.Context(), "", state.SuspendObserver{Suspended: true})
 		sim.must("suspend the observer", err)
 	}
-	// Without latency, two nodes that keep rejecting each other's messages would stop virtual time.
+	// Without latency, two nodes that keep rejecting each other's messages would never both be
+	// blocked, and virtual time would stop.
 	latency := clustertest.Faults{DelayMin: time.Millisecond, DelayMax: time.Duration(2+sim.rand.IntN(20)) * time.Millisecond}
 	sim.network.SetFaults(latency, rand.New(rand.NewPCG(sim.seed, 12)))
 
@@ -119,7 +121,7 @@ func (n *node) restoreOldFiles(mode rollbackKind, snapshot *memfs.FS) {
 	sim, folder := n.sim, path.Join(dataDir, "Databases")
 	sim.tracef("%s comes back with %s", n.address, mode)
 	n.rollbacks++
-	n.skew = n.skewMax // the manual requires a clock that is later than the lost writes
+	n.skew = n.skewMax // docs/replication.md requires that the clock is not set earlier than the lost writes
 	if mode == oldDisk {
 		n.disk = snapshot
 		return
@@ -139,8 +141,9 @@ func (n *node) restoreOldFiles(mode rollbackKind, snapshot *memfs.FS) {
 	}
 }
 
-// awaitLogOrFailure waits until a node follows the cluster's log again, or reports that it cannot
-// because it has lost entries that it had acknowledged. Its databases must replicate in both cases.
+// awaitLogOrFailure waits until a node either follows the cluster's Raft log again, or returns a
+// *raft.LibraryError because it has lost entries that it had acknowledged. failed is true in the
+// second case. The node's databases must replicate in both cases.
 func (sim *simulation) awaitLogOrFailure(n *node) (failed bool) {
 	sim.waitUntil("the node follows the log, or reports that it cannot", regroupTimeout, func() string {
 		ctx, cancel := context.WithTimeout(sim.t.Context(), time.Second)

@@ -101,7 +101,7 @@ func simulate(t *testing.T, scenario func(*simulation)) {
 type seedResult struct {
 	virtualTime, cpuTime time.Duration
 	traceHash            string
-	// committed command types, replicated item kinds, observer decisions and stages
+	// covered holds the parts of wantedCoverage that the seed has exercised.
 	covered map[string]bool
 	failed  bool
 	output  string
@@ -109,8 +109,9 @@ type seedResult struct {
 
 var printedResult = regexp.MustCompile(`result: virtual=(\S+) trace=(\S+)`)
 
-// runSeed runs a seed in a new process, because whatever an earlier seed left in memory would
-// change its execution.
+// runSeed runs the named test for a seed in a new process, because whatever an earlier seed left in
+// memory would change its execution. To be deterministic, the process uses one CPU, and collects no
+// garbage below its memory limit.
 func runSeed(t *testing.T, test string, seed uint64) (result seedResult) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+test+"$", "-test.v", "-test.timeout=1m", "-seed="+strconv.FormatUint(seed, 10))
@@ -178,7 +179,7 @@ func TestSimulation(t *testing.T) {
 	t.Logf("%d seeds, %v of virtual time, %.0f times as fast as real time on one processor", seeds, virtual, virtual.Seconds()/cpuTime.Seconds())
 }
 
-// Running a seed twice produces the same trace.
+// Running a seed twice produces the same trace. The test checks every 40th seed.
 func TestRepeats(t *testing.T) {
 	for i := range uint64(*seedsFlag) {
 		if seed := *firstSeedFlag + i; seed%40 == 0 {
@@ -206,8 +207,8 @@ func wantedCoverage() []string {
 	return list
 }
 
-// summarizeFailure returns the errors of a failed seed, and the end of its output. The errors
-// precede the trace, which it finds by the line that reports the first start of node a.
+// summarizeFailure returns the errors of a failed seed, and the end of its trace. The errors
+// precede the trace, whose start is recognized by the line "a starts" for the first node.
 func summarizeFailure(text string) string {
 	errs, trace, ok := strings.Cut(text, " a starts\n")
 	if !ok {
@@ -216,8 +217,9 @@ func summarizeFailure(text string) string {
 	return errs[:min(len(errs), 4000)] + "\n...\n" + tail(trace)
 }
 
-// tail returns the end of a long text. For a seed that hangs, it returns the goroutines that keep
-// virtual time from advancing.
+// excerptOutput returns the last 6000 bytes of a seed's output. If the seed hung, so that the
+// output has a goroutine dump, it returns instead the stacks of the goroutines that keep virtual
+// time from advancing.
 func tail(text string) string {
 	if match := blockedGoroutine.FindAllString(text, -1); match != nil {
 		text = strings.Join(match, "\n") + "\nVirtual time cannot advance while these goroutines run, or wait for a mutex whose holder waits for time to pass."

@@ -18,6 +18,8 @@ const checkedSubscription = "all"
 // subscriptionActions create, change and delete subscriptions, and disturb the checked one.
 var subscriptionActions = []action{{"subscription", 8, changeSubscription}}
 
+// setQuery returns a function for subscriptions.Change.Define that sets the query, and whether the
+// subscription delivers deletes.
 func setQuery(query string, deletes bool) func(state.Subscription) (state.Subscription, error) {
 	return func(def state.Subscription) (state.Subscription, error) {
 		def.Query, def.Deletes = query, deletes
@@ -27,6 +29,9 @@ func setQuery(query string, deletes bool) func(state.Subscription) (state.Subscr
 
 func keepDefinition(def state.Subscription) (state.Subscription, error) { return def, nil }
 
+// changeSubscription makes one random change. It disables or enables the checked subscription,
+// replaces its query with an equivalent one, or gives it another preferred node. Or it creates,
+// changes or deletes one of two side subscriptions, which have no workers.
 func changeSubscription(c *client) (err error) {
 	nodes := c.proc.Cluster().State().Nodes
 	change := subscriptions.Change{Ref: taskconfig.Ref{Name: checkedSubscription}, Define: keepDefinition}
@@ -90,6 +95,9 @@ func (sim *simulation) checkSubscription(c *consumer, size int) {
 	})
 }
 
+// describeTombstoneMismatch returns "" if proc's replica retains tombstones for exactly the
+// subscriptions that deliver deletes, and otherwise describes the difference. DB.Consumers lists
+// the readers of the change feed for which tombstones are retained.
 func (sim *simulation) describeTombstoneMismatch(proc *process) string {
 	db := proc.db(sim.t.Context())
 	if db == nil {

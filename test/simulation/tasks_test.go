@@ -55,6 +55,9 @@ func (sim *simulation) checkTasks(size int) {
 	})
 }
 
+// resumeAndCheckTask resumes the named task if it is paused. It describes the first condition of
+// checkTasks that the task does not meet yet, or returns "". The task counts as running on a node
+// if the job there has scheduled its next pass.
 func (sim *simulation) taskProblem(size int, name string) string {
 	var owners, running []string
 	for _, n := range sim.replicaNodes(size) {

@@ -16,7 +16,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// consumer runs the workers of one subscription, and records what they receive.
+// consumer runs the workers of one subscription, and records what they receive. A version of a
+// document is confirmed once a worker has acknowledged its batch, and the server has responded that
+// the acknowledgment is saved. A confirmed version must not be delivered again.
 type consumer struct {
 	sim           *simulation
 	name          string
@@ -31,9 +33,10 @@ type consumer struct {
 	documents  map[string]*deliveryState // by ID
 	lastSender *process                  // the process that sent the last batch
 	arrived    chan struct{}             // closed when the next batch arrives
-	items      int
-	repeats    int  // redeliveries of unconfirmed versions
-	mayRepeat  bool // a node was rolled back, so confirmed versions may be delivered again
+	// deliveries counts all versions that were received, including repeats.
+	items     int
+	repeats   int  // redeliveries of unconfirmed versions
+	mayRepeat bool // a node was rolled back, so confirmed versions may be delivered again
 }
 
 // deliveryState records what a consumer has received of one document.
@@ -45,14 +48,15 @@ type deliveryState struct {
 	deleteReceived  bool                // a delete was received
 }
 
-// version is one delivered version of a document. item is its JSON as it was delivered.
+// deliveredVersion is one delivered version of a document. item is its JSON as it was delivered.
 type version struct {
 	id, item string
 	vector   changevector.Vector
 	deleted  bool
 }
 
-// consume starts workers that follow the owner of a subscription until stop is called.
+// consume starts workers that stay connected to whichever node owns a subscription, until the
+// consumer's stop function is called. See consumer for retryInterval and singleFailure.
 func (sim *simulation) consume(name string, workers int, retry time.Duration, singleFailure bool) *consumer {
 	ctx, cancel := context.WithCancel(sim.t.Context())
 	c := &consumer{sim: sim, name: name, retryInterval: retry, singleFailure: singleFailure, documents: map[string]*deliveryState{}, arrived: make(chan struct{})}
@@ -115,14 +119,17 @@ func (c *consumer) consumeFrom(ctx context.Context, proc *process, r *rand.Rand)
 	return proc.errOrDied(err)
 }
 
-// receive checks a batch against the versions that were confirmed before it arrived.
+// receive checks that a batch neither repeats a confirmed version nor has a version older than a
+// confirmed one. It records the versions in the batch as received, and returns them.
 func (c *consumer) receive(proc *process, batch *subscription.Batch) (versions []version) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var traceItems []string
 	for _, item := range batch.Items {
 		if strings.HasPrefix(item.ID, "Totals/") {
-			continue // each replica writes its own output documents, so a new owner delivers them again
+			// each replica's totalsIndex writes its own output documents, so a new owner delivers
+			// them again
+			continue
 		}
 		vector, err := changevector.Parse(item.ChangeVector)
 		if err != nil {

@@ -12,7 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
-// withToken returns a copy of dest that uses a SAS token instead of the account key.
+// withToken returns a copy of dest that uses a SAS (shared access signature) token instead of the
+// account key. permissions has one letter for each permission: r for read, c for create, w for
+// write, and l for list.
 func withToken(t *testing.T, dest objstore.Destination, permissions string, validFor time.Duration) objstore.Destination {
 	t.Helper()
 	key, err := container.NewSharedKeyCredential(azureAccount, azureKey)
@@ -26,6 +28,7 @@ func withToken(t *testing.T, dest objstore.Destination, permissions string, vali
 	return dest
 }
 
+// The file is put twice, because repeating an upload must succeed without a delete.
 func TestAzure_WorksWithATokenThatCannotDelete(t *testing.T) {
 	opts := testOptions()
 	opts.PartBytes = azureServer.partBytes
@@ -39,12 +42,16 @@ func TestAzure_WorksWithATokenThatCannotDelete(t *testing.T) {
 	}
 }
 
+// secretFunc is a source of secrets that returns the function's result for any name.
 type secretFunc func() string
 
 func (f secretFunc) Secret(string) (redact.Value, error) {
 	return redact.New(f()), nil
 }
 
+// The target is opened with a read-only token, and the secret then changes to a token that may
+// write. The put succeeds only if the target reads the secret again after the server has refused
+// it.
 func TestAzure_RereadsSecretAfterRefusal(t *testing.T) {
 	dest, opts := azureServer.newDestination(t), testOptions()
 	token := withToken(t, dest, "rl", time.Hour).Azure.SasToken

@@ -24,7 +24,8 @@ import (
 
 type object = map[string]any
 
-// node is a running process of the real binary.
+// node is a running process of the real rookery binary. kill ends it, and checks that it has
+// printed no secret.
 type node struct {
 	t        *testing.T
 	url, dir string
@@ -74,8 +75,8 @@ func decode[T any](t *testing.T, text []byte) (v T) {
 	return v
 }
 
-// awaitOperation waits for the operation whose ID is in response, and requires it to succeed. scope
-// is the path of its database, or empty.
+// awaitOperation waits for the operation whose ID is in response, and requires it to succeed.
+// databasePath is the path of the operation's database, or empty for a server-wide operation.
 func (n *node) awaitOperation(scope string, response []byte) {
 	n.t.Helper()
 	id := decode[struct{ OperationID int64 }](n.t, response).OperationID
@@ -88,7 +89,7 @@ func (n *node) awaitOperation(scope string, response []byte) {
 	}
 }
 
-// documents returns the IDs and names of all documents.
+// documents returns "ID=Name" for each document in a database, in sorted order.
 func (n *node) documents(database string) (entries []string) {
 	n.t.Helper()
 	type document struct {
@@ -136,8 +137,10 @@ func TestServer_RestoresFromEachTargetAfterLosingEverything(t *testing.T) {
 	}
 }
 
-// backUp creates the database Shop and a backup task. It writes before a full backup, before an
-// incremental one, and, for a continuous task, after both.
+// backUp creates the database Shop and a backup task with the given definition, and runs a full and
+// an incremental backup, with writes before each. For a continuous task, it writes once more, and
+// waits until the log has reached all three targets. Finally, it checks that the API reveals no
+// secret.
 func (n *node) backUp(definition object, attachment []byte) {
 	n.t.Helper()
 	const shop = "/databases/Shop"
@@ -158,8 +161,8 @@ func (n *node) backUp(definition object, attachment []byte) {
 	if definition["Continuous"] == true {
 		write(25, "third")
 		written := time.Now()
-		// This write stores the same content again. Its commit is later than written, so the log
-		// can become restorable past that time.
+		// This write stores the same content again. Its commit is later than lastChangeAt, so the
+		// log can become restorable past that time.
 		n.mustRequest("PUT "+shop+"/docs?id=users/44", object{"Name": "third", "@metadata": object{"@collection": "Users"}})
 		await(n.t, "the log has reached all targets", func() bool {
 			type targetStatus struct{ RestorableUntil time.Time }
@@ -172,6 +175,9 @@ func (n *node) backUp(definition object, attachment []byte) {
 	wantNoSecret(n.t, string(n.mustRequest("GET "+shop+"/admin/backups", nil))+string(n.mustRequest("GET /admin/databases?name=Shop", nil)))
 }
 
+// The server reads its S3 credentials from a file in its secrets directory, and those credentials
+// may not delete. The backup files must still be locked, even against credentials that may delete.
+// The first call of newDestination only skips the test if MinIO is not installed.
 func TestServer_LocksBackupsUsingSecretWithoutDeletePermission(t *testing.T) {
 	s3Server.newDestination(t)
 	dest, secrets := newBucketWithOptions(t, s3Server.Address(t), minio.MakeBucketOptions{ObjectLocking: true}), t.TempDir()
@@ -197,6 +203,8 @@ func TestServer_LocksBackupsUsingSecretWithoutDeletePermission(t *testing.T) {
 	}
 }
 
+// If an SFTP target has no fingerprint yet, the response to testing it must contain the fingerprint
+// of the server's host key.
 func TestServer_ShowsTheHostKeyWhenATargetIsTested(t *testing.T) {
 	s := sftpServer.newDestination(t).SFTP
 	s.HostKeyFingerprint = ""

@@ -1,7 +1,7 @@
-// Package targets tests the remote backup targets against real servers on loopback: MinIO, Azurite
-// and OpenSSH.
+// Package targets tests the remote backup targets against real servers on loopback: MinIO for S3,
+// Azurite for Azure, and OpenSSH for SFTP.
 //
-// Start at servers (servers_test.go). "make targets" installs the servers, and sets ROOKERY_TARGETS
-// to their directory; without it, only the tests with fake servers run. No test can reach another
-// machine: see outside.LoopbackOnly.
+// Start at the type server (servers_test.go). "make targets" installs the servers, and sets
+// ROOKERY_TARGETS to their directory; without it, only the tests with fake servers run. No test can
+// reach another machine: see outside.LoopbackOnly.
 package targets

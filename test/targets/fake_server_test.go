@@ -27,6 +27,8 @@ func newFakeServer(t *testing.T, handler http.HandlerFunc) (bucket, container ob
 	return newDestinations(server.URL)
 }
 
+// newDestinations returns S3 and Azure destinations for the server at url. Here and in other tests,
+// "hunter2" stands for a secret that must not appear in errors; see wantNoSecret.
 func newDestinations(url string) (bucket, container objstore.Destination) {
 	bucket.S3 = &objstore.S3Settings{CustomServerURL: url, BucketName: "bucket", AwsRegionName: "here", AwsAccessKey: s3User, AwsSecretKey: s3Secret}
 	container.Azure = &objstore.AzureSettings{CustomServerURL: url, AccountName: azureAccount, StorageContainer: "box", SasToken: "sv=1&sig=hunter2"}
@@ -77,6 +79,8 @@ func TestTargets_DoNotFollowRedirectsOrQuoteResponseBody(t *testing.T) {
 	}
 }
 
+// Once the certificate is trusted, the request reaches the handler, whose status 403 causes a
+// *RefusedError with advice that starts with "Check".
 func TestTargets_CheckCertificates(t *testing.T) {
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
 	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
@@ -92,6 +96,8 @@ func TestTargets_CheckCertificates(t *testing.T) {
 	}
 }
 
+// The first attempt gets status 503, and the second loses its connection. The error reports the
+// last failure.
 func TestTargets_ReportUnavailableServer(t *testing.T) {
 	var requests atomic.Int32
 	bucket, container := newFakeServer(t, func(w http.ResponseWriter, _ *http.Request) {
@@ -119,6 +125,8 @@ func TestGet_RefusesAServerThatIgnoresRanges(t *testing.T) {
 	}
 }
 
+// The fake rejects writes with If-None-Match. The target must repeat the first write without that
+// header, and must not send the header again.
 func TestS3_PutFallsBackWithoutConditionalWrites(t *testing.T) {
 	var refused, stored atomic.Int32
 	bucket, _ := newFakeServer(t, func(w http.ResponseWriter, r *http.Request) {
@@ -141,7 +149,9 @@ func TestS3_PutFallsBackWithoutConditionalWrites(t *testing.T) {
 	}
 }
 
-// This needs a fake, because MinIO does not list uploads by prefix, and expires them itself.
+// Of three unfinished uploads on two pages, one is not a backup file, and one began after the time
+// passed to Sweep. This needs a fake, because MinIO does not list uploads by prefix, and expires
+// them itself.
 func TestS3_SweepsOnlyOldUploadsOfBackups(t *testing.T) {
 	aborted := make(chan string, 10)
 	bucket, _ := newFakeServer(t, func(w http.ResponseWriter, r *http.Request) {

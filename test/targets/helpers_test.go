@@ -71,6 +71,8 @@ func wantError[E error](t *testing.T, err error, parts ...string) {
 	wantNoSecret(t, err.Error())
 }
 
+// wantNoSecret checks that text contains none of the tests' secrets: the S3 and Azure keys, the
+// signature of a SAS token, an SSH private key, or the password "hunter2".
 func wantNoSecret(t *testing.T, text string) {
 	t.Helper()
 	for _, secret := range []string{s3Secret, azureKey, "sig=", "PRIVATE KEY", "hunter2"} {

@@ -63,6 +63,7 @@ func TestS3_LockedFilesCannotBeRemoved(t *testing.T) {
 	}
 }
 
+// The large file is put twice, because repeating an upload must succeed without a delete.
 func TestS3_WorksWithCredentialsThatCannotDelete(t *testing.T) {
 	dest, opts := s3Server.newDestination(t), testOptions()
 	opts.PartBytes = s3Server.partBytes
@@ -81,6 +82,9 @@ func TestS3_WorksWithCredentialsThatCannotDelete(t *testing.T) {
 	wantFile(t, openTarget(t, opts, dest), "small", []byte("first"))
 }
 
+// The credential script prints a file. The target is opened while that file has read-only
+// credentials, so the put succeeds only if the target runs the script again after the server has
+// refused it.
 func TestS3_RerunsCredentialScriptAfterRefusal(t *testing.T) {
 	dest, file := s3Server.newDestination(t), filepath.Join(t.TempDir(), "credentials")
 	writeCredentials := func(dest objstore.Destination) {
@@ -99,6 +103,7 @@ func TestS3_RerunsCredentialScriptAfterRefusal(t *testing.T) {
 	must(t, putBytes(t, target, "file", []byte("x")))
 }
 
+// A page of an S3 listing has at most 1000 names.
 func TestS3_ListsMoreThanOnePage(t *testing.T) {
 	const count = 1004
 	target := openTarget(t, testOptions(), s3Server.newDestination(t))

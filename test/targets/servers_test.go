@@ -44,11 +44,11 @@ func openTarget(t *testing.T, opts objstore.Options, dest objstore.Destination) 
 	return target
 }
 
-// server is one of the real servers.
+// server is one of the real storage servers: MinIO, Azurite or OpenSSH.
 type server struct {
 	*outside.Server
-	partBytes int64 // smallest part size that the server accepts
-	// creates an empty bucket, container or folder
+	partBytes int64 // a small part size for uploads; for S3, the smallest that is allowed
+	// create creates an empty bucket, container or folder on the server at address.
 	create func(t *testing.T, address string) objstore.Destination
 }
 
@@ -85,6 +85,8 @@ func (s *server) newDestination(t *testing.T) objstore.Destination {
 	return s.create(t, s.Address(t))
 }
 
+// serverCommand returns a command that runs the named program in the directory ROOKERY_TARGETS,
+// with only env and PATH in its environment.
 func serverCommand(name string, env []string, args ...string) *exec.Cmd {
 	cmd := exec.Command(filepath.Join(os.Getenv("ROOKERY_TARGETS"), name), args...)
 	cmd.Env = append(env, "PATH="+os.Getenv("PATH"))
@@ -153,6 +155,7 @@ type sshKey struct {
 	text    string
 }
 
+// newSSHKey takes the results of a function that generates a key, and panics if err is not nil.
 func newSSHKey[K any](private K, err error) sshKey {
 	signer, err1 := ssh.NewSignerFromKey(private)
 	block, err2 := ssh.MarshalPrivateKey(private, "")
@@ -186,8 +189,9 @@ func sshdCommand(t *testing.T, dir, port string) *exec.Cmd {
 		args = append(args, "-o", option)
 	}
 	if lenient := []string{"-o", "PerSourcePenalties=no"}; serverCommand("sshd", nil, append(append(lenient, "-t"), args...)...).Run() == nil {
-		// Since version 9.8, sshd blocks an address whose connections keep breaking. The run with
-		// -t tests whether this sshd has the option that disables this.
+		// Since version 9.8, sshd blocks an address whose connections keep breaking, which these
+		// tests cause on purpose. Older versions reject the option that turns the blocking off, so
+		// "sshd -t" above checks first that the option is known.
 		args = append(args, lenient...)
 	}
 	return serverCommand("sshd", nil, args...)

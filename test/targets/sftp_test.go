@@ -66,6 +66,8 @@ func startPasswordServer(t *testing.T, attempts *atomic.Int32) objstore.Destinat
 	}}
 }
 
+// serveSFTP serves one SSH connection. It assumes that the first request on each channel asks for
+// the SFTP subsystem, and grants it.
 func serveSFTP(conn net.Conn, config *ssh.ServerConfig, home string) {
 	defer conn.Close()
 	_, channels, requests, err := ssh.NewServerConn(conn, config)

@@ -18,6 +18,8 @@ import (
 	"github.com/rookerydb/rookery/test/outside"
 )
 
+// The suite runs with the default part size (0), and with a small one. The first call of
+// newDestination only skips the test if the servers are not installed.
 func TestTargets_PassConformanceSuite(t *testing.T) {
 	forEachServer(t, func(t *testing.T, s *server) {
 		t.Helper()
@@ -33,7 +35,8 @@ func TestTargets_PassConformanceSuite(t *testing.T) {
 	})
 }
 
-// runAllOperations puts, gets, lists and removes files, using a small one and one of three parts.
+// runAllOperations puts, gets, lists and removes files. It uses one file of 1000 bytes, and one
+// with the content large, which callers size so that it is uploaded in three parts.
 func runAllOperations(t *testing.T, s *server, opts objstore.Options, dest objstore.Destination, large []byte) {
 	t.Helper()
 	opts.PartBytes = s.partBytes
@@ -78,6 +81,9 @@ func wantNoLeftovers(t *testing.T, dest objstore.Destination, name string) {
 	}
 }
 
+// A first run without faults counts the bytes and the turns (requests and responses) that pass
+// through the proxy, and SetCut returns both counts. The test then repeats the run with a break in
+// each of those turns, and at eight evenly spaced byte offsets.
 func TestTargets_ResumeAfterConnectionBreaksAtAnyPoint(t *testing.T) {
 	forEachServer(t, func(t *testing.T, s *server) {
 		t.Helper()

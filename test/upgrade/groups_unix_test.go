@@ -10,9 +10,9 @@ import (
 	"github.com/rookerydb/rookery/test/nodes"
 )
 
-// addReplica creates a database on the node from, and adds a replica on the node to. The returned
-// function waits until that replica is a member and all nodes agree on the group, which shows that
-// each build applied the same commands with the same result.
+// addReplica creates a new database on firstNode, and adds a replica of it on addedNode. The
+// returned function waits until that replica is a member and all nodes agree on the group, which
+// shows that each build applied the same commands with the same result.
 func (u *upgrade) addReplica(from, to int) (await func()) {
 	u.t.Helper()
 	name := nodes.Tag(from) + "-to-" + nodes.Tag(to)
@@ -52,14 +52,15 @@ func (u *upgrade) addReplica(from, to int) (await func()) {
 	}
 }
 
-// changeGroups adds replicas in both directions between A, which runs this build, and the older
-// nodes. Call the returned function once all nodes are upgraded.
+// changeGroups adds replicas in both directions between A, which runs this build, and the nodes
+// that run the older build. The caller must call the returned function once all nodes are upgraded.
+// It waits until both new replicas are members.
 func (u *upgrade) changeGroups() (await func()) {
 	u.t.Helper()
 	toOlder, toCurrent := u.addReplica(nodeA, nodeC), u.addReplica(nodeB, nodeA)
 	toOlder()
-	// The earliest builds never report a replica as complete. They are recognized by lacking this
-	// route.
+	// The earliest builds, which lack this route, never report that a new replica has caught up. If
+	// B runs one of them, the replica on A can become a member only after B is upgraded.
 	if u.Do(u.t.Context(), nodeB, "GET /admin/cluster/status", nil, nil) == nil {
 		toCurrent()
 	}

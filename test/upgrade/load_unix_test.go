@@ -27,19 +27,21 @@ type load struct {
 	writers []*writer
 
 	mu        sync.Mutex     // guards the fields below, and the statistics of the writers
-	documents map[string]int // by ID
-	values    map[string]int // compare-exchange values, by key
+	documents map[string]int // the acknowledged Value of each new document, by ID
+	values    map[string]int // the acknowledged compare-exchange values, by key
 }
 
+// writer is one client that writes in a loop. n counts its calls of write, from 1.
 type writer struct {
 	name         string
 	write        func(ctx context.Context, n int) error
 	lastAck      time.Time // time of the last acknowledgment
 	acknowledged int
-	longestGap   time.Duration // longest time between two acknowledgments in this step
-	errs         []error       // errors in this step
+	longestGap   time.Duration // longest time between two acknowledgments since the last takeStats
+	errs         []error       // errors since the last takeStats
 }
 
+// entry is the document that the clients store.
 type entry struct{ Value int }
 
 func startLoad(t *testing.T, c *nodes.Cluster) *load {

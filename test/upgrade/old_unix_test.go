@@ -14,8 +14,9 @@ import (
 	"time"
 )
 
-// buildOld returns the binary of a commit, and builds it unless it exists already. It skips the
-// test if the git history is not available.
+// buildOld returns the path of the rookery binary of a commit. It builds the binary in the
+// directory of the flag -out, unless it is already there. It skips the test if the git history is
+// not available.
 func buildOld(t *testing.T, commit string) string {
 	t.Helper()
 	run := func(dir string, command ...string) (string, error) {

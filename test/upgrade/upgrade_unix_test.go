@@ -40,8 +40,9 @@ func TestUpgrade(t *testing.T) {
 			awaitGroups()
 			u.rollingRestart("roll back", old, nodeC, nodeB, nodeA)
 
-			// Simulate two operators: one upgrades A, B and C, while the other downgrades C, B and
-			// A. At two points, two nodes are down at once.
+			// Simulate two operators who work against each other: one upgrades A, B and C, while
+			// the other downgrades C, B and A. C is upgraded beforehand, so that there is something
+			// to downgrade. At two points, two nodes are down at once.
 			u.rollingRestart("upgrade", current, nodeC)
 			u.restartTogether("opposing: A up, C down", map[int]string{nodeA: current, nodeC: old})
 			u.rollingRestart("opposing: up", current, nodeB)
@@ -57,13 +58,14 @@ func TestUpgrade(t *testing.T) {
 	}
 }
 
-// upgrade is a cluster under load whose nodes switch between builds.
+// upgradeCluster is a cluster under load whose nodes switch between builds.
 type upgrade struct {
 	*nodes.Cluster
 	t      *testing.T
 	load   *load
 	builds []string // the binary of each node
-	steps  int
+	// steps counts the calls of settle, which uses the count for unique document IDs.
+	steps int
 }
 
 func startCluster(t *testing.T, old, logs string) *upgrade {
@@ -108,8 +110,9 @@ func (u *upgrade) restartTogether(name string, binaries map[int]string) {
 	}
 }
 
-// settle waits until the writes of each node reach all others, and all clients make progress. It
-// then logs the clients' longest gap and failures.
+// settle ends a step of the test. It writes a document on each node, and waits until these
+// documents have reached all nodes and all clients make progress. It then logs the clients' longest
+// gap between acknowledgments, and their failures, under the given label.
 func (u *upgrade) settle(name string) {
 	u.t.Helper()
 	u.steps++
@@ -148,8 +151,8 @@ func (u *upgrade) saveAsNewClient(node int, id string) error {
 	return errors.Join(s.Store(ctx, &entry{1}, id), s.SaveChanges(ctx), store.Close(ctx))
 }
 
-// wantRefused waits until a request fails with a conflict that contains text. The request must
-// never succeed.
+// wantRefused waits until a request fails with status 409 and a message that contains text. The
+// request must never succeed.
 func (u *upgrade) wantRefused(node int, request, text string) {
 	u.t.Helper()
 	u.WaitUntil(request+" is refused", func() error {

@@ -1,5 +1,5 @@
-// Package background owns goroutines that outlive the call that started them, so that closing their
-// owner can cancel them and wait for them. Start at [NewGroup].
+// Package background tracks goroutines that outlive the call that started them, so that their owner
+// can cancel them and wait for them when it is closed. Start at [NewGroup].
 package background
 
 import (

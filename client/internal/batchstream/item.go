@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/client/internal/jsonedit"
 )
 
-// An Item is an item that has been scanned but not yet decoded.
+// An Item is one document of a batch, with the metadata that a worker needs. The document itself
+// has been located in its line, but not yet decoded.
 type Item struct {
 	JSON             []byte // the item as the server sent it; points into its line
 	ID, ChangeVector string
@@ -17,12 +18,13 @@ type Item struct {
 	Try              int    // the number of the delivery attempt; 0 if the server sent none
 	Deleted          bool
 	IsProjection     bool
-	IsRevisionPair   bool // the only properties are Previous and Current
+	IsRevisionPair   bool // the item has only Previous and Current, two revisions of a document
 
 	metaBegin, metaEnd int // range of the @metadata property in JSON, including one adjacent comma
 }
 
-// scan reads the next object from s, which is scanning line.
+// scan reads the item's JSON object from s, which is scanning line. It sets all fields of i except
+// Exception and Try, which are outside that object.
 func (i *Item) scan(s *jsonedit.Scanner, line []byte) {
 	s.Enter()
 	if s.Err() != nil {
@@ -39,7 +41,8 @@ func (i *Item) scan(s *jsonedit.Scanner, line []byte) {
 		case "@metadata":
 			i.scanMetadata(s)
 			i.metaBegin, i.metaEnd = propertyStart-begin, s.Offset()-begin
-			// If @metadata is the first property, the adjacent comma follows it.
+			// The range starts before the comma that precedes @metadata. The first property has no
+			// such comma, so extend the range over the comma that follows it.
 			if rest := bytes.TrimLeft(line[s.Offset():], " \t\r\n"); propertyStart == begin+1 && len(rest) > 0 && rest[0] == ',' {
 				i.metaEnd = len(line) - len(rest) + 1 - begin
 			}
@@ -73,8 +76,9 @@ func (i *Item) scanMetadata(s *jsonedit.Scanner) {
 
 var errItemWithoutID = errors.New("an item has no @id")
 
-// ParseDryRunResult parses one result of /subscriptions/try, which is either an item or the error
-// for a document.
+// ParseDryRunResult parses one result of a subscription's dry run (/subscriptions/try) into i. The
+// result is either an item or, if the query failed for a document, an object with just the
+// document's ID and the exception.
 func (i *Item) ParseDryRunResult(text []byte) error {
 	s := jsonedit.NewScanner(text)
 	if i.scan(&s, text); s.Err() != nil || i.ID != "" {

@@ -25,9 +25,11 @@ type LineReader struct {
 	in    io.Reader
 	reads *atomic.Int64
 
-	rest       []byte // data read but not yet returned; new data is read into the spare capacity
-	searched   int    // length of the prefix of rest known to have no newline
-	chunkBytes int    // size of the last buffer allocated; the buffer was larger if a long line required it
+	rest     []byte // data read but not yet returned; new data is read into the spare capacity
+	searched int    // length of the prefix of rest known to have no newline
+	// chunkBytes is the minimum size of the last buffer, and doubles with each new buffer up to
+	// chunkBytesMax. A buffer is made larger than this if a long line requires it.
+	chunkBytes int
 	err        error
 }
 

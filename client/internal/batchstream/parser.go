@@ -24,8 +24,9 @@ type Parser struct {
 // ErrClosed reports that a line is the last one of its stream. The line gives the reason.
 var ErrClosed = errors.New("the server closed the stream")
 
-// ParseLine parses one line, and returns a batch if the line completes one. For the line that
-// closes the stream, it returns ErrClosed. Any other error means that the line is malformed.
+// ParseLine parses one line, and returns a batch if the line completes one. It ignores blank lines,
+// which are heartbeats. For the line that closes the stream, it returns ErrClosed. Any other error
+// means that the line is malformed.
 func (p *Parser) ParseLine(line []byte) (*Batch, error) {
 	if len(bytes.TrimSpace(line)) == 0 {
 		return nil, nil
@@ -69,6 +70,8 @@ func (p *Parser) ParseLine(line []byte) (*Batch, error) {
 // batch.
 const preallocItemsMax = 1 << 14
 
+// finishLine adds item to the current batch if the line had an item, and returns that batch if the
+// line ends it. err is the error from scanning the line.
 func (p *Parser) finishLine(item *Item, endsBatch bool, err error) (*Batch, error) {
 	switch {
 	case err != nil:

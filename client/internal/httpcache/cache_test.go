@@ -10,7 +10,9 @@ import (
 )
 
 // The cache respects its size limit, returns only the latest entry for a key, and evicts the least
-// recently used entry first.
+// recently used entry first. The model repeats two constants of the cache: an entry costs 256 bytes
+// besides its data, and may use at most an eighth of the cache. rapid runs the action with the
+// empty name after every other action.
 func TestCache_MatchesModel(t *testing.T) {
 	const bytesMax, overhead = 8 << 10, 256
 	rapid.Check(t, func(t *rapid.T) {

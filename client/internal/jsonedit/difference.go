@@ -12,9 +12,10 @@ type Difference struct {
 	Old, New json.RawMessage // Old is nil for an added value, New for a removed one
 }
 
-// Differences returns the differences between before and after. Changed and removed values are
-// listed in the order of before, followed by added values. Objects are compared member by member,
-// regardless of order, and arrays element by element. Numbers are compared by their text.
+// Differences returns the differences between before and after. Objects are compared member by
+// member, regardless of order, and arrays element by element. Numbers are compared by their text.
+// Within each object, changed and removed members are listed in the order that they have in before,
+// followed by the added members.
 func Differences(before, after []byte) ([]Difference, error) {
 	return appendDifferences(nil, "", before, after)
 }

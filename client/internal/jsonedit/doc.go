@@ -5,6 +5,6 @@
 // two texts for display. [Scanner] locates the members of an object without decoding them, for
 // subscription workers.
 //
-// The package works only on JSON text, and knows nothing about documents, sessions or Go types.
-// Inputs must be valid JSON, as written or accepted by encoding/json.
+// The package works only on JSON text, and knows nothing about documents, sessions or Go types. The
+// inputs of Overlay and Differences must be valid JSON, as written or accepted by encoding/json.
 package jsonedit

@@ -7,12 +7,14 @@ import (
 )
 
 // Overlay applies the changes between before and after to original, and returns the result. All
-// three must be JSON objects.
+// three must be JSON objects. For a session, original is the stored document, and before and after
+// are the encodings of its Go value when it was loaded and now.
 //
 // Members of original that appear in neither before nor after are preserved. Unchanged members keep
 // their original text, including the formatting of numbers. Nested objects are merged recursively;
-// any other changed value, including an array, is replaced as a whole. A member whose name differs
-// in case in original keeps that spelling. New members are appended.
+// any other changed value, including an array, is replaced as a whole. If original spells the name
+// of a member in a different case, that spelling is kept. Members of after that original lacks are
+// appended, even if they are unchanged.
 func Overlay(original, before, after []byte) ([]byte, error) {
 	texts := [3][]byte{original, before, after}
 	var objects [3]Object

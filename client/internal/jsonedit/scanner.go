@@ -108,7 +108,8 @@ func (s *Scanner) expect(c byte) {
 	s.off++
 }
 
-// skipString advances from just after an opening quote to just after the closing quote.
+// skipString advances from just after an opening quote to just after the closing quote, which is
+// the first quote that follows an even number of backslashes.
 func (s *Scanner) skipString() {
 	for s.err == nil {
 		i := bytes.IndexByte(s.text[s.off:], '"')

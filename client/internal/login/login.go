@@ -16,6 +16,8 @@ import (
 )
 
 const (
+	// The labels are the HPKE info strings of the two messages of a login, so that a message of one
+	// kind cannot be passed off as the other. The signature in a request also covers requestLabel.
 	requestLabel  = "rookery login 1 request"
 	responseLabel = "rookery login 1 response"
 
@@ -33,13 +35,20 @@ var ErrImpostor = errors.New("the server has not proved that it knows the API ke
 
 // A Key is a parsed API key.
 type Key struct {
-	id       []byte
-	signer   ed25519.PrivateKey
+	// id identifies the key to the server. It is not secret.
+	id []byte
+	// signer signs login requests, which proves to the server that the client has the key.
+	signer ed25519.PrivateKey
+	// proofKey verifies the MAC of a response, which proves that the server belongs to the cluster
+	// that issued the key.
 	proofKey []byte
 }
 
 // ParseKey parses an API key. ok is false if text is malformed or fails its checksum, for example
 // because of a typo.
+//
+// A key has the form rk1-ID-SEED-CHECKSUM, with 16, 32 and 4 bytes in hexadecimal. The seed is the
+// secret, from which the signing key and the proof key are derived.
 func ParseKey(text string) (k *Key, ok bool) {
 	parts := strings.SplitN(text, "-", 4)
 	if len(parts) != 4 || parts[0] != "rk1" {
@@ -93,6 +102,9 @@ func (k *Key) requestPlaintext(ephemeral hpke.PrivateKey, serverKey []byte, orig
 
 // Finish verifies the server's response, and returns the token and its lifetime. The only possible
 // error is ErrImpostor.
+//
+// The response is encrypted to the ephemeral key. It holds the token, its lifetime in seconds (8
+// bytes, big endian), and a MAC over the request and those two, made with the proof key.
 func (a *Attempt) Finish(response []byte) (token string, lifetime time.Duration, err error) {
 	plain, err := hpke.Open(a.ephemeral, hpke.HKDFSHA256(), hpke.AES256GCM(), []byte(responseLabel), response)
 	if err != nil || len(plain) < grantBytes || !hmac.Equal(plain[grantBytes:], mac(a.key.proofKey, a.Request, plain[:grantBytes])) {
@@ -102,6 +114,7 @@ func (a *Attempt) Finish(response []byte) (token string, lifetime time.Duration,
 	return "rkt1." + base64.RawURLEncoding.EncodeToString(plain[:tokenBytes]), time.Duration(seconds) * time.Second, nil
 }
 
+// mac returns the HMAC-SHA256 of the concatenated parts.
 func mac(key []byte, parts ...[]byte) []byte {
 	h := hmac.New(sha256.New, key)
 	for _, part := range parts {

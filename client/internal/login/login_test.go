@@ -10,6 +10,8 @@ import (
 	"time"
 )
 
+// testVectors is one recorded login, which the server's tests use too. Request and Response are the
+// messages as they are sent; RequestContent and ResponseContent are their plaintexts.
 type vectors struct {
 	Key, Origin, Token                                 string
 	ServerPrivate, ServerPublic, ClientPrivate         []byte
@@ -55,7 +57,8 @@ func TestLogin_MatchesTestVectors(t *testing.T) {
 }
 
 // An impostor can learn the client's ephemeral public key from the request, so it can encrypt
-// arbitrary content to that key.
+// arbitrary content to that key. Only the MAC protects the client: Finish must reject a response
+// with any byte changed, and a genuine response to another request.
 func TestFinish_RefusesImpostors(t *testing.T) {
 	v, a := loadVectors()
 	for i := range v.ResponseContent {
@@ -71,6 +74,8 @@ func TestFinish_RefusesImpostors(t *testing.T) {
 	}
 }
 
+// FuzzDecode uses its input as an API key, as a server's public key, and as a response before and
+// after encryption. Nothing may panic, and Finish must accept no token but the genuine one.
 func FuzzDecode(f *testing.F) {
 	v, a := loadVectors()
 	for _, seed := range [][]byte{[]byte(v.Key), v.ServerPublic, make([]byte, 32), v.Response, v.ResponseContent, v.ResponseContent[:grantBytes]} {

@@ -28,8 +28,9 @@ const (
 )
 
 // A TokenCache holds the tokens for one API key. It logs in to each node separately, because a node
-// must prove its identity before it receives a request, and so that a silent node does not delay
-// requests to the others.
+// must prove its identity before it receives a request, and so that an unresponsive node does not
+// delay requests to the others. A node is identified by its origin: the scheme, host and port of
+// its URL.
 type TokenCache struct {
 	key  *Key
 	send Sender
@@ -67,7 +68,10 @@ type nodeToken struct {
 // A pendingLogin is a login in progress, which other requests can wait for.
 type pendingLogin struct {
 	done chan struct{}
-	err  error // also nil if the caller that started the login was canceled; a waiter then retries
+	// err is the error that the waiting callers return, and is set before done is closed. It is nil
+	// if a valid token is available. It is also nil if the caller that started the login was
+	// canceled, so that a waiting caller starts another login.
+	err error
 }
 
 // Get returns a token for origin. If rejected is not empty, it is a token that the node has
@@ -166,8 +170,9 @@ func (c *TokenCache) logIn(ctx context.Context, origin string, serverKey []byte)
 		}
 		status, body, err := c.send(ctx, method, address, attempt.Request)
 		if err != nil && status == 0 && !retried && ctx.Err() == nil {
-			// A reused connection may have been closed. Start over once: net/http does not retry a
-			// POST, and the server would reject a replay of the same message.
+			// The server may have closed a reused connection, and net/http does not retry a POST.
+			// Retry once, with a newly built message, because the server would reject a replay of
+			// the old one.
 			retried = true
 			continue
 		}

@@ -12,7 +12,7 @@ import (
 type Form struct {
 	ContentType string
 
-	prefixes [][]byte // the text that precedes each attachment's content
+	prefixes [][]byte // the text before each attachment's content; the first one includes the commands
 	suffix   []byte   // the text that follows the last content
 }
 

@@ -19,8 +19,8 @@ const (
 	// idleTimeout is how long a connection may be silent before it counts as dead. The server sends
 	// a ping every five seconds.
 	idleTimeout = 20 * time.Second
-	// messageBytesMax limits one message. Servers batch changes only briefly, and disconnect a
-	// client that has 8 MiB pending.
+	// messageBytesMax limits one message. Real messages stay far below it, because servers batch
+	// changes only briefly, and disconnect a client that has 8 MiB pending.
 	messageBytesMax = 64 << 20
 )
 

@@ -12,18 +12,21 @@ import (
 // Span is a duration that is encoded in JSON as a time span.
 type Span time.Duration
 
-// Max is the longest duration that the server supports. Longer durations saturate.
+// Max is the longest duration that the server supports. A longer time span is decoded as Max.
 const Max = 36_500 * 24 * time.Hour
 
+// spanPattern matches a time span. Its groups are the days (optional), hours, minutes and seconds.
 var spanPattern = regexp.MustCompile(`^(?:(\d+)\.)?(\d+):(\d+):(\d+(?:\.\d+)?)$`)
 
 func (d Span) MarshalJSON() ([]byte, error) {
-	if d < 0 { // sent as is, so that the server rejects it
+	if d < 0 { // keep the sign, so that the server rejects the duration
 		return json.Marshal("-" + Format(-time.Duration(d)))
 	}
 	return json.Marshal(Format(time.Duration(d)))
 }
 
+// UnmarshalJSON decodes a time span, and leaves d unchanged for null or an empty string.
+// time.ParseDuration has no unit for days, so they are parsed as hours and then multiplied by 24.
 func (d *Span) UnmarshalJSON(text []byte) error {
 	var s string
 	if err := json.Unmarshal(text, &s); err != nil || s == "" {

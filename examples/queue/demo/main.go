@@ -24,6 +24,8 @@ func main() {
 	}
 }
 
+// run starts a server, four workers and three producers, and then calls demonstrate. An error of a
+// worker or a producer cancels the others, and becomes the cause of the cancellation.
 func run(ctx context.Context, out io.Writer) (err error) {
 	node, err := rookery.Open(rookery.Options{})
 	if err != nil {
@@ -61,6 +63,8 @@ func openAccount(ctx context.Context, store *client.Store, id string) error {
 	return errors.Join(s.Store(ctx, &queue.Account{}, id), s.SaveChanges(ctx))
 }
 
+// produce sends ten payments of 1 to each of the two accounts, so three producers bring each
+// balance to 30.
 func produce(ctx context.Context, q queue.Queue) error {
 	for range 10 {
 		for _, account := range []string{"accounts/ann", "accounts/bob"} {
@@ -72,6 +76,9 @@ func produce(ctx context.Context, q queue.Queue) error {
 	return nil
 }
 
+// demonstrate waits until the producers' payments are booked. It then shows a delayed payment, and
+// a payment that becomes a dead letter because its account does not exist yet, and is booked on a
+// retry.
 func demonstrate(ctx context.Context, q queue.Queue, out io.Writer) error {
 	if err := errors.Join(awaitBalance(ctx, q, "accounts/ann", 30), awaitBalance(ctx, q, "accounts/bob", 30)); err != nil {
 		return err
@@ -119,7 +126,8 @@ func awaitBalance(ctx context.Context, q queue.Queue, id string, want int) error
 	})
 }
 
-// await polls done until it returns true or an error.
+// await polls done until it returns true or an error. If ctx is canceled first, await returns the
+// cause.
 func await(ctx context.Context, done func() (bool, error)) error {
 	for {
 		ok, err := done()

@@ -9,9 +9,11 @@ import (
 	"strings"
 )
 
-// A replica that may have lost writes, for example to a restored disk snapshot, must not continue
-// its old entry: other replicas may have that entry with a higher etag. It starts an epoch, and
-// writes under a new ID from then on (Riak calls this an actor epoch; see docs/adr/0106).
+// A replica may have lost writes, for example because its disk was restored from a snapshot. It
+// must not continue to write under its old entry then: other replicas may have that entry with a
+// higher etag, and would take its new writes for ones that they already have. Such a replica starts
+// an epoch, which means that it writes under a new ID from then on (Riak calls this an actor epoch;
+// see docs/adr/0106).
 //
 // The ID of an epoch consists of a prefix of the replica's ID, a marker and random characters. To
 // bound their size, vectors keep only the EpochsMax epochs of a replica that have the highest
@@ -25,7 +27,9 @@ const (
 	epochPrefixBytes   = replicaPrefixBytes + len(epochMarker)
 )
 
-// NewEpochID returns a random ID for an epoch of the replica with the given ID.
+// NewEpochID returns a random ID for an epoch of the replica with the given ID. The random
+// characters are the end of the base64 encoding of 16 bytes, so that the result has the form of a
+// database ID.
 func NewEpochID(replicaID string, r *rand.Rand) string {
 	var random [16]byte
 	binary.BigEndian.PutUint64(random[8:], r.Uint64())
@@ -60,8 +64,8 @@ func (v Vector) OfReplica(tag, replicaID string) (entries Vector) {
 	return entries
 }
 
-// Latest returns the entry of OfReplica that has the highest etag. If there is none, it returns an
-// entry of the replica with etag 0.
+// Latest returns the entry with the highest etag among the entries that v.OfReplica(tag, replicaID)
+// returns. If there is none, it returns an entry for replicaID with etag 0.
 func (v Vector) Latest(tag, replicaID string) Entry {
 	latest := Entry{Tag: tag, DatabaseID: replicaID}
 	for _, e := range v {
@@ -72,8 +76,9 @@ func (v Vector) Latest(tag, replicaID string) Entry {
 	return latest
 }
 
-// Includes reports whether v contains the writes up to e. Unlike Etag, it takes into account the
-// epochs that v no longer lists.
+// Includes reports whether v includes the writes of e's replica or epoch up to e.Etag. Unlike a
+// comparison with the result of [Vector.Etag], it takes into account the epochs that v implies but
+// no longer lists.
 func (v Vector) Includes(e Entry) bool {
 	return v.Etag(e.Tag, e.DatabaseID) >= e.Etag || isEpochID(e.DatabaseID) && v.implies(e)
 }
@@ -90,8 +95,9 @@ func (v Vector) implies(e Entry) bool {
 	return newer >= EpochsMax
 }
 
-// Lower returns a vector that v contains, and that includes the writes of limit's replica or epoch
-// at most up to limit.Etag. The result may exclude other writes too.
+// Lower removes from v the writes that the replica or epoch of limit made after limit.Etag, and
+// returns the result. The result includes no write that v does not include. It may lack other
+// writes of v too, if v implies the epoch of limit without listing it.
 func (v Vector) Lower(limit Entry) Vector {
 	next := limit
 	next.Etag++
@@ -99,8 +105,9 @@ func (v Vector) Lower(limit Entry) Vector {
 	if !v.Includes(next) {
 		return v
 	}
-	// If v implies the epoch of limit without listing it, drop the newest epoch so that limit can
-	// be listed in its place.
+	// If v implies the epoch of limit without listing it, an entry for limit would have no effect:
+	// the EpochsMax newer epochs would still imply all of its writes. Drop the newest of them, so
+	// that limit can be listed in its place.
 	if v.Etag(limit.Tag, limit.DatabaseID) == 0 {
 		epochs := v.filter(func(e Entry) bool { return areEpochsOfSameReplica(e, limit) })
 		dropped := slices.MaxFunc(epochs, compareEpochAge)
@@ -155,7 +162,9 @@ func areEpochsOfSameReplica(a, b Entry) bool {
 	return a.Tag == b.Tag && isEpochID(a.DatabaseID) && strings.HasPrefix(b.DatabaseID, a.DatabaseID[:epochPrefixBytes])
 }
 
-// compareEpochAge orders the epochs of a replica from the oldest to the newest.
+// compareEpochAge orders the epochs of a replica from the oldest to the newest. A later epoch has
+// higher etags, because a replica's etags skip ahead to the clock (docs/adr/0106). The ID breaks
+// ties.
 func compareEpochAge(a, b Entry) int {
 	return cmp.Or(cmp.Compare(a.Etag, b.Etag), strings.Compare(a.DatabaseID, b.DatabaseID))
 }

@@ -39,6 +39,7 @@ func drawEpochVector(t *rapid.T) (v changevector.Vector) {
 	return v
 }
 
+// containsVector reports whether outer includes all writes of inner.
 func containsVector(outer, inner changevector.Vector) bool {
 	order := changevector.Compare(inner, outer)
 	return order == changevector.Before || order == changevector.Equal
@@ -58,6 +59,8 @@ func TestNewEpochID_BelongsToItsReplica(t *testing.T) {
 	}
 }
 
+// A merged vector has at most EpochsMax+1 entries of a replica: EpochsMax epochs, and the replica's
+// own ID. The test also checks that both vectors contain their intersection.
 func TestMerge_IsABoundedJoinWithEpochs(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b, c := drawEpochVector(t), drawEpochVector(t), drawEpochVector(t)
@@ -89,6 +92,7 @@ func TestIncludes_AgreesWithCompare(t *testing.T) {
 	})
 }
 
+// To exclude a write, the test lowers the vector to the etag just before that write.
 func TestLower_ExcludesEveryLimit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		v := drawEpochVector(t)

@@ -32,11 +32,13 @@ const (
 	// ReceivedTag marks the replica that received an item from another group, with that replica's
 	// etag at the time. The entry belongs to the local part, and does not count as a write.
 	ReceivedTag = "RCVD"
-	// HolderTag marks a group that is known to hold this version. Instead of an etag, the entry has
-	// the version's Fingerprint.
+	// HolderTag marks a group that is known to hold this version, so that the version is not sent
+	// to that group again. Instead of an etag, the entry has the version's Fingerprint.
 	HolderTag = "HLDR"
 )
 
+// externalTags lists the tags that only replication between groups uses: the three foreign tags,
+// which mark writes, and ReceivedTag and HolderTag, which do not.
 var externalTags = [...]string{ForeignTag, ForeignRaftTag, ForeignTransactionTag, ReceivedTag, HolderTag}
 
 // IsExternalTag reports whether tag is used only by replication between groups.
@@ -52,7 +54,8 @@ func (v Vector) HasExternalTag() bool {
 // IsReceived reports whether the text form of a vector has an entry with ReceivedTag.
 func IsReceived(text []byte) bool { return bytes.Contains(text, []byte(ReceivedTag+":")) }
 
-// IsLocal reports whether e counts changes of this group.
+// IsLocal reports whether e belongs to the local part of a vector: whether it is a write made in
+// this group, or records that a replica of this group received the item.
 func (e Entry) IsLocal() bool { return !IsExternalTag(e.Tag) || e.Tag == ReceivedTag }
 
 // Local returns the local part of v. The result may be v itself.
@@ -74,7 +77,8 @@ func (v Vector) filter(keep func(Entry) bool) Vector {
 }
 
 // Version returns the writes that v includes, with all tags converted to foreign tags, so that the
-// result is the same in every group.
+// result is the same in every group. If two entries then have the same tag and database ID, it
+// keeps the one with the higher etag.
 func (v Vector) Version() Vector {
 	version := make(Vector, 0, len(v))
 	for _, e := range v {
@@ -103,13 +107,15 @@ func CompareVersions(a, b Vector) Order {
 	return Compare(a, b)
 }
 
-// CompareStates returns the order of two states of one document within a group.
+// CompareStates returns the order of two states of one document, given the whole vectors that two
+// replicas of one group have for it.
 //
-// Two replicas can each receive a version from another group without knowing of the other. Their
-// vectors are then concurrent, but that is not a real conflict, so CompareStates orders the states
-// by their versions. If the versions are equal, it breaks the tie with a rule that is the same on
-// all replicas. receivedSeparately reports that the order was determined in this way; the winning
-// state must then get the merge of both vectors.
+// Two replicas can each receive a version from another group without knowing that the other replica
+// did too. Each adds its own ReceivedTag entry, so their vectors are concurrent. That is not a real
+// conflict, so CompareStates then orders the states by their versions (see [Vector.Version]). If
+// the versions are equal, it breaks the tie by the text of the vectors, which gives the same result
+// on all replicas. receivedSeparately reports that the order was determined in one of these ways;
+// the winning state must then get the merge of both vectors.
 func CompareStates(a, b Vector) (order Order, receivedSeparately bool) {
 	if !a.HasExternalTag() && !b.HasExternalTag() {
 		return Compare(a, b), false
@@ -135,13 +141,17 @@ func (v Vector) Sum() (sum int64) {
 	return sum
 }
 
-// Fingerprint returns the value that a HolderTag entry has for a version. For a row that is merged
-// from parts, the version alone does not determine the content, so the caller must pass the content
-// too. The fingerprint is the sum of the version's etags. With content, 35 bits of that sum are
-// followed by 28 bits of a checksum of the content.
+// Fingerprint returns the value that a HolderTag entry has for a version: the sum of the version's
+// etags.
 //
-// Later versions have greater fingerprints, so Merge keeps the latest. A false mismatch only causes
-// the item to be sent again.
+// Some rows, such as those of counters and time series, are merged from the changes of several
+// replicas, so the version alone does not determine their content. For such a row, the caller must
+// pass the content too. The fingerprint is then the low 35 bits of the sum, followed by 28 bits of
+// a checksum of the content.
+//
+// A later version has a greater fingerprint unless the sum wraps around, so Merge normally keeps
+// the latest. If it does not, the fingerprint fails to match a version that the group does hold,
+// which only causes the item to be sent again.
 func Fingerprint(version Vector, content ...[]byte) int64 {
 	if len(content) == 0 {
 		return version.Sum() & math.MaxInt64

@@ -8,12 +8,13 @@ const (
 	DatabaseIDBytes = 22
 
 	// EpochsMax is how many epochs of one replica a vector lists. A replica gets its lost writes
-	// back only if it reaches a peer before it has written in that many epochs. All nodes must
-	// agree on the value, so it never changes.
+	// back only if it reaches a peer before it has written in that many new epochs; after that, its
+	// vector implies the epoch of the lost writes. All nodes must agree on the value, so it never
+	// changes.
 	EpochsMax = 4
 
 	// EntriesMax limits the number of entries that Parse accepts. A real vector has about as many
-	// entries as the cluster has had databases. Merging is linear, and would slow down every write
-	// for larger vectors.
+	// entries as its database has had replicas. Merging takes linear time, so much larger vectors
+	// would slow down every write.
 	EntriesMax = 4096
 )

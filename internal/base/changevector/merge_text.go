@@ -3,11 +3,11 @@ package changevector
 import "bytes"
 
 // AppendMerged merges two vectors in text form, and appends the text of the result to dst. An empty
-// text is the empty vector. Neither a nor b may overlap the spare capacity of dst. Errors are as
-// for Parse.
+// text is the empty vector. Neither a nor b may overlap the spare capacity of dst.
 //
-// Nearly always, one vector is empty or both have a single entry for the same replica. Those cases
-// need no parsing.
+// Nearly always, one vector is empty, both are equal, or both have a single entry for the same
+// replica. In those cases AppendMerged does not parse the texts, and so does not validate them.
+// Otherwise, errors are as for Parse.
 func AppendMerged(dst, a, b []byte) ([]byte, error) {
 	switch {
 	case len(a) == 0 || bytes.Equal(a, b):
@@ -33,8 +33,9 @@ func AppendMerged(dst, a, b []byte) ([]byte, error) {
 }
 
 // compareSingleEntries compares the etags of two texts that each have a single entry with the same
-// tag and database ID. For any other texts, ok is false. It compares the digits without parsing
-// them, so it assumes that etags have no leading zeros.
+// tag and database ID. order is negative, zero or positive as the etag of a is less than, equal to
+// or greater than the etag of b. For any other texts, ok is false. It compares the digits without
+// parsing them, so it assumes that etags have no leading zeros.
 func compareSingleEntries(a, b []byte) (order int, ok bool) {
 	tagA, restA, okA := bytes.Cut(a, []byte{':'})
 	tagB, restB, okB := bytes.Cut(b, []byte{':'})

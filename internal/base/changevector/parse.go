@@ -169,6 +169,7 @@ func (p *parser) tooManyEntriesError() error {
 	return &SyntaxError{Text: p.text, Off: p.off, Msg: msg, kind: fault.TooLarge}
 }
 
+// isDigit needs only one comparison, because the subtraction wraps around for bytes below '0'.
 func isDigit(c byte) bool { return c-'0' <= 9 }
 
 func isBase64(c byte) bool {

@@ -7,9 +7,11 @@ import (
 
 // An Entry records that a version includes all writes of one replica up to Etag.
 type Entry struct {
-	Tag        string // the node's human-readable tag: 1 to TagBytesMax capital letters
-	Etag       int64  // not negative
-	DatabaseID string // DatabaseIDBytes long; together with Tag, identifies the writer
+	Tag  string // the node's human-readable tag: 1 to TagBytesMax capital letters
+	Etag int64  // not negative
+	// DatabaseID identifies a replica of the database, or an epoch of a replica, and is
+	// DatabaseIDBytes long. Together with Tag, it identifies the writer.
+	DatabaseID string
 }
 
 // A Vector is a list of entries, sorted by tag and then by database ID, with at most one entry for
@@ -44,6 +46,7 @@ func Compare(a, b Vector) Order {
 	return compareEntries(a, b)
 }
 
+// compareEntrywise is Compare without implied epochs: every missing entry counts as etag 0.
 func compareEntries(a, b Vector) Order {
 	less, greater := false, false
 	for len(a) > 0 || len(b) > 0 {

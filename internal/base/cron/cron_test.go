@@ -19,8 +19,13 @@ func mustParse(t *testing.T, text, zoneName string) (Schedule, *time.Location) {
 }
 
 // The arguments of wantRuns are an expression, a time zone ("" for UTC), a start time, and the runs
-// that must follow it. In Berlin, the clocks go from 02:00 to 03:00 on 2030-03-31, and from 03:00
-// back to 02:00 on 2030-10-27.
+// that must follow it.
+//
+// "0 0 13 * 5" matches the 13th and also every Friday. "0 0 */2 * 5" matches only the Fridays with
+// an odd date, because its day of month begins with "*" (see Schedule.eitherDay).
+//
+// In Berlin, the clocks go from 02:00 to 03:00 on 2030-03-31, and from 03:00 back to 02:00 on
+// 2030-10-27.
 func TestNext_MatchesFieldsAndHandlesZoneChanges(t *testing.T) {
 	const layout = "2006-01-02T15:04Z07"
 	wantRuns := func(text, zoneName, from, want string) {
@@ -53,7 +58,8 @@ func TestNext_MatchesFieldsAndHandlesZoneChanges(t *testing.T) {
 	wantRuns("30 2 * * *", "Europe/Berlin", "2030-10-26T02:30+02", "2030-10-27T02:30+02 2030-10-28T02:30+01")
 	wantRuns("30 2 * * *", "Europe/Berlin", "2030-10-27T02:10+01", "2030-10-28T02:30+01")
 	wantRuns("30 * * * *", "Europe/Berlin", "2030-10-27T02:00+02", "2030-10-27T02:30+02 2030-10-27T02:30+01 2030-10-27T03:30+01")
-	// This zone skipped a whole day.
+	// This zone skipped the whole of 2011-12-30, so the run of that day takes place at the moment
+	// of the change.
 	wantRuns("0 12 * * *", "Pacific/Apia", "2011-12-29T12:00-10", "2011-12-31T00:00+14 2011-12-31T12:00+14")
 }
 
@@ -73,6 +79,8 @@ func TestNext_RunsOnceADay(t *testing.T) {
 	}
 }
 
+// The table maps each invalid expression to a part of its error message. The test also checks that
+// LoadZone rejects the local zone and invalid names.
 func TestParse_ReportsPositionAndHint(t *testing.T) {
 	for text, want := range map[string]string{
 		"":              `position 1: the minute is missing; use minute, hour`,

@@ -8,10 +8,12 @@ import (
 )
 
 const (
-	// searchYears is enough for the rarest day: February 29 falls on each day of the week within 40
-	// years.
+	// searchYears is how far nextWallTime searches before it concludes that a schedule never
+	// matches. The rarest schedule is February 29 on a given day of the week, which recurs within
+	// 40 years.
 	searchYears = 41
-	allHours    = 1<<24 - 1
+	// allHours is the value of Schedule.hours for a schedule that matches each of the 24 hours.
+	allHours = 1<<24 - 1
 )
 
 // Next returns the first time later than after that matches s in the given zone, or zero if there
@@ -22,13 +24,18 @@ const (
 // moment of the change, and a repeated time runs at its first occurrence.
 func (s Schedule) Next(after time.Time, zone *time.Location) time.Time {
 	from := after.Add(time.Nanosecond)
-	// t iterates over the periods in which the zone has a constant offset, and each iteration
-	// searches one period for a matching wall-clock time. Unless s matches every hour, the search
-	// skips the wall-clock times that repeat at the start of the period, and a match in the gap
-	// after the period yields the end of the period.
+	// Each iteration searches one period in which the zone has a constant offset from UTC: the
+	// period from start to end, which contains t. Unless s matches every hour, two rules apply at
+	// the bounds of a period:
+	//   - If the clocks were set back at start, the wall-clock times until repeatedUntil have
+	//     already occurred in the previous period, so the search skips them.
+	//   - If the clocks are set forward at end, and the match is one of the wall-clock times that
+	//     they skip, the result is end.
 	for t := after.In(zone); ; {
 		start, end := t.ZoneBounds()
-		if !end.IsZero() && !end.After(t) { // package time ends a period a day early at the end of some leap years
+		// On the last day of some leap years, ZoneBounds returns an end that has already passed.
+		// Advance by an hour instead, so that the loop makes progress.
+		if !end.IsZero() && !end.After(t) {
 			end = t.Add(time.Hour)
 		}
 		offset := zoneOffset(t)
@@ -57,8 +64,9 @@ func zoneOffset(t time.Time) time.Duration {
 	return time.Duration(seconds) * time.Second
 }
 
-// nextWallTime returns the first minute at or after t that matches s, treating t as a wall-clock
-// time without zone changes.
+// nextWallTime returns the first minute at or after t that matches s, or false if there is none
+// within searchYears. t and the result are wall-clock times, represented in UTC so that no zone
+// change affects them.
 func (s Schedule) nextWallTime(t time.Time) (time.Time, bool) {
 	t = t.Add(time.Minute - time.Nanosecond).Truncate(time.Minute)
 	for lastYear := t.Year() + searchYears; t.Year() <= lastYear; {
@@ -84,7 +92,8 @@ func (s Schedule) matchesDay(t time.Time) bool {
 }
 
 // LoadZone returns the time zone with the given IANA name, or UTC if name is empty. It rejects
-// "Local", because nodes may have different local zones. The error is of kind fault.Invalid.
+// "Local" and "localtime", which both name the machine's own zone, because nodes may have different
+// local zones. The error is of kind fault.Invalid.
 func LoadZone(name string) (*time.Location, error) {
 	zone, err := time.LoadLocation(name)
 	if err != nil || zone == time.Local || name == "localtime" {

@@ -11,14 +11,16 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// textBytesMax is enough for an expression that lists every value of every field.
+// textBytesMax limits the length of an expression. It is enough for an expression that lists every
+// value of every field.
 const textBytesMax = 512
 
 // Schedule is a parsed expression. The zero value matches no time.
 type Schedule struct {
 	minutes, hours, days, months, weekdays bitset
-	// eitherDay is set if both the day of month and the day of week are restricted. As in
-	// crontab(5), a day then needs to match only one of them.
+	// eitherDay is set if neither the day-of-month field nor the day-of-week field begins with "*"
+	// or "?". As in crontab(5), a day then needs to match only one of the two fields. Otherwise it
+	// must match both.
 	eitherDay bool
 }
 
@@ -34,6 +36,8 @@ type field struct {
 	names     []string // names of the values, starting at low
 }
 
+// fields describes the five fields of an expression, in order. The day of week goes up to 7,
+// because both 0 and 7 mean Sunday.
 var fields = [...]field{
 	{name: "minute", high: 59},
 	{name: "hour", high: 23},
@@ -51,8 +55,10 @@ const fiveFieldsHint = `use minute, hour, day of month, month and day of week, s
 
 // SyntaxError reports an invalid expression.
 type SyntaxError struct {
-	Text       string
-	Position   int // in characters, starting at 1
+	// Text is the whole expression, or its beginning if it is too long.
+	Text     string
+	Position int // where the problem is, in characters, starting at 1
+	// What describes the problem, and Hint how to fix it.
 	What, Hint string
 }
 
@@ -95,6 +101,9 @@ func Parse(text string) (Schedule, error) {
 	return s, nil
 }
 
+// parse implements Parse, except that its error has no Text, and a byte offset as its Position. It
+// detects an expression that never matches, such as February 30, by searching for a first match
+// from an arbitrary start.
 func parse(text string) (s Schedule, err *SyntaxError) {
 	var tokens []token
 	offset := 0
@@ -143,8 +152,9 @@ func (f *field) parseList(list token) (values bitset, err *SyntaxError) {
 	return values, nil
 }
 
-// parseItem parses *, a value or a range, with an optional step. A single value with a step extends
-// to the field's maximum.
+// parseItem parses one item of a comma-separated list: "*" or its synonym "?", a value, or a range,
+// each with an optional step such as "/5". A single value with a step is a range from that value to
+// the field's maximum.
 func (f *field) parseItem(item token) (values bitset, err *SyntaxError) {
 	span, stepToken, hasStep := item.cut("/")
 	low, high, step := f.low, f.high, 1
@@ -179,7 +189,9 @@ func (f *field) parseRange(span token, hasStep bool) (low, high int, err *Syntax
 	if high, err = f.parseValue(to); err != nil {
 		return 0, 0, err
 	}
-	if high == 0 && low > 0 && f.high == 7 { // In a range such as MON-SUN, Sunday is 7 instead of 0.
+	// Only the day of week has the maximum 7. At the end of a range such as MON-SUN, Sunday is 7
+	// instead of 0.
+	if high == 0 && low > 0 && f.high == 7 {
 		high = 7
 	}
 	if high < low {

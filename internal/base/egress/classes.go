@@ -9,6 +9,8 @@ import (
 type addrClass string
 
 const (
+	// An ordinary address is a public or private unicast address. No other class is allowed by
+	// default.
 	ordinary   addrClass = ""
 	loopback   addrClass = "loopback"
 	linkLocal  addrClass = "a link-local address"
@@ -23,7 +25,8 @@ var (
 		netip.MustParseAddr("fd00:ec2::254"), netip.MustParseAddr("fd00:ec2::23"), netip.MustParseAddr("fd20:ce::254"),
 		netip.MustParseAddr("100.100.100.200"), netip.MustParseAddr("168.63.129.16"), netip.MustParseAddr("192.0.0.192"),
 	}
-	thisNetwork = netip.MustParsePrefix("0.0.0.0/8") // Linux routes 0.0.0.0 to the local machine
+	// "this network" of RFC 1122; Linux routes 0.0.0.0 to the local machine
+	thisNetwork = netip.MustParsePrefix("0.0.0.0/8")
 
 	// ipv4Embeddings lists the IPv6 ranges that embed an IPv4 address, with the offset of its four
 	// bytes.
@@ -39,7 +42,9 @@ var (
 	}
 )
 
-// classify returns the class of addr, which must not be IPv4-mapped or have a zone.
+// classify returns the class of addr, which must not be IPv4-mapped or have a zone. An address in
+// one of the ipv4Embeddings has the class of the IPv4 address inside it, because a connection to it
+// may end up at that address.
 func classify(addr netip.Addr) addrClass {
 	switch {
 	case addr.IsLoopback():

@@ -18,21 +18,26 @@ import (
 
 const (
 	// connectTimeout limits the attempt to connect to one address, after which the next is tried.
+	// Transport also uses it to limit the TLS handshake.
 	connectTimeout = 10 * time.Second
 	// attemptsMax limits how many addresses of one host name are tried.
 	attemptsMax = 8
+	// idleTimeout is how long a Transport keeps an unused connection open.
 	idleTimeout = 90 * time.Second
 )
 
 // A Policy specifies which destinations may be dialed. The zero value allows public and private
-// networks.
+// networks, and refuses loopback addresses. Every Policy refuses link-local addresses, the metadata
+// services of cloud providers, and addresses that are not unicast.
 type Policy struct {
+	// AllowLoopback allows loopback addresses, and thus the services on the server's own machine.
 	AllowLoopback bool
-	// Allowed, if not empty, restricts destinations to those that match one of its rules. A rule
-	// never allows an address that is otherwise refused.
+	// Allowed, if not empty, lists the rules of which a destination must match at least one. The
+	// rules only restrict: a match never allows an address that would be refused without Allowed.
 	Allowed []Rule
-	// Nodes lists the loopback addresses and ports of Rookery nodes, which are allowed even without
-	// AllowLoopback.
+	// Nodes lists the loopback addresses and ports of the cluster's own nodes. They may be dialed
+	// even without AllowLoopback, so that a task can reach another database of a cluster that runs
+	// on one machine. Allowed still applies to them.
 	Nodes []netip.AddrPort
 
 	// Resolve and Connect replace the system's resolver and dialer if they are not nil. Connect is
@@ -78,8 +83,9 @@ func (p Policy) Transport(config *tls.Config) *http.Transport {
 	}
 }
 
-// resolveAllowed resolves host and returns its addresses, or an error unless all of them are
-// allowed.
+// resolveAllowed resolves host and returns the addresses that may be dialed. If the policy refuses
+// any one of them, it returns a *RefusedError. As an exception, if AllowLoopback is not set and the
+// destination is one of p.Nodes, only that node's address is checked and returned.
 func (p Policy) resolveAllowed(ctx context.Context, host, port string) ([]netip.Addr, error) {
 	addrs, err := p.resolve(ctx, host)
 	if err != nil {
@@ -88,8 +94,9 @@ func (p Policy) resolveAllowed(ctx context.Context, host, port string) ([]netip.
 	for _, node := range p.Nodes {
 		if !p.AllowLoopback && strconv.Itoa(int(node.Port())) == port &&
 			slices.ContainsFunc(addrs, func(a netip.Addr) bool { return a.Unmap() == node.Addr() }) {
-			// Keep only the node's address: another program may own the port on the host's other
-			// addresses. p is a copy, so AllowLoopback is set only for this call.
+			// Keep only the node's address. If "localhost" resolves to 127.0.0.1 and ::1, and the
+			// node listens on the first, another program may listen on the same port of the second.
+			// p is a copy, so AllowLoopback is set only for this call.
 			addrs, p.AllowLoopback = []netip.Addr{node.Addr()}, true
 		}
 	}
@@ -131,7 +138,7 @@ func (p Policy) resolve(ctx context.Context, host string) (addrs []netip.Addr, e
 
 // A Rule matches one host name, all subdomains of a domain, or an IP network.
 type Rule struct {
-	name    string // lower case; a leading dot matches subdomains
+	name    string // in lower case; a leading dot matches subdomains; empty if the rule is for a network
 	network netip.Prefix
 }
 

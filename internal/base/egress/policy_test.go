@@ -16,12 +16,14 @@ import (
 
 // fakeNetwork is a resolver and a dialer that use no sockets.
 type fakeNetwork struct {
-	answers []string // one for each lookup: addresses separated by spaces
+	answers []string // the results of successive lookups, each a list of addresses separated by spaces
 	dialed  []string
 }
 
 var errNoRoute = errors.New("no route")
 
+// attach returns p with n as its resolver and dialer. The dialer records each address in n.dialed
+// and fails with errNoRoute, so that error shows that the policy allowed the destination.
 func (n *fakeNetwork) attach(p egress.Policy) egress.Policy {
 	p.Resolve = func(context.Context, string) (addrs []netip.Addr, _ error) {
 		for text := range strings.FieldsSeq(n.answers[0]) {
@@ -49,6 +51,9 @@ func wantDial(t *testing.T, p egress.Policy, host, addrs, refusal string) {
 	}
 }
 
+// check takes a part of the expected refusal ("" for none) and a list of addresses. It dials each
+// address directly, as the second address of a host name, and with AllowLoopback set. That option
+// must lift only the refusal whose message suggests "AllowLoopback".
 func TestDial_ChecksEveryAddress(t *testing.T) {
 	check := func(refusal, addrs string) {
 		t.Helper()
@@ -69,6 +74,9 @@ func TestDial_ChecksEveryAddress(t *testing.T) {
 	check("single host", "0.0.0.0 0.1.2.3 :: ::ffff:0.0.0.0 224.0.0.1 ff02::1 255.255.255.255")
 }
 
+// Policy.Allowed holds the rules of the setting Outgoing.AllowedHosts. A destination must match a
+// rule, but a match does not allow a loopback or link-local address. The test also checks that
+// ParseRule rejects malformed rules.
 func TestDial_AllowedHostsRestrictButNeverExtendAccess(t *testing.T) {
 	var p egress.Policy
 	for text := range strings.FieldsSeq("Backup.test *.hooks.test 10.0.0.0/8 2001:db8::1 169.254.0.0/16") {
@@ -94,7 +102,8 @@ func TestDial_AllowedHostsRestrictButNeverExtendAccess(t *testing.T) {
 }
 
 // The host resolves differently at each lookup, as in a DNS rebinding attack: to two public
-// addresses, then to a link-local address, and then to none. Only the first two may be dialed.
+// addresses, then to a link-local address, and then to none. Only the two public addresses may be
+// dialed. All three calls fail, because the fake dialer never connects.
 func TestDial_ConnectsOnlyToCheckedAddresses(t *testing.T) {
 	n := &fakeNetwork{answers: []string{"192.0.2.1 2001:db8::1", "169.254.169.254", ""}}
 	p := n.attach(egress.Policy{})

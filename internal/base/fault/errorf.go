@@ -3,9 +3,10 @@ package fault
 import "fmt"
 
 // Errorf formats an error as fmt.Errorf does, and gives it a kind. The verb %w wraps its operand as
-// usual, but Of returns kind even if the wrapped error has another.
+// usual, but [Of] reports the kind given here, even if the wrapped error has a different one.
 //
-// Use Errorf unless a caller matches the error's type or several places build the same message.
+// Prefer Errorf to a new error type. Define a type only if a caller matches it, or if several
+// places build the same message.
 func Errorf(kind Kind, format string, args ...any) error {
 	return &kindError{kind: kind, err: fmt.Errorf(format, args...)}
 }

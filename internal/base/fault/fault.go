@@ -1,7 +1,7 @@
 // Package fault classifies errors into a small, closed set of kinds.
 //
-// An error gets its kind from Errorf, or from a method Kind() fault.Kind. Of finds the kind through
-// any wrapping. The table from kinds to HTTP statuses is in package api.
+// An error gets its kind from [Errorf], or from a method Kind() fault.Kind. The function [Of] finds
+// the kind through any wrapping. The table from kinds to HTTP statuses is in package api.
 package fault
 
 import (
@@ -19,10 +19,10 @@ const (
 	Unauthenticated             // the caller's identity is unknown
 	Forbidden                   // the caller is known but lacks permission
 	NotFound                    // the requested item does not exist
-	Conflict                    // the item has changed since the caller read it
+	Conflict                    // the item has changed, already exists, or is in the wrong state
 	TooLarge                    // a documented limit was exceeded
-	Timeout                     // the time limit expired; the outcome may be unknown
-	Unavailable                 // may succeed later; for example closed, full or loading
+	Timeout                     // timed out or canceled; the outcome may be unknown
+	Unavailable                 // a resource is closed, full or loading; may succeed later
 	Corrupt                     // stored data differs from what was written
 )
 

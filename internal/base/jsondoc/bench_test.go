@@ -124,6 +124,9 @@ func BenchmarkField(b *testing.B) {
 	})
 }
 
+// BenchmarkField_Large measures lookups and parsing in objects of several sizes. Between 128 and
+// 129 fields, the format changes from a linear to a binary search (see linearFieldsMax).
+// Multiplying by the prime 7919 shuffles the names.
 func BenchmarkField_Large(b *testing.B) {
 	for _, n := range []int{8, 32, 128, 129, 1000, 10000} {
 		var text strings.Builder
@@ -183,6 +186,8 @@ func BenchmarkSet(b *testing.B) {
 	}
 }
 
+// BenchmarkPrint also reports the size of the header and index as a percentage of the text
+// ("index-%").
 func BenchmarkPrint(b *testing.B) {
 	texts := orders(64)
 	var docs []jsondoc.Doc

@@ -5,6 +5,13 @@
 // which reads it. The encoding is described in format.go and docs/format/jsondoc.md, and its
 // rationale in docs/adr/0003-jsondoc.md.
 //
+// # Terms
+//
+// An entry is an element of an array, or a field (property) of an object. Each non-empty array and
+// object has a table, with one slot for each entry that locates the entry in the text. Scalars, []
+// and {} have no table. The index of a document is the sequence of its tables; it is unrelated to
+// the indexes that queries use.
+//
 // # Canonical text
 //
 // The stored text is canonical. Properties keep their order and numbers keep their spelling, white

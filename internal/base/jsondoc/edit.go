@@ -77,7 +77,7 @@ type location struct {
 	parent     Value // the array or object that contains the value, or will contain it
 	entry      int   // offset of the entry: of its name in an object, else of its value
 	start, end int   // range of the value; if it is missing, both are at parent's closing bracket
-	missing    int   // number of path elements that do not exist, including the last
+	missing    int   // number of elements at the end of the path that do not exist
 	hasTable   bool  // the value has a table
 }
 
@@ -140,8 +140,9 @@ func (v Value) fieldIndex(name string) int {
 	return t.n
 }
 
-// appendNested appends value, nested in one single-field object for each of names. If bare is true,
-// the outermost braces are omitted, because the first field is being added to an existing object.
+// appendNested appends value, nested in one single-field object for each of names: the names a and
+// b give {"a":{"b":value}}. The caller sets omitOuterBraces if the first field is being added to an
+// existing object.
 func appendNested(dst []byte, names []string, value []byte, bare bool) []byte {
 	for i, name := range names {
 		if i > 0 || !bare {
@@ -174,7 +175,7 @@ func (s splice) apply(d Doc) (Doc, error) {
 
 // applyWithoutParsing is a fast path for apply. It requires that neither the old nor the new value
 // has a table, so that the index keeps its structure and only the offsets after the value shift. It
-// returns false if the new text needs a different offset width or is too large.
+// returns false if d is nil, or if the new text needs a different offset width or is too large.
 func (s splice) applyWithoutParsing(d Doc) (Doc, bool) {
 	if len(d) == 0 {
 		return nil, false
@@ -193,10 +194,12 @@ func (s splice) applyWithoutParsing(d Doc) (Doc, bool) {
 	return out, true
 }
 
-// shiftOffsets updates the index of d after a splice that began at the offset from and changed the
-// length of the text by delta, which may be negative. It adds delta to the offsets of all entries
-// within v that start after from. v is a value of the document before the splice, so its tables are
-// delta bytes later in d.
+// shiftOffsets updates the index of d after a splice that changed the length of the text by delta,
+// which may be negative. It adds delta to the stored start of each entry within v, at any depth,
+// that starts after spliceStart. spliceStart is an offset in the whole document, not in its text.
+//
+// v belongs to the old document, from which the offsets are read. d is the spliced copy, to which
+// they are written, and in which each table is delta bytes later.
 func (d Doc) shiftOffsets(v Value, from, delta int) {
 	if v.table == 0 || int(v.end) <= from {
 		return
@@ -210,7 +213,7 @@ func (d Doc) shiftOffsets(v Value, from, delta int) {
 			_, child := v.Entry(i)
 			d.shiftOffsets(child, from, delta)
 			_, off = v.doc.tableCount(table)
-			off -= width // the start field of the child's table
+			off -= width // an entry with a table has its start in that table, before the count
 		}
 		if start > from {
 			putUint(d[off+delta:], uint32(start-base+delta), width)

@@ -114,6 +114,8 @@ func TestRemove(t *testing.T) {
 	}
 }
 
+// TestSet_MatchesReferenceTree applies random calls of Set and Remove to a document and to the
+// model, a tree of nodes, and compares the two after each call.
 func TestSet_MatchesReferenceTree(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		doc, err := jsondoc.Parse([]byte("{}"))
@@ -140,8 +142,14 @@ func TestSet_MatchesReferenceTree(t *testing.T) {
 	})
 }
 
-// TestSet_MatchesParse replaces a random value of a random document with a small value, so that
-// later offsets shift or need a different width.
+// TestSet_MatchesParse replaces a random value of a random document with a small value. Set then
+// usually shifts the later offsets instead of parsing again, and wantDocument checks that the
+// result is what Parse produces for the same text.
+//
+// If pad is not 0, the random text is wrapped in an object, after a string of pad bytes and an
+// array of small objects, and before one more field. The largest pad makes the text longer than
+// 1<<15 bytes, so that it needs offsets of three bytes, and narrower ones once that string is
+// replaced.
 func TestSet_MatchesParse(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := drawText(t)
@@ -207,6 +215,7 @@ func (n *node) set(path []string, number string) bool {
 	return true
 }
 
+// remove is the model's version of Remove, for objects only. path must not be empty.
 func (n *node) remove(path []string) {
 	for i, name := range n.names {
 		switch {

@@ -141,6 +141,9 @@ func TestParse_DetectsDuplicateNames(t *testing.T) {
 	}
 }
 
+// In a large object, duplicates are found only when the object is closed, by which time the text is
+// canonical. The 500 names are written with escapes and white space, so the parser has to convert
+// the canonical offset of the first duplicate back to its position in the input.
 func TestParse_ReportsFirstDuplicateInLargeObject(t *testing.T) {
 	var b strings.Builder
 	b.WriteString("{")

@@ -31,8 +31,8 @@ func (p *Parser) AppendValue(dst []byte, v Value) []byte {
 	return dst
 }
 
-// indexValue builds the index of a document whose root is v. It returns false if the index is too
-// large for width.
+// buildIndex builds in p.index the index of a document whose root is v. It returns false if the
+// index is too large for width.
 func (p *Parser) indexValue(v Value, width int) bool {
 	p.reset(nil, nil, width)
 	if v.table != 0 {
@@ -41,9 +41,12 @@ func (p *Parser) indexValue(v Value, width int) bool {
 	return len(p.index) < int(slotFlag(width)) || width == widthMax
 }
 
-// copyTable appends the tables of v's descendants and then v's own table to the index. origin is
-// the offset in the old text at which the new text begins. start is the offset of v's entry in the
-// new text.
+// copyTable appends the tables of v's descendants and then v's own table to p.index, with their
+// offsets converted from the old text to the new one. origin is the offset in the old text at which
+// the new text begins. start is the offset of v's entry in the new text.
+//
+// An entry begins at its head: the name in an object, and the value in an array, for which Entry
+// returns the zero Value as the name.
 func (p *Parser) copyTable(v Value, origin, start uint32) {
 	t, d, w := v.layout(), v.doc, v.doc.width()
 	base := p.top

@@ -37,8 +37,9 @@ func TestAppendValue_MatchesParse(t *testing.T) {
 	})
 }
 
-// An extracted value may need narrower offsets than its source document, and large objects keep
-// their sorted names.
+// Each text is embedded in a document with a string of 1<<15 bytes, so that the extracted value may
+// need narrower offsets than its source document. The text taken from seeds is an object with 140
+// fields, which must keep the sorted order of its names.
 func TestAppendValue_MatchesParseAtEveryOffsetWidth(t *testing.T) {
 	var p jsondoc.Parser
 	for _, text := range append(widthTexts(), seeds()[len(seeds())-3]) {

@@ -16,7 +16,7 @@ type tableLayout struct {
 func (v Value) layout() (t tableLayout) {
 	width := v.doc.width()
 	t.n, t.names = v.doc.tableCount(int(v.table))
-	t.names -= width // skip the start field
+	t.names -= width // skip the table's "start" field, which precedes the count
 	if v.doc[v.start] == '{' {
 		if t.n <= linearFieldsMax {
 			t.names -= t.n
@@ -28,8 +28,8 @@ func (v Value) layout() (t tableLayout) {
 	return t
 }
 
-// tableCount returns the number of entries in the table that ends at end, and the offset of its
-// count field.
+// tableCount returns the number of entries in the table that ends at the offset tableEnd, and the
+// offset of its count field.
 func (d Doc) tableCount(end int) (n, off int) {
 	n = int(d[end-1])
 	if n == countLong {
@@ -38,15 +38,17 @@ func (d Doc) tableCount(end int) (n, off int) {
 	return n, end - 1
 }
 
-// offset reads an integer of width bytes at off. It loads the four bytes that end where the integer
-// ends, and shifts out the extra leading bytes. The load stays within d, because the text or other
-// offsets precede the integer.
+// loadUint reads an integer of width bytes at off, which must be in the index. Unlike getUint, it
+// needs no branch: it loads the four bytes that end where the integer ends, and shifts out the
+// extra leading bytes. The load stays within d, because the text or other offsets precede the
+// integer.
 func (d Doc) offset(off, width int) uint32 {
 	return le32(d[off+width-4:]) >> ((32 - 8*width) & 31)
 }
 
-// entry decodes s, a slot of the table that ends at end. It returns the offset in d at which the
-// entry starts, and the end of the table of the entry's value, or 0 if the value has none.
+// decodeSlot decodes s, a slot of the table that ends at the offset tableEnd. It returns two
+// offsets in d: start, where the entry begins, and table, where the table of the entry's value
+// ends. table is 0 if the value has none.
 func (d Doc) entry(s uint32, end, width int) (start, table int) {
 	flag := slotFlag(width)
 	if s&flag == 0 {
@@ -57,7 +59,8 @@ func (d Doc) entry(s uint32, end, width int) (start, table int) {
 	return int(d.offset(off-width, width)) + headerFixedBytes + width, table
 }
 
-// slot is like Doc.entry for entry i of v, whose slots begin at the offset slots.
+// readSlot reads the slot of entry i of v, and decodes it as Doc.decodeSlot does. slots is the
+// offset at which the slots of v's table begin.
 func (v Value) slot(slots, i int) (start, table int) {
 	width := v.doc.width()
 	return v.doc.entry(v.doc.offset(slots+i*width, width), int(v.table), width)
@@ -106,7 +109,10 @@ func (v Value) Field(name string) (value Value, ok bool) {
 // the end of the value's table, or 0 if it has none.
 type fieldMatch struct{ i, value, table int }
 
-// find looks up the named field in v, which must be an object whose table has the layout t.
+// find looks up the named field in v, which must be an object whose table has the layout t. name is
+// unescaped, so find first converts it to the canonical form in which names are stored. In a small
+// object, it then compares the fingerprints eight at a time, and reads a stored name only if its
+// fingerprint matches.
 func (v Value) find(t tableLayout, name string) (fieldMatch, bool) {
 	if needsEscape(name) {
 		var buf [128]byte
@@ -147,7 +153,9 @@ func (d Doc) hasName(start int, name string) bool {
 	return end < len(d) && d[end] == '"' && string(d[start+1:end]) == name
 }
 
-// search looks up name, which must be in canonical form, by binary search in a large object.
+// binarySearch looks up name, which must be in canonical form, in an object with more than
+// linearFieldsMax fields. The table of such an object lists the field numbers in the order of their
+// names.
 func (v Value) search(t tableLayout, name string) (fieldMatch, bool) {
 	width := v.doc.width()
 	low, high := 0, t.n
@@ -174,8 +182,9 @@ func (d Doc) compareName(start int, name string) int {
 	if len(stored) > len(name) {
 		stored = stored[:len(name)]
 	}
-	// If the entry's name is shorter, its closing quote decides the comparison, because name
-	// contains no unescaped quote.
+	// If the entry's name is shorter than name, stored also includes its closing quote and the text
+	// after it. That text never affects the result: name contains no unescaped quote, so the two
+	// differ at the closing quote at the latest.
 	if c := strings.Compare(borrowString(stored), name); c != 0 {
 		return c
 	}

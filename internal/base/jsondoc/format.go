@@ -13,8 +13,8 @@ import "encoding/binary"
 //	2+w+T       rest   one table for each non-empty array and object, children before parents;
 //	                   the root's table is last and ends the document. A scalar root has none.
 //
-// A table is read backward from its end, so the root's table is found without a pointer. A table
-// with n entries has these parts:
+// A table is read backward from its end, so the root's table is found without a pointer. The table
+// of an array or object with n entries (elements or fields) has these parts:
 //
 //	slots       n*w    one for each element or field, in text order (see below)
 //	prints      n      objects with at most linearFieldsMax fields: the fingerprint of each name
@@ -24,20 +24,24 @@ import "encoding/binary"
 //	            5      otherwise n in four bytes, then countLong
 //
 // An entry of an object starts at the opening quote of its name, and an entry of an array starts at
-// its value. A slot normally holds the start of its entry. If the entry's value has a table of its
-// own, the slot instead has its highest bit set, and holds the distance from the end of this table
-// back to the end of that one.
+// its value. A slot normally holds the text offset at which its entry starts. If the entry's value
+// has a table of its own, the slot instead has its highest bit set, and holds the distance from the
+// end of the parent's table back to the end of the value's table. The entry's offset is then in the
+// "start" part of the value's table.
 //
 // An entry ends at the comma before the next entry, or at the closing bracket of its parent. The
 // kind of a value is determined by its first byte.
 const (
 	formatMagic = 0xD1 // document, version 1
 
+	// widthMin and widthMax are the bounds of w, the size of an offset in bytes.
 	widthMin = 2
 	widthMax = 4
 
 	headerFixedBytes = 2 // magic and width code; the text length follows in w bytes
 
+	// countLong, as the last byte of a table, means that the count is in the four bytes before it.
+	// Such a count takes countLongBytes in all.
 	countLong      = 0xFF
 	countLongBytes = 5
 )

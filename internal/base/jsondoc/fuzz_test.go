@@ -28,7 +28,8 @@ func seeds() []string {
 }
 
 // FuzzParse checks that encoding/json accepts every text that Parse accepts, with the same result.
-// It must also reject every text that Parse rejects, except where Parse is deliberately stricter.
+// encoding/json must also reject every text that Parse rejects, except where Parse is deliberately
+// stricter.
 func FuzzParse(f *testing.F) {
 	for _, seed := range seeds() {
 		f.Add([]byte(seed))
@@ -95,8 +96,9 @@ func FuzzCheck(f *testing.F) {
 	})
 }
 
-// FuzzSet checks that Set and Remove produce valid documents, and that Remove removes the value
-// that Set has added.
+// FuzzSet checks that Set and Remove produce valid documents, and that removing the value that was
+// set makes the document shorter. The elements of path are separated by zero bytes, because a fuzz
+// argument cannot be a slice of strings.
 func FuzzSet(f *testing.F) {
 	f.Add([]byte(`{"a":[1,{"b":2}],"c":{}}`), "a\x001\x00b", []byte(`"new"`))
 	f.Add([]byte(`{"a":1}`), "x\x00y\x00z", []byte(`[]`))

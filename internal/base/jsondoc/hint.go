@@ -13,7 +13,7 @@ const (
 )
 
 // hint suggests a fix if the unexpected token at offset i looks like a common mistake. Otherwise it
-// returns "".
+// returns "". The bytes 0xFE and 0xFF never occur in UTF-8, and form the byte order mark of UTF-16.
 func (p *Parser) hint(i int, want expectation) string {
 	if i >= p.n {
 		return hintTruncated

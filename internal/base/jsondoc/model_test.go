@@ -15,9 +15,11 @@ import (
 
 // node is a simple tree model of a JSON value, against which documents are compared.
 type node struct {
-	kind     jsondoc.Kind
-	scalar   string // true, false, a number as written, or the content of a string
-	names    []string
+	kind   jsondoc.Kind
+	scalar string // true, false, a number as written, or the content of a string
+	names  []string
+	// children are the elements of an array, or the field values of an object in the order of
+	// names.
 	children []node
 }
 
@@ -184,7 +186,8 @@ func hasField(v jsondoc.Value, want string) bool {
 	return false
 }
 
-// wantDocument fails the test unless doc is a valid encoding of text.
+// wantDocument fails the test unless doc has the same content as text, according to encoding/json,
+// and is exactly the encoding that Parse produces for doc's own canonical text.
 func wantDocument(t rapid.TB, doc jsondoc.Doc, text []byte) {
 	t.Helper()
 	want, err := decode(text)
@@ -206,11 +209,14 @@ func wantDocument(t rapid.TB, doc jsondoc.Doc, text []byte) {
 	}
 }
 
-// drawText draws a JSON text with a random structure and random spelling.
+// drawText draws a JSON text with a random structure, and with random white space and escapes.
 func drawText(t *rapid.T) []byte {
 	return appendRandomValue(t, nil, rapid.IntRange(0, 4).Draw(t, "depth"))
 }
 
+// appendRandomValue appends a value whose arrays and objects nest at most depth levels deep. The
+// drawn kinds 0 to 5 are scalars, 6 and 7 are arrays, and 8 and 9 are objects; a type with more
+// numbers is drawn more often.
 func appendRandomValue(t *rapid.T, dst []byte, depth int) []byte {
 	dst = appendSpace(t, dst)
 	kindMax := 5
@@ -239,6 +245,9 @@ func appendRandomValue(t *rapid.T, dst []byte, depth int) []byte {
 	return appendSpace(t, dst)
 }
 
+// appendRandomObject appends an object with up to 12 random names. Some objects get 110 to 140 more
+// fields, so that their sizes fall on both sides of linearFieldsMax (128). All fields after the
+// twelfth have the value 0, to keep the text small.
 func appendObject(t *rapid.T, dst []byte, depth int) []byte {
 	names := rapid.SliceOfNDistinct(rapid.Custom(drawString), 0, 12, rapid.ID).Draw(t, "names")
 	if rapid.IntRange(0, 9).Draw(t, "large") == 0 {

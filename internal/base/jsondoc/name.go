@@ -83,8 +83,8 @@ func needsEscape(s string) bool {
 	return m != 0 && hasEscape(s)
 }
 
-// hasEscape is the bytewise slow path of needsEscape. It is needed because specialBytes also flags
-// all non-ASCII bytes.
+// needsEscapeSlow is the bytewise slow path of needsEscape. It is needed because specialBytes also
+// flags all non-ASCII bytes.
 func hasEscape(s string) bool {
 	for i := 0; i < len(s); i++ {
 		if c := s[i]; c < ' ' || c == '"' || c == '\\' || c == 0xED {
@@ -94,15 +94,19 @@ func hasEscape(s string) bool {
 	return false
 }
 
-// matchBytes returns a mask that has the high bit set in each byte where x equals fp. Bytes above a
-// true match may be false positives.
+// matchBytes returns a mask that has the high bit set in each byte where x equals fp. Bytes that
+// are more significant than a true match may be false positives.
 func matchBytes(x uint64, fp byte) uint64 {
 	x ^= uint64(fp) * ones
 	return (x - ones) &^ x & highs
 }
 
-// scanName scans the name whose opening quote is at offset i, and records it as an entry. It
-// returns the offset after the closing quote, or an error if the object already has that name.
+// scanName scans the field name whose opening quote is at offset i of the input, and pushes a slot
+// for the field. It returns the input offset after the closing quote. For the first linearFieldsMax
+// fields of an object, it returns an error if the name is a duplicate.
+//
+// In the body, i and end are offsets in the input, start is the offset of the name in the canonical
+// text, and n is the length of the canonical name without its quotes.
 func (p *Parser) scanName(i int) (int, error) {
 	compactedBefore := p.compacted
 	start := i - p.gap
@@ -111,7 +115,9 @@ func (p *Parser) scanName(i int) (int, error) {
 		return 0, err
 	}
 	raw := p.buf[i+1:]
-	if p.compacted != compactedBefore { // an escape was rewritten, so finish moving the name and read it there
+	// An escape was rewritten, so only the first part of the name is at its canonical offset. Move
+	// the rest too, and read the name from that offset.
+	if p.compacted != compactedBefore {
 		p.compactTo(end)
 		raw = p.buf[start+1:]
 	}
@@ -126,7 +132,7 @@ func (p *Parser) scanName(i int) (int, error) {
 		p.fingerprints[p.top-1] = fp
 		return end, nil
 	}
-	p.push(uint32(start)) // in a large object, duplicates are found when the names are sorted
+	p.push(uint32(start)) // Parser.close finds the duplicates of a large object by sorting
 	return end, nil
 }
 
@@ -159,7 +165,8 @@ func (p *Parser) sameName(slot, start, n, i int) bool {
 // A nameRef refers to the name of a field of a large object, for sorting.
 type nameRef struct {
 	start, n int32 // range in the canonical text, including both quotes
-	field    int32
+	// field is the position of the field in its object, starting at 0.
+	field int32
 }
 
 // sortNames sorts the fields in the slots from base to the top by name, into p.names. It returns
@@ -187,7 +194,7 @@ func (p *Parser) sortNames(base int) (duplicate int) {
 	return duplicate
 }
 
-// nameBytes returns the name that n refers to, with its closing quote but without its opening
+// nameBytes returns the name that ref refers to, with its closing quote but without its opening
 // quote.
 func (p *Parser) nameBytes(n nameRef) []byte { return p.buf[n.start+1 : n.start+n.n] }
 

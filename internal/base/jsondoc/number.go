@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// safeDigitsMax is the number of integer digits up to which the range check is skipped. Such a
-// number cannot overflow a float64, whose maximum is about 1.8e308.
+// safeDigitsMax is the number of integer digits up to which a number without an exponent needs no
+// call to checkRange. Such a number cannot overflow a float64, whose maximum is about 1.8e308.
 const safeDigitsMax = 300
 
 // scanNumber scans the number at offset i (RFC 8259, section 6), and returns the offset after it.
@@ -44,7 +44,8 @@ func (p *Parser) scanNumber(i int) (int, error) {
 	return i, nil
 }
 
-// scanExponent scans the exponent of the number at start. i is the offset after the "e".
+// scanExponent scans the exponent of the number at start. i is the offset after the "e" or "E";
+// scanNumber matches both by setting the bit 0x20, which converts an ASCII letter to lower case.
 func (p *Parser) scanExponent(start, i int) (int, error) {
 	if c := p.buf[i]; c == '+' || c == '-' {
 		i++

@@ -17,25 +17,31 @@ type Parser struct {
 	buf  []byte // copy of text, followed by padBytes; made canonical in place
 	n    int    // len(text)
 
-	// buf is compacted lazily. buf[:compacted-gap] is finished canonical text, and gap is the
-	// number of bytes removed so far. The input from offset compacted on has not been moved yet;
-	// its byte at offset i belongs at i-gap.
+	// Making the text canonical removes white space and shortens escapes, so the bytes after them
+	// have to move toward the start of buf. They are moved lazily, by compactTo.
+	// buf[:compacted-gap] is finished canonical text, and gap is the number of bytes removed so
+	// far. The input from the offset compacted on has not been moved yet; its byte at offset i
+	// belongs at i-gap.
 	gap       int
 	compacted int
 
-	// size of an offset in the index, in bytes
+	// width is the size of an offset in the index, in bytes.
 	width int
+	// index holds the tables of the arrays and objects that have been closed so far.
 	index []byte
-	// slots is a stack of the entries of all open arrays and objects, outermost first. Each is
-	// either the start of the entry, or tableMark plus the end of the entry's table.
+	// slots is a stack of the entries of all open arrays and objects, outermost first. Each element
+	// is the offset of its entry in the canonical text. Once the entry's value has a table, the
+	// element is instead tableMark plus the offset in index at which that table ends.
 	slots        []uint32
 	fingerprints []byte // parallel to slots; meaningful only for the entries of objects
 	top          int    // number of slots in use
-	frames       [DepthMax + 1]frame
-	depth        int
+	// frames[1] to frames[depth] are the open arrays and objects, outermost first. frames[0] is
+	// unused.
+	frames [DepthMax + 1]frame
+	depth  int
 
 	names []nameRef // scratch for sorting the names of one large object
-	out   []byte    // scratch for Parse
+	out   []byte    // scratch for the document that Parse or Check encodes
 }
 
 // A frame is an array or object that is still open.
@@ -80,9 +86,11 @@ func (p *Parser) Append(dst, text []byte) ([]byte, error) {
 	return out, err
 }
 
-// appendAtWidth appends the document with the smallest offset width that fits, starting from the
-// guess width, which is nearly always right. The guess is too small if the index is larger than the
-// text's width allows, and too large if only white space pushed the text over a width boundary.
+// appendAtWidth appends the document with the smallest offset width that fits. The parameter width
+// is a first guess from the length of the input, and is nearly always right. The guess is too small
+// if the index is too large for that width; the text is then encoded again with a larger one. It is
+// too large if the canonical text is so much shorter than the input that a smaller width may
+// suffice; the canonical text is then encoded again from that smaller width.
 func (p *Parser) appendAtWidth(dst, text []byte, width int) ([]byte, error) {
 	out, ok, err := p.tryWidth(dst, text, width)
 	for err == nil && !ok {
@@ -102,6 +110,10 @@ func (p *Parser) appendAtWidth(dst, text []byte, width int) ([]byte, error) {
 
 // tryWidth appends the document with the given offset width. ok is false if the index is too large
 // for that width.
+//
+// It copies the text to its final place in out, and makes it canonical there. It reserves a quarter
+// of the text's length plus 16 bytes as an estimate for the index, so that appending the index
+// rarely allocates.
 func (p *Parser) tryWidth(dst, text []byte, width int) (out []byte, ok bool, err error) {
 	header := len(dst)
 	start := header + headerFixedBytes + width
@@ -147,7 +159,8 @@ func (p *Parser) growSlots() {
 }
 
 // release drops the references to the caller's memory, and any scratch buffers larger than
-// scratchBytesMax. A slot and its fingerprint take 5 bytes, and a nameRef takes at most 16.
+// scratchBytesMax. To compute their sizes, it counts 5 bytes for a slot with its fingerprint, and
+// 16 bytes, an upper bound, for a nameRef.
 func (p *Parser) release() {
 	p.text, p.buf = nil, nil
 	if cap(p.index) > scratchBytesMax {

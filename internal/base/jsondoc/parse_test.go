@@ -140,6 +140,8 @@ func TestParse_RejectsOversizedText(t *testing.T) {
 	}
 }
 
+// The text has 80 MiB, which is allowed. Each "[1]," adds a slot and a table, together 13 bytes, so
+// the index would have 260 MiB, more than IndexBytesMax.
 func TestParse_RejectsOversizedIndex(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs much memory")

@@ -34,9 +34,10 @@ func appendControl(dst []byte, c byte) []byte {
 	return append(dst, '\\', 'u', '0', '0', hexDigits[c>>4], hexDigits[c&15])
 }
 
-// AppendString appends s to dst as a canonical JSON string, including the quotes. Surrogates
-// encoded in WTF-8 (see the package documentation) become escapes again. Any other invalid UTF-8
-// becomes U+FFFD.
+// AppendString appends s to dst as a canonical JSON string, including the quotes. An unpaired
+// surrogate encoded in WTF-8 (see the package documentation) becomes an escape again, and a high
+// surrogate followed by a low one becomes the character that the pair encodes. Any other invalid
+// UTF-8 becomes U+FFFD.
 func AppendString(dst []byte, s string) []byte {
 	dst = append(dst, '"')
 	dst = appendEscaped(dst, s)

@@ -29,6 +29,8 @@ func TestAppendString(t *testing.T) {
 	check("\uFFFD", "\"\uFFFD\"")
 }
 
+// The strings are drawn from bytes that need escapes, and from the bytes of surrogates and
+// multibyte characters, so they contain valid, truncated and invalid sequences.
 func TestAppendString_IsCanonical(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := string(rapid.SliceOfN(rapid.SampledFrom([]byte("a\"\\\x00\n\xED\xA0\xBD\xB8\x80\xC3\xA4\xF0\x9F\x98")), 0, 20).Draw(t, "s"))

@@ -1,11 +1,16 @@
 package jsondoc
 
-// ReplaceLast returns a copy of d in which the last field has the given value. It is a fast path
-// that does not parse the rest of d again.
+// ReplaceLast returns a copy of d in which the last field of the root object has the given value.
+// It is a fast path that does not parse the rest of d again, meant for replacing "@metadata", which
+// usually comes last.
 //
-// It applies only if the old and the new value are both non-empty objects, the new value contains
-// no non-empty array or object, and the texts are short enough for the smallest offset width.
-// Otherwise it returns false, and the caller should use Set.
+// It applies only if all of these conditions hold. Otherwise it returns false, and the caller
+// should use Set.
+//   - The old and the new value are both non-empty objects.
+//   - The new value has at most linearFieldsMax fields, and contains no non-empty array or object.
+//     Its index is then a single table: a slot and a fingerprint for each field, the start, and a
+//     one-byte count.
+//   - d, value and the result all use the smallest offset width, whose width code (byte 1) is 0.
 func ReplaceLast(d, value Doc) (Doc, bool) {
 	const w = widthMin
 	root, replacement := d.Root(), value.Root()
@@ -21,9 +26,10 @@ func ReplaceLast(d, value Doc) (Doc, bool) {
 	}
 	// The index of d consists of the tables of the earlier fields, the tables of the old value, and
 	// the root's table, in this order. The root's slots therefore begin where the old value's table
-	// ends. The result keeps the tables of the earlier fields, replaces the old value's tables with
-	// the single table of the new value, and adjusts the distances in the root's slots by
-	// indexGrowth.
+	// ends. The result keeps the tables of the earlier fields, which end at keptTablesEnd, and
+	// replaces the old value's tables with the single table of the new value. That changes the
+	// distance from the root's table to each kept table by indexGrowth, so the root's slots are
+	// adjusted by that amount.
 	flag, slots, otherTablesEnd := int(slotFlag(w)), int(old.table), int(root.end)
 	for i := range rootFields - 1 {
 		if slot := getUint(d, slots+i*w, w); slot&flag != 0 {

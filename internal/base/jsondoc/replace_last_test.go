@@ -10,6 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
+// TestReplaceLast_MatchesParse replaces the field "last" of an object with random earlier fields.
+// The old and the new value are each one of three fixed objects, or random if "" is drawn.
+// ReplaceLast may decline, but if it succeeds, the result must be what Parse produces for the new
+// text.
 func TestReplaceLast_MatchesParse(t *testing.T) {
 	replaced := 0
 	rapid.Check(t, func(t *rapid.T) {
@@ -32,7 +36,7 @@ func TestReplaceLast_MatchesParse(t *testing.T) {
 		want, err2 := jsondoc.Parse([]byte(prefix + `"last":` + replacement + "}"))
 		replacementDoc, err3 := jsondoc.Parse([]byte(replacement))
 		if err != nil || err2 != nil || err3 != nil {
-			return // duplicate name
+			return // a random text may have a duplicate name
 		}
 		if got, ok := jsondoc.ReplaceLast(d, replacementDoc); ok {
 			if replaced++; !bytes.Equal(got, want) {

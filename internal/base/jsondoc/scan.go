@@ -3,7 +3,9 @@ package jsondoc
 // scan makes one pass over the text, canonicalizing p.buf and building p.index.
 //
 // It is a state machine with one label for each state: before a value, after a value, before an
-// array element, and before a field name. i is the offset of the next byte in the input.
+// array element, and before a field name. i is the offset of the next byte in the input. The test
+// buf[i] <= ' ' is only a quick filter that avoids most calls to skipSpace, which does the exact
+// test for white space.
 func (p *Parser) scan() error {
 	buf := p.buf
 	i := 0
@@ -58,7 +60,8 @@ value:
 		}
 		i += 4
 	case ' ', '\t', '\n', '\r':
-		// Only the root gets here. Elsewhere, white space is skipped before the entry is recorded.
+		// This is white space before the root value. Inside an array or object, white space has
+		// been skipped before the jump to this state.
 		i = p.skipSpace(i)
 		goto value
 	default:

@@ -83,8 +83,8 @@ func (p *Parser) scanEscape(i, start int) (int, error) {
 	return end, nil
 }
 
-// replace replaces the input bytes from offset i to end with the canonical form of r, which is
-// never longer.
+// replaceEscape replaces the escape from offset i to end of the input with the canonical form of r,
+// the character that it encodes. The canonical form is never longer than the escape.
 func (p *Parser) replace(i, end int, r rune) {
 	var form [8]byte
 	canonical := appendRune(form[:0], r)
@@ -94,8 +94,9 @@ func (p *Parser) replace(i, end int, r rune) {
 	copy(p.buf[end-p.gap-len(canonical):], canonical)
 }
 
-// hex4 parses the four hexadecimal digits at the start of b. b must have at least four bytes or end
-// with a zero byte.
+// hex4 parses the four hexadecimal digits at the start of b. It does not check the length of b, so
+// b must either have at least four bytes or end with a zero byte, as the padded input does. A zero
+// byte is not a digit, and so ends the parsing.
 func hex4(b []byte) (rune, bool) {
 	var r rune
 	for k := range 4 {

@@ -1,7 +1,11 @@
 package jsondoc
 
 // close finishes the innermost array or object, whose closing bracket is at offset i. It appends
-// the table to the index, and points the slot in the parent at that table.
+// its table to the index, and pops its slots.
+//
+// The slot just below them, p.slots[base-1], belongs to the parent's entry that holds this array or
+// object; the root, whose base is 0, has none. close stores that entry's offset in the new table,
+// and changes the slot to refer to the table.
 func (p *Parser) close(i int) error {
 	f := p.frames[p.depth]
 	base := int(f.base)
@@ -76,7 +80,8 @@ func appendCount(dst []byte, n int) []byte {
 	return append(appendUint(dst, uint32(n), 4), countLong)
 }
 
-// entryStart returns the offset in the canonical text of the entry that slot describes.
+// entryStart returns the offset of an entry in the canonical text, given its element of p.slots. If
+// the element refers to a table, the offset is read from that table.
 func (p *Parser) entryStart(slot uint32) int {
 	if slot&tableMark == 0 {
 		return int(slot)

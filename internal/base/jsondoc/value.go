@@ -56,6 +56,8 @@ func (d Doc) Text() []byte {
 // AppendJSON appends the canonical JSON text to dst.
 func (d Doc) AppendJSON(dst []byte) []byte { return append(dst, d.Text()...) }
 
+// width returns the size of an offset in d, in bytes. textOff and textBytes return the offset and
+// the length of the JSON text in d.
 func (d Doc) width() int     { return int(d[1]&3) + widthMin }
 func (d Doc) textOff() int   { return headerFixedBytes + d.width() }
 func (d Doc) textBytes() int { return getUint(d, headerFixedBytes, d.width()) }
@@ -100,10 +102,11 @@ func (v Value) Len() int {
 	return n
 }
 
-// Raw returns the canonical JSON text of v. The result aliases the document.
+// Raw returns the canonical JSON text of v. The result aliases the document. For the zero Value, it
+// is empty rather than "null".
 func (v Value) Raw() []byte { return v.doc[v.start:v.end:v.end] }
 
-// AppendJSON appends v's canonical JSON text to dst.
+// AppendJSON appends v's canonical JSON text to dst. It appends nothing for the zero Value.
 func (v Value) AppendJSON(dst []byte) []byte { return append(dst, v.Raw()...) }
 
 // Span returns the range of v in the text of its document, so that Text()[start:end] equals Raw().

@@ -13,6 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
+// check takes a name and the expected text of its value, or "" if Field must not find the name.
 func TestField(t *testing.T) {
 	doc := mustParse(t, `{"a":1,"b":{"c":[true,{"d":"e"}]},"a\"b":2,"\ud800":3,"\\":4,"\u0000":5,"한":6,"":7,"nine bytes and more":8}`)
 	check := func(name, want string) {
@@ -31,7 +32,8 @@ func TestField(t *testing.T) {
 	check("한", "6")
 	check("", "7")
 	check("nine bytes and more", "8")
-	// names that match only the raw, escaped text
+	// names that are not found: some match only the raw, escaped text, one differs in case, and one
+	// is not UTF-8
 	check(`a\"b`, "")
 	check(`\\`, "")
 	check(`\ud800`, "")
@@ -85,6 +87,8 @@ func TestField_FindsEveryFieldAtAnyObjectSize(t *testing.T) {
 	}
 }
 
+// Names are scanned eight bytes at a time, so the special character is placed at every position of
+// a long name, and at the end of names of every length up to that.
 func TestField_FindsNamesWithEscapesAnywhere(t *testing.T) {
 	for n := range 40 {
 		for _, special := range []string{`"`, `\`, "\x00", "\xED\xA0\x80", "é", "/"} {
@@ -270,7 +274,7 @@ func TestWalk(t *testing.T) {
 	check("'x y'[]", `1`, `2`, `3`)
 	check("x y", `1`, `2`, `3`)
 	check("lines[][].product", `"p/1"`, `"p/2"`, `"p/3"`)
-	// names in quotes
+	// names in quotes; a quote that does not enclose a whole name is an ordinary character
 	check("a.'c.d'.e", `"z"`)
 	check("'a'.'b'", `"y"`)
 	check("a.'it''s'", `"q"`)

@@ -19,16 +19,17 @@ func (v Value) Path(path string) (value Value, ok bool) {
 // Walk calls fn for each value at path, in document order, until fn returns false.
 //
 // A path consists of field names separated by dots, such as "a.b". A name in single quotes may
-// contain any character, with a quote written twice: "'first.name'.x". The empty path selects v
-// itself. No path is invalid: anything that does not follow this syntax is used literally as a
-// name.
+// contain any character, as in "'first.name'.x"; a single quote inside it is written twice. The
+// empty path selects v itself. No path is invalid: anything that does not follow this syntax is
+// used literally as a name.
 //
 // Arrays along the path and at its end are always flattened, so fn never receives an array. The
 // suffix "[]" on a name, as in "lines[].product", is allowed but has no effect. A missing field, or
 // a scalar before the end of the path, produces no value.
 //
-// A string that holds a date has the components described at Member. "$Keys" and "$Values" select
-// all names and all values of an object, unless it has a field with that name.
+// As an exception, a path can continue past a string that holds a date, and selects a component of
+// the date, as in "OrderedAt.Year" (see [Value.Member]). "$Keys" and "$Values" select all names and
+// all values of an object, unless it has a field with that name.
 func (v Value) Walk(path string, fn func(Value) bool) {
 	if rest, ok := cutBrackets(path); ok { // leading brackets refer to v itself
 		path = strings.TrimPrefix(rest, ".")
@@ -61,8 +62,8 @@ func (v Value) walk(path string, fn func(Value) bool) bool {
 	return true
 }
 
-// Has reports whether there is a value at path, which is interpreted as in Walk. An empty array
-// counts as a value.
+// Has reports whether there is a value at path, which is interpreted as in Walk. An empty array at
+// the end of the path counts as a value, although Walk produces nothing for it.
 func (v Value) Has(path string) bool {
 	if rest, ok := cutBrackets(path); ok {
 		path = strings.TrimPrefix(rest, ".")
@@ -90,8 +91,9 @@ func (v Value) Has(path string) bool {
 	return false
 }
 
-// CutPath splits a path for Walk into its first name and the rest. Looking up name with Field and
-// then walking rest continues along the same path.
+// CutPath splits a path in the syntax of Walk into its first field name, without quotes or
+// brackets, and the path after that name. It lets a caller take the first step itself, by passing
+// name to Field, and then pass rest to Walk.
 func CutPath(path string) (name, rest string) {
 	path, _ = cutBrackets(path)
 	return cutSegment(strings.TrimPrefix(path, "."))

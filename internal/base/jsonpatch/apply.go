@@ -64,7 +64,9 @@ func (o *Operation) remove(d jsondoc.Doc, path []string) (jsondoc.Doc, error) {
 }
 
 // add sets the value at o.path. In an array, it inserts the value before the element with the given
-// index, or appends it if the index is "-" or the length of the array.
+// index, or appends it if the index is "-" or the length of the array. jsondoc.Set cannot insert
+// between elements, so for that, add splices the value into the array's text and replaces the whole
+// array.
 func (o *Operation) add(d jsondoc.Doc, value []byte) (jsondoc.Doc, error) {
 	if len(o.path) == 0 {
 		return jsondoc.Parse(value)

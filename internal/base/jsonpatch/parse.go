@@ -11,7 +11,9 @@ import (
 // OperationsMax limits the length of a patch, because each operation rewrites the document's text.
 const OperationsMax = 1000
 
-// Operation is one step of a patch.
+// Operation is one step of a patch. Its fields hold the properties of the same names in RFC 6902,
+// with the pointers path and from split into their elements. Only "move" and "copy" use the field
+// from, and only "add", "replace" and "test" use the field value.
 type Operation struct {
 	index      int // position in the patch
 	op         string
@@ -79,8 +81,9 @@ func (o *Operation) parse(v jsondoc.Value) (err error) {
 	return err
 }
 
-// parsePointer parses the JSON Pointer in the named field of v. The empty pointer, which refers to
-// the whole document, has no elements.
+// parsePointer parses the JSON Pointer in the named field of v into its elements, in which "~1" is
+// decoded to "/" and "~0" to "~". The empty pointer, which refers to the whole document, has no
+// elements.
 func (o *Operation) parsePointer(v jsondoc.Value, name string) ([]string, error) {
 	f, _ := v.Field(name)
 	if f.Kind() != jsondoc.String {
@@ -100,6 +103,7 @@ func (o *Operation) parsePointer(v jsondoc.Value, name string) ([]string, error)
 	return parts, nil
 }
 
+// newError returns an error for this operation, with o.path encoded as a JSON Pointer again.
 func (o *Operation) newError(reason string) *Error {
 	var path strings.Builder
 	for _, part := range o.path {

@@ -11,8 +11,9 @@ import (
 // 0 if that is unknown.
 type AddressSpace struct{ UsedBytes, LimitBytes int64 }
 
-// ReadAddressSpace returns the address space usage of this process. root is the root of the file
-// system.
+// ReadAddressSpace returns the address space usage of this process. It reads the number of pages in
+// use from the first field of statm (see proc(5)). root is the root of the file system, as for
+// [Detect].
 func ReadAddressSpace(root fs.FS) AddressSpace {
 	fields := strings.Fields(readFile(root, "proc/self/statm"))
 	if len(fields) == 0 {
@@ -56,7 +57,8 @@ type AddressMonitor struct{ warned bool }
 func (m *AddressMonitor) Warned() bool { return m.warned }
 
 // Step processes a reading, and reports whether it starts a new warning. A warning starts at 75%
-// usage, and stays active until usage falls below 65%.
+// usage, and stays active until usage falls below 65%. A reading with an unknown limit is ignored.
+// (The divisor of the percentage is increased by one, so that it is never zero.)
 func (m *AddressMonitor) Step(a AddressSpace) bool {
 	if a.LimitBytes <= 0 {
 		return false

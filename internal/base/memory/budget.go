@@ -2,9 +2,10 @@ package memory
 
 import "sync/atomic"
 
-// A Budget is an amount of memory that the batches of many tasks share. Callers never wait for it,
-// because a batch may be held by a consumer that never responds. Instead, batches get smaller as
-// the budget runs out.
+// A Budget is an amount of memory that the batches of many subscriptions or ETL tasks share. A
+// caller never waits for memory to be released, because a batch may be held indefinitely by a
+// consumer that does not respond, which would then block all the others. Instead, batches get
+// smaller as the budget runs out.
 type Budget struct {
 	limit int64
 	used  atomic.Int64
@@ -16,9 +17,10 @@ func NewBudget(bytes int64) *Budget { return &Budget{limit: bytes} }
 // UsedBytes returns the number of bytes currently reserved.
 func (b *Budget) UsedBytes() int64 { return b.used.Load() }
 
-// Grant reserves memory for one batch, and returns its size. It takes a quarter of the free budget,
-// to leave most of it for others, but at least minBytes and at most maxBytes. Because of that
-// minimum, the reserved total may exceed the budget. The caller releases the memory with Add.
+// Grant reserves memory for one batch, and returns the number of bytes reserved. It takes a quarter
+// of the free budget, to leave most of it for others, but at least minBytes and at most maxBytes.
+// Because of that minimum, the reserved total may exceed the budget. The caller releases the memory
+// by passing a negative number to Add.
 func (b *Budget) Grant(minBytes, maxBytes int) int {
 	for {
 		used := b.used.Load()

@@ -5,8 +5,10 @@
 // the machine. [NewProfile] derives the sizes of caches and buffers from the limit. [NewReport]
 // breaks down the memory in use.
 //
-// [PressureMonitor] and [Scavenger] are state machines that do no I/O. The caller passes readings
-// and the current time to their Step methods, and acts on the result.
+// [PressureMonitor] decides whether memory is low, [AddressMonitor] whether the address space is
+// nearly exhausted, and [Scavenger] when to return unused memory to the operating system. All three
+// are state machines that do no I/O. The caller measures periodically, passes each measurement (a
+// reading) to their Step methods, and acts on the result.
 //
 // The package starts no goroutines and makes no calls to higher layers. Other packages read the
 // current state from a [StatusHolder].

@@ -13,14 +13,16 @@ import (
 // the heap is small, and has no effect once it is large.
 
 const (
-	floorDivisor  = 64 // the floor is 1/64 of the limit: 8 MiB on a machine with 512 MB
+	floorDivisor = 64 // the floor is 1/64 of the memory limit, such as 8 MiB of 512 MiB
+	// floorBytesMax caps the floor, and is also the floor if the memory limit is unknown.
 	floorBytesMax = 32 << 20
 	// goFloorBytes is Go's own minimum heap size for a collection at GOGC=100. It scales with GOGC.
 	goFloorBytes = 4 << 20
 )
 
-// SetHeapFloor delays garbage collection until the heap has reached a small fraction of l. The
-// effect lasts for the life of the process. It does nothing if the environment sets GOGC.
+// SetHeapFloor delays garbage collection until the heap has reached 1/64 of l, or 32 MiB if that is
+// less or l is unknown. The effect lasts for the life of the process. It does nothing if the
+// environment sets GOGC.
 func SetHeapFloor(l Limit) {
 	if os.Getenv("GOGC") != "" {
 		return
@@ -39,9 +41,10 @@ type heapFloor struct {
 	percent int
 }
 
-// adjust sets the GC percentage for the current live heap, and arranges to be called again after
-// the next collection. To do so, it attaches a cleanup to a new object that nothing refers to,
-// which that collection frees.
+// adjust sets the GC percentage for the current amount of live data, in which the runtime also
+// counts stacks and global variables. It then arranges to be called again after the next
+// collection. To do so, it attaches a cleanup to a new object that nothing refers to, which that
+// collection frees.
 func (f *heapFloor) adjust() {
 	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
 	metrics.Read(sample)
@@ -52,11 +55,13 @@ func (f *heapFloor) adjust() {
 	runtime.AddCleanup(new(*heapFloor), (*heapFloor).adjust, f)
 }
 
-// gcPercent returns the GOGC value at which a heap with live bytes of live data is collected at
-// about floor bytes. Go collects when the heap reaches live*(1+GOGC/100), so the value is
-// 100*(floor/live-1). It is at least the default of 100, and is capped so that Go's own minimum
-// heap size, which grows with GOGC, does not exceed floor. The result is a multiple of 100, so that
-// it rarely changes, because setting it stops the world.
+// gcPercent returns the GOGC value at which a heap with liveBytes of live data is collected when it
+// has grown to about floorBytes. Go collects when the heap reaches liveBytes*(1+GOGC/100), so the
+// value is 100*(floorBytes/liveBytes-1).
+//
+// The result is at least the default of 100, and is capped so that Go's own minimum heap size,
+// which grows with GOGC, does not exceed floorBytes. Setting GOGC stops the world, so the result is
+// a multiple of 100, which rarely changes.
 func gcPercent(floor, live uint64) int {
 	return 100 * int(max(1, min(floor/goFloorBytes, floor/max(live, 1)-min(1, floor/max(live, 1)))))
 }

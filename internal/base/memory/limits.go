@@ -8,8 +8,8 @@ const (
 
 	// lowBytesMax caps the low-memory threshold at 2 GiB, however large the machine is.
 	lowBytesMax = 2 << 30
-	// recoveryReadings is the number of consecutive readings well above the threshold that end a
-	// low-memory state.
+	// recoveryReadings is the number of consecutive readings, each at least 1.5 times the threshold
+	// of the current severity, after which a PressureMonitor lowers the severity.
 	recoveryReadings = 3
 	// changesMax is the number of severity changes that a Status retains.
 	changesMax = 32
@@ -17,8 +17,9 @@ const (
 	// idleBytesPerSecond is the highest allocation rate at which a process counts as idle. It
 	// allows for the cost of monitoring.
 	idleBytesPerSecond = 4 << 20
-	// scavengeBytesMin is how much must have been allocated since the last release for another
-	// collection to be worthwhile.
+	// scavengeBytesMin is how much must have been allocated since memory was last returned to the
+	// operating system before a Scavenger asks for that again. It takes a garbage collection, which
+	// is not worthwhile for less.
 	scavengeBytesMin = 8 << 20
 
 	// addressWarnPercent and addressClearPercent are the levels of address space usage at which a
@@ -26,8 +27,8 @@ const (
 	addressWarnPercent  = 75
 	addressClearPercent = 65
 
-	// fileBytesMax limits how much of a kernel file is read. For a process with a thousand
-	// mappings, smaps has 800 KiB.
+	// fileBytesMax limits how much is read of a file in /proc or in a cgroup directory. For a
+	// process with a thousand mappings, /proc/self/smaps has 800 KiB.
 	fileBytesMax = 16 << 20
 	// filesMax limits the number of mapped files that a Report lists.
 	filesMax = 256

@@ -18,7 +18,7 @@ const (
 	Physical               // the machine's physical memory
 	CgroupV1
 	CgroupV2
-	Setting // a setting of the server
+	Setting // the server's configuration, through Machine.WithLimit
 )
 
 // String returns a human-readable name for the source.
@@ -49,8 +49,8 @@ type cgroup struct {
 }
 
 // Detect finds the memory limits of this process. root is the root of the file system:
-// os.DirFS("/"), or a fake in tests. Anything that cannot be read counts as no limit, because a
-// wrong guess must not keep the server from starting.
+// os.DirFS("/"), or a fake in tests. Detect never fails: a file that cannot be read or parsed
+// counts as no limit, so that an unusual system does not keep the server from starting.
 func Detect(root fs.FS) Machine {
 	m := Machine{root: root, installedBytes: physicalMemoryBytes(root)}
 	m.limit = Limit{Bytes: m.installedBytes, Source: Physical}
@@ -86,7 +86,8 @@ func (m Machine) InstalledBytes() int64 { return m.installedBytes }
 
 // AvailableBytes returns how much more memory the process can use now without causing swapping or
 // an out-of-memory kill. That is the minimum of what the machine and each cgroup have left,
-// counting cached file pages as free. ok is false if nothing could be read.
+// counting the cached file pages that the kernel can readily reclaim as free. A limit set by
+// WithLimit has no effect on it. ok is false if nothing could be read.
 func (m Machine) AvailableBytes() (available int64, ok bool) {
 	available = math.MaxInt64
 	if m.root == nil {
@@ -130,6 +131,10 @@ func (c cgroup) usedBytes(root fs.FS) (int64, bool) {
 }
 
 // readCgroups returns the cgroups that limit this process, innermost first.
+//
+// Each line of /proc/self/cgroup has the form "hierarchy ID:controllers:path" (see cgroups(7)). The
+// line for cgroup v2 has the ID 0 and no controllers. Of the lines for v1, only the one with the
+// memory controller matters.
 func readCgroups(root fs.FS) []cgroup {
 	var groups []cgroup
 	for line := range strings.Lines(readFile(root, "proc/self/cgroup")) {
@@ -158,6 +163,8 @@ func readCgroups(root fs.FS) []cgroup {
 // as the largest whole number of pages below 2^63.
 const unlimitedBytes = math.MaxInt64 - 1<<20
 
+// readLimit returns the memory limit of the cgroup in dir, and false if it has none or the limit
+// cannot be read.
 func readLimit(root fs.FS, dir string, v2 bool) (int64, bool) {
 	name := "memory.limit_in_bytes"
 	if v2 {
@@ -167,8 +174,9 @@ func readLimit(root fs.FS, dir string, v2 bool) (int64, bool) {
 	return bytes, ok && bytes > 0 && bytes < unlimitedBytes
 }
 
-// A mount describes a mounted cgroup hierarchy. root is the subtree of the hierarchy that is
-// mounted, and point is the mount point.
+// A mount describes a mounted cgroup hierarchy. subtree is the path of the cgroup that is mounted,
+// which mountinfo calls the root. point is the mount point, without the leading slash, as fs.FS
+// requires.
 type mount struct{ root, point string }
 
 // findMount finds the mount of cgroup v2, or of the v1 memory controller, in mountinfo. The fields
@@ -188,8 +196,12 @@ func findMount(root fs.FS, v2 bool) (mount, bool) {
 	return mount{}, false
 }
 
-// dirs returns the directories of a cgroup and of its visible ancestors. In a container, groupPath
-// may be a path on the host; the mount point itself is then the cgroup.
+// dirs returns the directories of the cgroup at groupPath and of its ancestors up to the mount
+// point, innermost first.
+//
+// groupPath starts at the top of the hierarchy, whereas a container may mount only a subtree, such
+// as /docker/abc. dirs therefore removes m.subtree from the start of groupPath. If groupPath is
+// outside that subtree, dirs returns only the mount point.
 func (m mount) dirs(groupPath string) []string {
 	relative, ok := strings.CutPrefix(path.Clean(groupPath), strings.TrimSuffix(m.root, "/"))
 	if !ok || relative != "" && relative[0] != '/' {

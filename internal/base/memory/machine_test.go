@@ -22,6 +22,8 @@ func fakeRoot(files map[string]string) fstest.MapFS {
 }
 
 const (
+	// meminfo is a sample of /proc/meminfo. mountV2 and mountV1 are samples of /proc/self/mountinfo
+	// with cgroup v2 and v1, and unlimitedV1 is how cgroup v1 reports that there is no limit.
 	meminfo = "MemTotal:       16000000 kB\nMemFree:          400000 kB\nMemAvailable:    8000000 kB\n"
 	mountV2 = "29 23 0:26 / /sys/fs/cgroup rw,nosuid - cgroup2 cgroup2 rw,nsdelegate\n"
 	mountV1 = "33 31 0:30 / /sys/fs/cgroup/cpu rw,relatime - cgroup cgroup rw,cpu\n" +
@@ -88,6 +90,7 @@ func TestDetect_FindsLowestLimit(t *testing.T) {
 // which uses sysctl.
 func limitWithoutFiles() int64 { return memory.Detect(fakeRoot(nil)).Limit().Bytes }
 
+// sourceWithoutFiles returns the source of the limit that limitWithoutFiles returns.
 func sourceWithoutFiles() memory.Source {
 	if limitWithoutFiles() == 0 {
 		return memory.Unknown
@@ -119,6 +122,8 @@ func TestWithLimit_OnlyLowersLimit(t *testing.T) {
 	wantSource(100*gib, memory.Physical)
 }
 
+// A cgroup has its limit minus its usage available, plus its inactive file pages. In the first
+// case, that is 1000000 - 900000 + 500000.
 func TestAvailableBytes_CountsCachedFilesAsFree(t *testing.T) {
 	check := func(name string, files map[string]string, want int64, wantOK bool) {
 		t.Helper()
@@ -146,6 +151,8 @@ func TestAvailableBytes_CountsCachedFilesAsFree(t *testing.T) {
 	}
 }
 
+// The runtime's limit math.MaxInt64 means that none is set, and passing -1 only reads the limit.
+// The last call must not change it to 17 GiB, which is 85% of 20 GiB.
 func TestSetGCLimit_KeepsExistingLimit(t *testing.T) {
 	before := debug.SetMemoryLimit(-1)
 	defer debug.SetMemoryLimit(before)

@@ -12,8 +12,8 @@ type Severity uint8
 // The levels of memory pressure.
 const (
 	Normal       Severity = iota
-	Low                   // available memory is below the threshold
-	ExtremelyLow          // available memory is below a quarter of the threshold
+	Low                   // available memory is below Status.LowBytes
+	ExtremelyLow          // available memory is below a quarter of Status.LowBytes
 )
 
 // String returns a human-readable name for the severity.
@@ -26,13 +26,14 @@ type Change struct {
 	AvailableBytes int64    // at the time of the change
 }
 
-// Status is an immutable snapshot of the memory state.
+// Status is an immutable snapshot of the memory state. A PressureMonitor leaves Releases and
+// AddressWarning zero; the caller sets them before it publishes the status.
 type Status struct {
 	Severity       Severity
 	AvailableBytes int64    // at the last reading
 	LowBytes       int64    // the low-memory threshold
 	Changes        []Change // the last 32 changes, oldest first
-	Releases       uint64   // number of times that memory was released after a peak
+	Releases       uint64   // times that unused memory was returned to the operating system
 	AddressWarning bool     // the address space is nearly exhausted
 }
 
@@ -51,7 +52,7 @@ func (h *StatusHolder) Status() Status {
 func (h *StatusHolder) Publish(s Status) { h.status.Store(&s) }
 
 // A PressureMonitor decides from readings of the available memory whether memory is low. It reads
-// neither the clock nor any file: the caller passes both to Step.
+// neither the clock nor any file: the caller passes each reading and its time to Step.
 //
 // The severity rises with the first reading below a threshold. It falls only after three
 // consecutive readings of at least 1.5 times that threshold. This hysteresis keeps a machine near
@@ -70,8 +71,10 @@ func NewPressureMonitor(lowBytes int64) *PressureMonitor {
 func (m *PressureMonitor) Status() Status { return m.status }
 
 // Step processes a reading of the available bytes taken at now, and reports whether the severity
-// changed. To decide on a fall, it rates two thirds of the reading, which is the same as raising
-// the thresholds by half.
+// changed.
+//
+// A lower severity requires readings of 1.5 times the threshold. Instead of multiplying the
+// thresholds, Step computes withMargin, the severity that two thirds of the reading would have.
 func (m *PressureMonitor) Step(available int64, now time.Time) (changed bool) {
 	m.status.AvailableBytes = available
 	measured, withMargin := m.severity(available), m.severity(available*2/3)

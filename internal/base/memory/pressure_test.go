@@ -48,7 +48,9 @@ func TestPressureMonitor_RisesImmediatelyAndFallsSlowly(t *testing.T) {
 
 func TestPressureMonitor_RecordsChanges(t *testing.T) {
 	m := memory.NewPressureMonitor(400)
-	for i := range 400 { // alternate between low and normal
+	// Every fifth reading makes memory low, and the third reading after it makes it normal again.
+	// The last change is therefore at step 398.
+	for i := range 400 {
 		available := int64(1000)
 		if i%5 == 0 {
 			available = 100

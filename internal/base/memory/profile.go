@@ -3,23 +3,24 @@ package memory
 import "strconv"
 
 // A Profile holds the sizes of caches and the limits, in bytes, that suit a given amount of memory.
-// The storage sizes apply to each database separately.
+// The first five fields set the fields of the same names in storage.Options. Like BatchBytesMax,
+// they apply to each database separately.
 type Profile struct {
 	FlushAboveBytes   int64 // dirty pages that accumulate before a flush to the data file
 	MaxUnflushedBytes int64 // limit for all page versions in memory
 	PoolBytesMax      int64 // free page buffers retained for later transactions
 	TxPageBytesMax    int64 // pages that a transaction may hold if files are not mapped
 	PulseBytes        int64 // data that a long read consumes before it moves to a new snapshot
-	BatchBytesMax     int64 // documents in one merged transaction
+	BatchBytesMax     int64 // documents that one group commit writes
 	// DeliveryBytes limits the batches held by subscription workers, across all databases. ETL
 	// tasks have a separate budget of the same size.
 	DeliveryBytes int64
 	LowBytes      int64 // memory is low if less than this is available
 }
 
-// NewProfile returns the profile for a memory limit in bytes. A limit of 0 selects the profile of a
-// large machine. A 32-bit program gets at most the sizes for just under 1 GiB, because its address
-// space is the tighter constraint.
+// NewProfile returns the profile for a memory limit. A limit of 0 selects the profile of a machine
+// with 64 GiB. A 32-bit program gets at most the sizes for just under 1 GiB, because its address
+// space is the tighter constraint; only LowBytes still follows the real limit.
 func NewProfile(bytes int64) Profile { return newProfile(bytes, strconv.IntSize) }
 
 func newProfile(bytes int64, wordBits int) Profile {
@@ -42,14 +43,16 @@ func newProfile(bytes int64, wordBits int) Profile {
 	}
 }
 
-// flushAboveBytes returns 1/32 of the memory for machines with up to 2 GiB, and 1/64 from 4 GiB on,
-// up to 256 MiB. The more changes accumulate, the less often a hot page is written. The sizes allow
+// flushAboveBytes returns Profile.FlushAboveBytes: 1/32 of a limit of up to 2 GiB, 64 MiB between 2
+// and 4 GiB, and 1/64 of a larger limit, but at least 4 MiB and at most 256 MiB. The more changes
+// accumulate before a flush, the less often a hot page is written. The sizes leave enough memory
 // for four databases under load at the same time.
 func flushAboveBytes(bytes int64) int64 {
 	return max(clamp(bytes/32, 4<<20, 64<<20), clamp(bytes/64, 0, 256<<20))
 }
 
-// pulseBytes doubles at each of the thresholds 1, 4, 16 and 64 GiB.
+// pulseBytes returns Profile.PulseBytes, which starts at 16 MiB and doubles as the memory limit
+// passes 1, 4, 16 and 64 GiB.
 func pulseBytes(bytes int64) int64 {
 	switch {
 	case bytes < 1<<30:

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// A Reading is a sample of the process's memory statistics, limited to those that take only
-// microseconds to collect.
+// A Reading is a sample of the process's memory statistics for monitoring. Unlike a Report, it is
+// limited to statistics that take only microseconds to collect, so it can be taken often.
 type Reading struct {
 	ResidentBytes int64 // 0 if the operating system does not report it
 	HeapBytes     int64 // heap objects, including garbage that has not been collected
@@ -21,7 +21,8 @@ type Reading struct {
 	Paused        time.Duration // total time for which those collections paused the program
 }
 
-// TakeReading samples the process's memory statistics. root is the root of the file system.
+// TakeReading samples the process's memory statistics. root is the root of the file system, as for
+// [Detect].
 func TakeReading(root fs.FS) Reading {
 	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
 	metrics.Read(heap)

@@ -21,9 +21,11 @@ type Report struct {
 
 	OffHeapBytes int64 // memory outside the Go heap, as passed to NewReport
 
-	// UntouchedBytes is how much of the memory above is not resident. The runtime counts memory
-	// that it has mapped or reused, whereas the operating system counts only memory that has been
-	// touched since. It is 0 if the operating system does not report resident memory.
+	// UntouchedBytes is the amount by which the sum of the fields above, other than
+	// HeapReturnedBytes, exceeds AnonymousBytes. The two differ because the runtime counts memory
+	// as soon as it maps or reuses it, whereas the operating system counts a page as resident only
+	// once the program has touched it. UntouchedBytes is 0 if the operating system does not report
+	// resident memory.
 	UntouchedBytes int64
 
 	// From the operating system, on Linux only.
@@ -34,7 +36,8 @@ type Report struct {
 	DataMappedBytes     int64 // address space that data files occupy
 	BinaryResidentBytes int64 // resident pages of the program and its libraries
 	OtherResidentBytes  int64 // resident pages of other files
-	Files               []File
+	// Files lists up to filesMax mapped data files, sorted by path.
+	Files []File
 
 	AddressSpace AddressSpace
 }
@@ -51,7 +54,8 @@ func (r Report) ExplainedBytes() int64 {
 	return r.knownAnonymous() - r.UntouchedBytes + r.DataResidentBytes + r.BinaryResidentBytes + r.OtherResidentBytes
 }
 
-// knownAnonymous returns the sum of the parts that are not backed by a file.
+// knownAnonymousBytes returns the sum of the parts that are not backed by a file, according to the
+// Go runtime and the caller of NewReport.
 func (r Report) knownAnonymous() int64 {
 	return r.HeapInUseBytes + r.HeapIdleBytes + r.StackBytes + r.CollectorBytes + r.OffHeapBytes
 }
@@ -99,14 +103,14 @@ func NewReport(root fs.FS, dataDir string, offHeap int64) Report {
 	return r
 }
 
-// mapping is one entry of smaps (see proc(5)).
+// mapping is one entry of smaps (see proc(5)). Its sizes are in bytes.
 type mapping struct {
 	path                      string // empty or in brackets if not backed by a file
 	size, resident, anonymous int64
 	executable                bool
 }
 
-// readMappings adds the mappings in the smaps text to r.
+// readMappings adds the mappings in the smaps text to r. dataDir must end with a slash.
 func (r *Report) readMappings(text, dataDir string) {
 	programs := map[string]bool{} // files with at least one executable mapping
 	var files []mapping
@@ -135,6 +139,8 @@ func (r *Report) readMappings(text, dataDir string) {
 	slices.SortFunc(r.Files, func(a, b File) int { return strings.Compare(a.Path, b.Path) })
 }
 
+// addFile adds the sizes of m to its file's element of r.Files; a file can have several mappings.
+// It ignores a new file if the list is full.
 func (r *Report) addFile(m mapping) {
 	i := slices.IndexFunc(r.Files, func(f File) bool { return f.Path == m.path })
 	if i < 0 {

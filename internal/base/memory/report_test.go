@@ -43,6 +43,9 @@ Rss:                  20 kB
 Anonymous:            20 kB
 `
 
+// The anonymous pages of a file mapping do not count as resident pages of that file. The second
+// mapping of the data file therefore adds 40 - 8 = 32 KiB, and the second mapping of the program
+// adds 100 - 60 = 40 KiB.
 func TestReport_AddsUpMappings(t *testing.T) {
 	got := memory.ParseReport(sampleSmaps, "/data")
 	want := memory.Report{

@@ -14,13 +14,14 @@ import (
 // needs neither.
 type Scavenger struct {
 	idleTimeout   time.Duration
-	busyAt        time.Time // when the allocation rate last exceeded the idle rate
+	busyAt        time.Time // when the allocation rate last exceeded idleBytesPerSecond
 	lastStepAt    time.Time
 	lastAllocated uint64 // total bytes allocated as of the last step
 	sinceRelease  uint64 // bytes allocated since memory was last released
 }
 
-// NewScavenger returns a Scavenger that considers the process idle after idleTimeout without load.
+// NewScavenger returns a Scavenger that considers the process idle once its allocation rate has
+// stayed at or below idleBytesPerSecond for idleTimeout.
 func NewScavenger(idleTimeout time.Duration) *Scavenger { return &Scavenger{idleTimeout: idleTimeout} }
 
 // Step takes the total number of bytes that the process has allocated, and reports whether memory
@@ -42,7 +43,8 @@ func (s *Scavenger) Step(allocated uint64, now time.Time) bool {
 	return true
 }
 
-// MarkReleased records that the caller has released memory for another reason.
+// MarkReleased records that the caller has released memory without being asked to by Step, for
+// example because memory was low.
 func (s *Scavenger) MarkReleased() { s.sinceRelease = 0 }
 
 // AllocatedBytes returns the total number of bytes that the process has allocated on the heap since

@@ -1,10 +1,14 @@
 package mutation
 
 // A Fault is a deliberate bug that can be enabled. Its string value is the name that selects it on
-// the command line and that the scorecard prints.
+// the command line and that "make scorecard" prints.
+//
+// Each constant is named after the mistake that it simulates, and its comment describes the wrong
+// behavior while the fault is active. Search for the constant to find the code that it breaks.
 type Fault string
 
-// Faults in the storage engine. Each is named after the mistake that it simulates.
+// Faults in the storage engine. A journal is retired once recovery no longer needs it, and a run is
+// a range of consecutive pages.
 const (
 	SkipDataSync Fault = "skip-data-sync" // headers refer to pages that are not durable
 	// journals are retired before the header that permits it is durable
@@ -16,7 +20,7 @@ const (
 	PublishBeforeDurable Fault = "show-early" // readers see a commit before it is durable
 	// a commit succeeds although the commit that it builds on failed
 	BuildOnFailed Fault = "build-on-failed"
-	// a page's early encoding is kept although the page changed again
+	// a page changes after it was encoded for the journal, and the outdated encoding is written
 	KeepStaleEncoding Fault = "keep-early"
 	RetireEarly       Fault = "retire-early"      // one journal too many is retired
 	TrustTornRecord   Fault = "trust-torn-record" // record hashes are not verified
@@ -28,27 +32,29 @@ const (
 	KeepVerifiedMark    Fault = "trust-old-verdict" // a rewritten page still counts as verified
 	// the data file receives pages that are newer than an open reader's snapshot
 	FlushPastReader Fault = "flush-past-reader"
-	// page versions are reused while an old reader still uses them
+	// the buffers of old page versions are reused while a reader still uses them
 	FreeTooEarly    Fault = "free-too-early"
-	KeepRolledBack  Fault = "keep-rolled-back"  // structures from a rolled-back transaction are kept
+	KeepRolledBack  Fault = "keep-rolled-back"  // the writer keeps its cached structures after a rollback
 	KeepHints       Fault = "keep-hints"        // free space hints from a rolled-back transaction are kept
 	FitOneShort     Fault = "fit-one-short"     // a free run that is one page too short is allocated
 	LeakRun         Fault = "leak-run"          // the pages of a deleted large row are not freed
 	SplitLosesEntry Fault = "split-loses-entry" // a leaf split occasionally loses an entry
 	ReuseNonce      Fault = "reuse-nonce"       // all flushes encrypt with the same nonce
-	// encrypted pages are written without first saving their page images
-	SkipImages         Fault = "skip-images"
-	AcceptPlain        Fault = "accept-plain"         // an encrypted environment accepts plaintext journal records
-	SkipWipe           Fault = "keep-clear"           // decrypted pages are not wiped
-	UnmarkedSwap       Fault = "unmarked-swap"        // a compaction swaps files before its marker is durable
-	KeepLostDictionary Fault = "keep-lost-dictionary" // a dictionary from a rolled-back transaction is used
+	// encrypted pages are written without first saving the page images that repair torn writes
+	SkipImages   Fault = "skip-images"
+	AcceptPlain  Fault = "accept-plain"  // an encrypted environment accepts plaintext journal records
+	SkipWipe     Fault = "keep-clear"    // decrypted pages are not wiped
+	UnmarkedSwap Fault = "unmarked-swap" // a compaction swaps files before its marker is durable
+	// a compression dictionary from a rolled-back transaction is used
+	KeepLostDictionary Fault = "keep-lost-dictionary"
 )
 
-// Faults in exports and log holds.
+// Faults in exports (storage.Export) and log holds (storage.LogHold). A hold keeps the journals
+// that a backup still needs.
 const (
 	IgnoreHolds Fault = "ignore-holds" // journals that a backup has not read are retired
 	ForgetHolds Fault = "forget-holds" // a hold does not survive a restart
-	LateHeader  Fault = "late-header"  // an export returns the header as of after the pages were read
+	LateHeader  Fault = "late-header"  // an export returns the current header, not the one from its start
 	// an incremental export omits the first transaction after the previous backup
 	SkipFirstIncrementalTx Fault = "since-high"
 	TruncateRun            Fault = "cut-run" // an export copies only the first page of a run
@@ -66,21 +72,24 @@ const (
 	SkipReadSet Fault = "skip-read-set" // a batch is committed without validating its read set
 	// a patch is applied without checking whether its document has changed
 	SkipPatchValidation Fault = "trust-plan"
-	// a dictionary does not track the data compressed with it, and is deleted too early
+	// a compression dictionary does not count the values that use it, and is deleted too early
 	SkipDictionaryTracking Fault = "forget-use"
 	NotifyBeforeDurable    Fault = "tell-early" // watchers are notified of a write that is not yet durable
 	// the partial effects of a rejected command are committed with the other commands
-	CommitRejected   Fault = "keep-refused"
-	CleanUnderReader Fault = "clean-under-reader" // deleted content is removed while it is still being read
-	ReapplyClusterTx Fault = "decide-twice"       // a redelivered cluster-wide transaction is applied again
-	KeepOldDate      Fault = "keep-old-date"      // an overwritten document keeps its previous expiration time
+	CommitRejected Fault = "keep-refused"
+	// the content of a deleted attachment is removed while it is being read
+	CleanUnderReader Fault = "clean-under-reader"
+	ReapplyClusterTx Fault = "decide-twice"  // a redelivered cluster-wide transaction is applied again
+	KeepOldDate      Fault = "keep-old-date" // an overwritten document keeps its previous expiration time
 	// other replicas' conflicting versions of a document are not kept as revisions
 	ForgetVersion Fault = "forget-version"
 	// a read that found no document does not detect that the document became conflicted
 	MissConflict Fault = "miss-conflict"
-	// a frame that retention has partly removed is rolled up again from its remaining entries
+	// a time frame of a time series is rolled up again from its remaining entries, after retention
+	// has removed the others
 	RollUpRest Fault = "roll-up-rest"
-	// an imported revision that equals the document's current state is treated as an old one
+	// an imported revision that equals the current document does not get that document's change
+	// vector, and so counts as an older version
 	ImportCurrentAsOld   Fault = "restore-anew"
 	ReportImportEarly    Fault = "mark-early"    // an import reports a batch as written before it is
 	LeaseMoves           Fault = "lease-moves"   // a leased snapshot shows the latest state
@@ -89,10 +98,11 @@ const (
 	// a replica that was offline for too long keeps documents that were deleted in the meantime
 	ReturnDeleted Fault = "return-deleted"
 	SkipTable     Fault = "skip-table" // the change feed omits the changes of one table
-	// merging two replicas' versions adds a change vector entry, as if it were a new write
+	// merging two replicas' counters or time series adds a change vector entry, as if it were a new
+	// write
 	AddEntry Fault = "add-entry"
-	// an overwriting time series entry starts no new round, and loses to the old entry on other
-	// replicas
+	// a time series entry that overwrites another does not increment timeseries.Entry.Round, and so
+	// loses to the old entry on other replicas
 	KeepRound Fault = "keep-round"
 )
 
@@ -101,12 +111,13 @@ const (
 	AckBeforeDurable Fault = "promise-early" // votes and acknowledgments are sent before they are durable
 	ForgetVote       Fault = "forget-vote"   // a vote is not persisted unless entries are persisted with it
 	// the commit index is not persisted, so a restarted node forgets what it has acted on
-	ForgetCommit            Fault = "forget-commit"
-	ReuseContext            Fault = "reuse-context"    // a ReadIndex request reuses the context of an earlier one
-	ReadUnapplied           Fault = "read-unapplied"   // a read does not wait until committed entries are applied
-	ReuseID                 Fault = "reuse-id"         // a node that rejoins reuses its old Raft ID
-	ForgetMembers           Fault = "forget-members"   // a snapshot has the membership of the previous snapshot
-	ApplyTwice              Fault = "apply-twice"      // commands on values are applied again after a restart
+	ForgetCommit  Fault = "forget-commit"
+	ReuseContext  Fault = "reuse-context"  // a ReadIndex request reuses the context of an earlier one
+	ReadUnapplied Fault = "read-unapplied" // a read does not wait until committed entries are applied
+	ReuseID       Fault = "reuse-id"       // a node that rejoins reuses its old Raft ID
+	ForgetMembers Fault = "forget-members" // a snapshot has the membership of the previous snapshot
+	// commands on compare-exchange values and identities are applied again after a restart
+	ApplyTwice              Fault = "apply-twice"
 	ApplyRejectedConfChange Fault = "trust-change"     // a rejected membership change takes effect
 	RepeatUncertain         Fault = "repeat-uncertain" // a command with an unknown outcome is proposed again
 )
@@ -114,24 +125,28 @@ const (
 // Faults in the guarantees that a cluster gives its clients. test/histories detects them.
 const (
 	SkipGuard Fault = "skip-guard" // a cluster-wide transaction does not check its atomic guards, and loses updates
-	StaleLoad Fault = "stale-load" // a cluster-wide session loads without confirming with a quorum
+	// a cluster-wide session loads without confirming with a quorum that the node is up to date
+	StaleLoad Fault = "stale-load"
 )
 
-// Faults in the position of a task that follows document changes. The model test of tasks/feed
-// detects them.
+// Faults in the position of a task that follows document changes, which is the saved record of the
+// versions that the task has handled. The documentation of tasks/feed defines the terms, and its
+// model test detects these faults.
 const (
 	ForeignEtag Fault = "foreign-etag" // a new owner resumes from the previous owner's etag
 	MergeSent   Fault = "merge-sent"   // the position is the merge of the change vectors of the items sent
 	// the position covers everything that the replica has, including what the task has not read
 	ClaimUnread Fault = "claim-known"
-	// the positions of two owners are merged, which wrongly covers results of conflicts
+	// two cuts are merged, and the result covers a resolved conflict that no owner has seen
 	MergePositions Fault = "merge-cuts"
 	// a version is skipped in favor of a newer one that no other replica has
 	SkipForUnreplicated Fault = "claim-uncopied"
 	OmitOutOfOrder      Fault = "forget-beyond" // the position omits versions that were handled out of order
-	// the position omits versions that are still pending under an old change vector
+	// a cut omits its exceptions, and so covers versions that are still pending under an old change
+	// vector
 	OmitPending Fault = "forget-owed"
-	// a new owner delivers an old version, and skips the newer one when it arrives
+	// a new owner does not wait for its replica to catch up, so it delivers an old version, and
+	// skips the newer one when it arrives
 	SkipNewerVersion       Fault = "trust-behind"
 	MarkUndeliveredHandled Fault = "trust-dropped" // a version that was never delivered is recorded as handled
 )
@@ -150,7 +165,8 @@ const (
 	IgnoreKey     Fault = "ignore-key"     // documents with the same ordering key go to several workers
 	ForgetWaiting Fault = "forget-waiting" // a document overtakes an older, waiting document with the same key
 	DropLost      Fault = "drop-lost"      // the batch of a disconnected worker counts as handled
-	// the documents after a failed one in its batch do not wait for the retry
+	// documents that follow a failed one in its batch, with the same ordering key, do not wait for
+	// its retry
 	PassFailed  Fault = "pass-failed"
 	ForgetRetry Fault = "forget-retry" // the position moves past a failed document whose retry is not stored
 )
@@ -171,13 +187,17 @@ const (
 	Echo Fault = "echo" // a change is sent back to the group that it came from
 	// an external change gets no change vector entry from the receiving replica
 	ReceiveUnmarked Fault = "receive-unmarked"
-	// a document that was deleted, and whose tombstone was purged, is accepted back from outside
+	// a document that was deleted, and whose tombstone was purged, is accepted back from another
+	// group
 	ResurrectPurged           Fault = "revive-own"
 	CompareForeignRaftIndexes Fault = "rank-own-decisions" // Raft indexes of different clusters are compared
-	TrustForeign              Fault = "trust-foreign"      // another group may claim writes of this group
+	// another group's change vectors are not checked against the writes that this group has made
+	TrustForeign Fault = "trust-foreign"
 	// a destination acknowledges changes that only one of its replicas has
 	AckUnreplicated Fault = "confirm-uncopied"
-	// other replicas' progress is measured by their own feed positions, not by what the sender has
+	// the sender reports its own last etag as the position in the feed of each other replica,
+	// instead of how far it has received that feed
 	UseReplicaFeedPositions Fault = "hold-on-sender"
-	TrustHash               Fault = "trust-hash" // naming a content's hash is enough to get that content attached
+	// a sender with restricted access can attach any stored content by naming its hash
+	TrustHash Fault = "trust-hash"
 )

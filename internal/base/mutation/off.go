@@ -2,5 +2,5 @@
 
 package mutation
 
-// Is reports whether fault f is active. Without the build tag planted, it never is.
+// Is reports whether the given fault is active. Without the build tag "planted", no fault ever is.
 func Is(Fault) bool { return false }

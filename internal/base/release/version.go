@@ -13,11 +13,13 @@ import (
 
 const module = "github.com/rookerydb/rookery"
 
-// Unknown is the version of a build that has no repository, no module version and no archive stamp.
+// Unknown is the version of a build for which neither the Makefile, a source archive nor the go
+// command has recorded a commit or a version.
 const Unknown = "dev"
 
-// stamped is set by the Makefile, which disables Go's own VCS stamp. It has the same format as
-// archived, optionally followed by ",dirty".
+// stamped is the stamp that the Makefile sets through the linker; the Makefile disables Go's own
+// VCS information. A stamp is a string that identifies the commit of a build, in the format of
+// archived, here optionally followed by ",dirty".
 var stamped string
 
 // archived is "commit time,hash,output of git describe" in a source archive, and a placeholder in a
@@ -30,12 +32,15 @@ var archived string
 // Rookery.
 func Version() string {
 	info, _ := debug.ReadBuildInfo()
-	// The archive stamp takes precedence over Go's stamp, which describes whatever repository the
-	// archive was unpacked in.
+	// "git archive" replaces the placeholder in archive.txt with a stamp. That stamp takes
+	// precedence over the go command's information, which describes whatever repository the archive
+	// was unpacked in.
 	return cmp.Or(fromStamp(stamped), fromStamp(archived), fromBuildInfo(info), Unknown)
 }
 
-// fromBuildInfo returns the version that the go command recorded, or "". info may be nil.
+// fromBuildInfo returns the version that the go command recorded for Rookery's module, or for its
+// replacement if it has one. It returns "" if there is none, which the go command records as
+// "(devel)". info may be nil.
 func fromBuildInfo(info *debug.BuildInfo) string {
 	if info == nil {
 		return ""
@@ -62,7 +67,12 @@ var (
 )
 
 // fromStamp returns the version for a stamp, or "" if the stamp is malformed. It follows
-// https://go.dev/ref/mod#pseudo-versions.
+// https://go.dev/ref/mod#pseudo-versions. In the order of the cases below, the version is:
+//
+//	v0.0.0-time-hash         if there is no version tag
+//	the tag itself           at a tagged commit
+//	v1.2.3-rc.1.0.time-hash  after the pre-release tag v1.2.3-rc.1
+//	v1.2.4-0.time-hash       after the release tag v1.2.3
 func fromStamp(stamp string) string {
 	commit := stampPattern.FindStringSubmatch(strings.TrimSpace(stamp))
 	if commit == nil {

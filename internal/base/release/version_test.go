@@ -5,6 +5,9 @@ import (
 	"testing"
 )
 
+// The table maps stamps to versions. Most stamps consist of timeAndHash and the output of git
+// describe. The one that begins with "$Format" is like the placeholder that archive.txt has in a
+// checkout.
 func TestFromStamp_MatchesGoModuleVersions(t *testing.T) {
 	const commit, revision = "1769860800,83ada59b1c2d00112233445566778899aabbccdd,", "20260131120000-83ada59b1c2d"
 	for stamp, want := range map[string]string{
@@ -16,7 +19,7 @@ func TestFromStamp_MatchesGoModuleVersions(t *testing.T) {
 		commit + "v1.2.3-rc.1":            "v1.2.3-rc.1",
 		commit + "v1.2.3-rc.1-2-g83ada59": "v1.2.3-rc.1.0." + revision,
 		commit + "v7":                     "v0.0.0-" + revision,
-		// a version of git that does not expand the placeholder
+		// an older git leaves the placeholder for git describe unexpanded
 		commit + "%(describe)":                "v0.0.0-" + revision,
 		commit + "%(describe:tags,match=v*)":  "v0.0.0-" + revision,
 		"$Format:%ct,%H,%(describe:tags=1)$ ": "",

@@ -38,8 +38,9 @@ func (l *Log[T]) Last() uint64 {
 	return l.last
 }
 
-// Since appends to dst up to limit elements whose sequence numbers are greater than sequence,
-// oldest first. lost is the number of such elements that have already been evicted.
+// Since appends to dst up to limit elements whose sequence numbers are greater than lastRead,
+// oldest first. lost is the number of such elements that have already been evicted. For its next
+// call, a reader advances lastRead by lost plus the number of elements appended.
 func (l *Log[T]) Since(sequence uint64, limit int, dst []T) (list []T, lost uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -8,6 +8,6 @@
 // [Kind] marker before it (kind.go). Null sorts first, followed by false, true, numbers and
 // strings.
 //
-// The package has no state. Its encodings are part of the on-disk format of every table and index,
-// so never change an encoding; add a new one instead.
+// The package has no state. Its encodings are part of the on-disk format of indexes, so never
+// change an encoding; add a new one instead.
 package sortkey

@@ -5,6 +5,9 @@ import (
 )
 
 // DecodeBool decodes the output of AppendBool at the start of src. Any error is a *CorruptError.
+//
+// Like all functions in this file, it exists only in tests, which use them to build and decode
+// composite keys.
 func DecodeBool(src []byte) (b bool, rest []byte, err error) {
 	k, rest, err := DecodeKind(src)
 	if err != nil {

@@ -129,6 +129,9 @@ func boolToInt(b bool) int {
 	return 0
 }
 
+// drawKey draws each part from a small set at least some of the time, so that two keys often tie in
+// their first parts. The strings contain the bytes of the escape and the terminator, and are
+// prefixes of each other.
 func drawKey(t *rapid.T) key {
 	text := rapid.SampledFrom([]string{"", "\x00", "\x00\x00", "\x00\x01", "\x00\xFF", "\x01", "a", "a\x00", "a\x00b", "a\x01", "ab", "\xFF"})
 	floats := rapid.OneOf(rapid.Float64(), rapid.SampledFrom([]float64{0, math.Copysign(0, -1), 1, -1, math.Inf(1), math.Inf(-1), math.NaN()}))

@@ -1,8 +1,11 @@
 // Package spelling finds the likely intended name for a misspelled one, such as a setting, a
 // function or a keyword. It provides the "did you mean" hints in error messages.
 //
-// Fuzzy search in queries uses package text instead, which measures the distance in characters
-// rather than bytes, and counts a transposition as two edits.
+// [Nearest] goes by edit distance alone, which suits a fixed vocabulary such as keywords. [Suggest]
+// is for names that users define, and also recognizes other separators, plurals and parts of names.
+//
+// Fuzzy search in queries uses the package query/text instead, which measures the distance in
+// characters rather than bytes, and counts a transposition as two edits.
 package spelling
 
 import "strings"
@@ -10,7 +13,7 @@ import "strings"
 // Nearest returns the candidate with the smallest edit distance from word, or "" if none is within
 // editsMax edits. Ties go to the earlier candidate.
 func Nearest(word string, editsMax int, candidates ...string) string {
-	word = strings.ToLower(word) // lowering the case can change the length
+	word = strings.ToLower(word) // before comparing lengths, because this can change the length in bytes
 	bestDistance, best := editsMax+1, ""
 	for _, c := range candidates {
 		if d := len(word) - len(c); d >= bestDistance || -d >= bestDistance {

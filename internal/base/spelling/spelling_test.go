@@ -24,6 +24,8 @@ func TestDistance(t *testing.T) {
 	check("ca", "abc", 3) // would be 2 if a byte could be inserted between two transposed bytes
 }
 
+// The arguments of check are a word, the number of edits allowed, the expected result, and then the
+// candidates.
 func TestNearest(t *testing.T) {
 	check := func(word string, editsMax int, want string, candidates ...string) {
 		t.Helper()
@@ -33,7 +35,7 @@ func TestNearest(t *testing.T) {
 	}
 	check("datadri", 1, "DataDir", "ServerUrl", "DataDir")
 	check("selct", 2, "select", "sel", "select")
-	check("mix", 1, "min", "min", "max") // both are one edit away
+	check("mix", 1, "min", "min", "max") // both are one edit away, so the earlier one wins
 	check("mix", 1, "max", "max", "min")
 	check("order", 1, "", "or", "from") // too far
 	check("from", 0, "from", "form", "from")

@@ -8,9 +8,10 @@ const suggestBytesMax = 128
 
 var separators = strings.NewReplacer("_", "", "-", "", " ", "", "/", "")
 
-// Suggest returns the user-defined name among candidates that word was most likely meant to be, or
-// "" if none is similar enough. Ties go to the earlier candidate. A candidate that equals word is
-// never suggested.
+// Suggest returns the candidate that word was most likely meant to be, or "" if none is similar
+// enough. It is meant for names that users define, such as those of fields and collections, and
+// ranks the candidates by the kind of mistake (see caseDiffers). Ties go to the earlier candidate.
+// A candidate that equals word is never suggested.
 func Suggest(word string, candidates ...string) string {
 	normalize := func(s string) string { return separators.Replace(strings.ToLower(s)) }
 	suggestion, bestRank, w := "", unrelated, normalize(word)
@@ -31,7 +32,7 @@ const (
 	caseDiffers      = iota
 	separatorsDiffer // first_name, FirstName
 	pluralDiffers    // Category, Categories
-	oneEdit          // followed by ranks for two and three edits, which longer words may have
+	oneEdit          // a typo; the next two ranks are for two and three edits
 	_
 	_
 	prefixOrSuffix // Price, PricePerUnit
@@ -39,11 +40,12 @@ const (
 	unrelated
 )
 
-// rankMatch returns the rank of the candidate c for the word w. Both must be in lower case and
-// without separators.
+// rankMatch returns the rank of the candidate c for the word w; lower is better. Both must be in
+// lower case and without separators.
 //
 // The number of edits allowed grows with the length of w: none below 3 bytes, one from 3, two from
-// 6 and three from 12.
+// 6 and three from 12. Likewise, w needs at least 4 bytes to match as a prefix or suffix of c, and
+// at least 5 to match as a prefix with one edit.
 func rankMatch(w, c string) int {
 	editsMax := min(len(w)/3, 2+len(w)/12, 3)
 	switch {

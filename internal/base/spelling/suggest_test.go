@@ -7,6 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/spelling"
 )
 
+// The arguments of check are a word, the expected suggestion ("" for none), and the candidates,
+// separated by spaces. The expected suggestion is always the last candidate, so that it has to win
+// by its rank and not by its position.
 func TestSuggest(t *testing.T) {
 	check := func(word, want, candidates string) {
 		t.Helper()

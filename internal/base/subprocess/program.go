@@ -17,7 +17,7 @@ const (
 	// stderrBytesMax is how much of the end of a program's standard error is retained.
 	stderrBytesMax = 1024
 	// pipeWait is how long the children of a program may keep its output pipes open after it has
-	// exited.
+	// exited. After that, the run counts as failed.
 	pipeWait = time.Second
 )
 
@@ -25,13 +25,15 @@ const (
 type Program struct {
 	Path      string        // empty if no program is configured
 	Arguments string        // separated by spaces; use quotes to include spaces
-	Timeout   time.Duration // must be positive; also applies to the program's children
+	Timeout   time.Duration // must be positive; on Unix, the program's children are killed too
 }
 
 // A Request specifies the operation that a program should perform, so that one program can serve
 // several purposes.
 type Request struct {
-	Operation   string
+	Operation string
+	// Name and Value are the optional arguments of the operation, such as the name and the value of
+	// a DNS record.
 	Name, Value string `json:",omitempty"`
 }
 
@@ -49,8 +51,9 @@ func (p Program) Call(ctx context.Context, r Request, outputBytesMax int) ([]byt
 }
 
 // Run runs the program with input on its standard input, and returns its standard output. The
-// caller owns the result, and may clear it to erase a secret. If outputBytesMax is 0, the output is
-// discarded. Any error is an *Error.
+// caller owns the result, and may clear it to erase a secret. If the output is longer than
+// outputBytesMax, Run fails with the reason TooLong, except that a limit of 0 discards all output.
+// Any error is an *Error.
 func (p Program) Run(ctx context.Context, input []byte, outputBytesMax int) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, p.Timeout)
 	defer cancel()
@@ -83,7 +86,8 @@ func (p Program) Run(ctx context.Context, input []byte, outputBytesMax int) ([]b
 // A Reason describes how a program failed.
 type Reason string
 
-// The reasons for a failure.
+// The reasons for a failure. Failed covers an unsuccessful exit, a canceled context, and children
+// that keep the output pipes open for longer than pipeWait.
 const (
 	CannotStart Reason = "cannot be started"
 	TimedOut    Reason = "timed out"
@@ -113,8 +117,8 @@ func (e *Error) Error() string {
 	return text
 }
 
-// A fixedBuffer accepts writes up to its capacity, and fails on more. It never reallocates, so
-// clearing bytes erases the only copy.
+// A fixedBuffer accepts writes up to its capacity, and fails on more. It never reallocates, so it
+// leaves no stray copies of a secret, and clearing its slice erases the output.
 type fixedBuffer struct {
 	bytes      []byte
 	overflowed bool

@@ -13,7 +13,8 @@ func Medium(tb testing.TB) {
 	}
 }
 
-// MediumUnderRace is [Medium] for a short test that the race detector makes many times slower.
+// MediumUnderRace calls [Medium] if the race detector is enabled, and otherwise does nothing. It is
+// for a test that is normally short, but that the race detector makes many times slower.
 func MediumUnderRace(tb testing.TB) {
 	tb.Helper()
 	if Race {

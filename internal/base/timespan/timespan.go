@@ -13,7 +13,9 @@ import (
 )
 
 const (
-	day  = 24 * time.Hour
+	day = 24 * time.Hour
+	// tick is the resolution of time spans in .NET, and the unit of the seventh digit of the
+	// fraction.
 	tick = 100 * time.Nanosecond
 
 	// Max is the longest duration that this package returns, about a hundred years. It is well
@@ -42,7 +44,8 @@ func Parse(text string) (time.Duration, bool) {
 	return p.duration()
 }
 
-// ParseClock is like Parse, but requires hours, minutes and seconds to be a time of day.
+// ParseClock is like Parse, but requires the hours to be below 24, and the minutes and seconds to
+// be below 60, as in a time of day. The days are still unlimited.
 func ParseClock(text string) (time.Duration, bool) {
 	p, ok := split(text)
 	if !ok {
@@ -55,8 +58,11 @@ func ParseClock(text string) (time.Duration, bool) {
 }
 
 // ParseStored is like Parse, but also reads what earlier releases accepted and stored: parts with a
-// sign, as in "1.-5:00:00", and seconds in any floating-point notation. Such a time span must be
-// positive. One below -Max may have been accepted because it overflowed, and reads as Max.
+// sign, as in "1.-5:00:00", and seconds in any floating-point notation. The sum of such parts must
+// be positive.
+//
+// As an exception, a sum of -Max or less reads as Max. An earlier release may have accepted and
+// stored such a time span, because it overflowed to a positive duration.
 func ParseStored(text string) (time.Duration, bool) {
 	if d, ok := Parse(text); ok {
 		return d, true

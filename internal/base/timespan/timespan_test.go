@@ -11,11 +11,16 @@ import (
 )
 
 const (
-	day     = 24 * time.Hour
+	day = 24 * time.Hour
+	// invalid is the expected result for a text that a parser must reject; see orInvalid.
 	invalid = time.Duration(-1)
 )
 
 // parseCases lists texts with the expected results of Parse, ParseClock and ParseStored.
+//
+// 213503.23:34:35 is just over 2^64 nanoseconds, so it would wrap around to about a second, and
+// -213503 days would wrap around to a positive duration. 10675199.02:48:05.4775807 is the largest
+// time span of .NET. In 36500.876000:52560000:3153600000, each of the four parts equals Max.
 var parseCases = []struct {
 	text                 string
 	parse, clock, stored time.Duration

@@ -13,9 +13,9 @@ const (
 // AppendCanonical appends the canonical form of the timestamp in text, which is the form that
 // Append writes. Different spellings of the same instant can then be compared as bytes.
 //
-// The text must be a date and a time, with an optional fraction and an optional zone. Only the
-// first seven digits of the fraction are kept. For any other text, AppendCanonical appends nothing
-// and returns false.
+// The text must be a date and a time, with an optional fraction and an optional zone; without a
+// zone, the time is in UTC. Only the first seven digits of the fraction are kept. For any other
+// text, AppendCanonical appends nothing and returns false.
 func AppendCanonical(dst, text []byte) (_ []byte, ok bool) {
 	if len(text) < dateTimeBytes || text[4] != '-' || !startsWithDateTime(text) {
 		return dst, false
@@ -114,8 +114,8 @@ func isOffset(text []byte) bool {
 	return (text[0] == '+' || text[0] == '-') && text[3] == ':' && twoDigits(text, 1) < 24 && twoDigits(text, 4) < 60
 }
 
-// toUTC converts the date and time at dst[start:] from the given zone to UTC, in place. It fails if
-// the resulting year is not between 0 and 9999.
+// toUTC converts the date and time at dst[start:] to UTC, in place. zone is their offset from UTC,
+// such as "+02:00". It fails if the resulting year is not between 0 and 9999.
 func toUTC(dst []byte, start int, zone []byte) (_ []byte, ok bool) {
 	at, err := time.Parse(time.RFC3339, string(dst[start:])+string(zone))
 	if err != nil {

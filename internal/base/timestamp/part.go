@@ -8,9 +8,10 @@ import (
 
 // AppendPart appends one component of the date in text to dst, as JSON. The components have their
 // .NET names, matched case-insensitively, and are computed in UTC:
-//   - Year, Month, Day, Hour, Minute, Second, Millisecond, DayOfYear and Ticks are numbers.
+//   - Year, Month, Day, Hour, Minute, Second, Millisecond and DayOfYear are numbers.
+//   - Ticks is the number of 100-nanosecond intervals since January 1 of year 1.
 //   - DayOfWeek is the English name of the day.
-//   - Date is the date at midnight.
+//   - Date is the start of the day, as a timestamp without a zone.
 //
 // ok is false if text is not a date or name is not a component.
 func AppendPart(dst, text []byte, name string) (_ []byte, ok bool) {
@@ -42,7 +43,8 @@ func isPart(name string) bool {
 	return false
 }
 
-// numericPart returns the numeric component with the given lower-case name.
+// numericPart returns the numeric component with the given lower-case name. The caller has
+// validated the name, so the default case is "ticks".
 func numericPart(at time.Time, part string) int64 {
 	switch part {
 	case "year":

@@ -18,7 +18,7 @@ const (
 )
 
 // Append appends t in the form that clients expect: in UTC, with seven fractional digits and the
-// suffix Z. It does not allocate, other than to grow dst.
+// suffix Z. The year must be between 0 and 9999. Append does not allocate, other than to grow dst.
 func Append(dst []byte, t time.Time) []byte {
 	t = t.UTC()
 	year, month, day := t.Date()

@@ -22,6 +22,8 @@ func TestAppend_AgreesWithFormat(t *testing.T) {
 	})
 }
 
+// The arguments of check are a text and the expected results of Parse and of ParseDate, in
+// canonical form. "" means that the function must fail.
 func TestParse(t *testing.T) {
 	check := func(text, want, wantDate string) {
 		t.Helper()

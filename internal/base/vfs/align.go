@@ -19,8 +19,8 @@ func AlignedBytes(n int) []byte {
 }
 
 // AssertAligned panics unless the address of p, its length and off are aligned as a WriteThrough
-// file requires. Every implementation calls it, so that a mistake is caught on memfs rather than on
-// a real disk.
+// file requires. Every implementation of File calls it before such a write, so that a mistake is
+// caught in tests with memfs rather than on a real disk.
 func AssertAligned(p []byte, off int64) {
 	if off%AlignBytes == 0 && len(p)%AlignBytes == 0 && misalignment(p) == 0 {
 		return

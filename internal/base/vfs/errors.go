@@ -21,8 +21,10 @@ var ErrExhausted = fault.Errorf(fault.Unavailable, "the system is short of resou
 // operation is worth retrying.
 func IsTransient(err error) bool { return errors.Is(err, ErrNoSpace) || errors.Is(err, ErrExhausted) }
 
-// Permanent returns err in a form for which IsTransient is false. A failed sync is permanent even
-// if the cause was a full disk.
+// Permanent returns err in a form for which IsTransient is false. Callers use it for a failed sync,
+// which must not be retried even if the cause was a full disk. A transient error is replaced by one
+// that has the same message, but wraps nothing and has no fault.Kind. Any other error is returned
+// unchanged.
 func Permanent(err error) error {
 	if IsTransient(err) {
 		return errors.New(err.Error())

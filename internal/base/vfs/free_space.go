@@ -1,7 +1,8 @@
 package vfs
 
-// FreeBytes returns the free space on the disk that holds dir. It returns false if the file system
-// does not report that.
+// FreeBytes returns the free space on the disk that holds dir. It calls the method FreeBytes of
+// fsys, which is optional and not part of FS. It returns false if fsys has no such method, or
+// cannot determine the free space.
 func FreeBytes(fsys FS, dir string) (int64, bool) {
 	if disk, ok := fsys.(interface{ FreeBytes(string) (int64, bool) }); ok {
 		return disk.FreeBytes(dir)

@@ -113,8 +113,9 @@ func osError(err error) error {
 	return err
 }
 
-// syncError is like osError for operations that must not be retried, so it never adds ErrExhausted.
-// The kernel reports lost data only once, whatever the cause.
+// syncError is like osError for syncs and durable writes, which must not be retried, so it never
+// adds ErrExhausted. Whatever caused the kernel to lose data, it reports the loss only once, so a
+// retry could succeed although the data is gone.
 func syncError(err error) error {
 	if err == nil || !isNoSpace(err) {
 		return err

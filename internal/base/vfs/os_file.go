@@ -115,6 +115,8 @@ func (f *osFile) Truncate(size int64) error {
 	return osError(f.file.Truncate(size))
 }
 
+// Allocate calls the platform's reserve, which reports whether it has also given the file its new
+// length. If it has not, Allocate extends the file itself.
 func (f *osFile) Allocate(off, length int64) error {
 	reserved, err := reserve(f.file, off, length)
 	if err != nil || reserved {

@@ -15,8 +15,11 @@ func syncFile(f *os.File) error {
 	})
 }
 
-// writeBack calls sync_file_range(2) for the whole file. The kernel reports a write error only
-// once, so the next sync will not see an error that writeBack has returned.
+// writeBack sends the dirty pages of the whole file to the disk and waits for them, with
+// sync_file_range(2). That does not make them durable.
+//
+// The kernel reports a write error only once, so the next sync will not see an error that writeBack
+// has returned. The caller must therefore not ignore it.
 func writeBack(f *os.File) error {
 	const all = unix.SYNC_FILE_RANGE_WAIT_BEFORE | unix.SYNC_FILE_RANGE_WRITE | unix.SYNC_FILE_RANGE_WAIT_AFTER
 	err := control(f, func(fd uintptr) error {

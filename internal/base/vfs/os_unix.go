@@ -16,7 +16,8 @@ func openShared(name string, flags, extra int) (*os.File, error) {
 	return os.OpenFile(name, flags|extra, 0o600)
 }
 
-// isShared reports whether mode grants any permission to the group or to others.
+// isShared reports whether mode grants any permission to the group or to others. It computes
+// Info.Shared, and is unrelated to the concurrent access that openShared allows.
 func isShared(mode os.FileMode) bool { return mode.Perm()&0o077 != 0 }
 
 func rename(oldName, newName string) error { return os.Rename(oldName, newName) }

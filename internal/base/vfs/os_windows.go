@@ -29,6 +29,7 @@ func openShared(name string, flags int, attributes uint32) (*os.File, error) {
 	return os.NewFile(uintptr(handle), name), nil
 }
 
+// disposition converts the flags O_EXCL and O_CREATE to the creation disposition of CreateFile.
 func disposition(flags int) uint32 {
 	switch {
 	case flags&os.O_EXCL != 0:
@@ -57,8 +58,8 @@ func rename(oldName, newName string) error {
 	return nil
 }
 
-// syncDir only checks that dir exists. NTFS journals directory changes in order, and rename writes
-// through.
+// syncDir only checks that dir exists, because Windows cannot sync a directory. NTFS journals
+// directory changes in order, and the function rename makes its change durable by itself.
 func syncDir(dir string) error {
 	info, err := os.Stat(dir)
 	if err == nil && !info.IsDir() {
@@ -128,7 +129,8 @@ func (w *writeThrough) writeAt(p []byte, off int64) (int, error) { return w.file
 
 func (w *writeThrough) close() error { return w.file.Close() }
 
-// windowsMapping is a view of a section object.
+// windowsMapping is a mapping created by MapViewOfFile. Windows calls it a view, and the file
+// mapping object behind it a section.
 type windowsMapping struct {
 	bytes []byte
 	once  sync.Once

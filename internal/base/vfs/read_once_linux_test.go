@@ -10,8 +10,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// The test evicts the second half of a file from the page cache, reads the whole file with
+// ReadOnce, and checks that the second half is still not cached.
 func TestReadOnce_DoesNotPollutePageCache(t *testing.T) {
-	const half = 4 << 20 // a multiple of the page cache's largest unit
+	// The kernel caches pages in groups (folios). This is a multiple of the largest, so that no
+	// group spans both halves.
+	const half = 4 << 20
 	name, want := filepath.Join(t.TempDir(), "file"), bytes.Repeat([]byte("12345678"), 2*half/8)
 	must := func(err error) {
 		t.Helper()

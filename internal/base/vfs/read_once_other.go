@@ -4,6 +4,8 @@ package vfs
 
 import "os"
 
+// stopReadAhead does nothing, because the mode ReadOnce has an effect only on Linux.
 func stopReadAhead(*os.File) {}
 
+// readOnce is an ordinary read on this platform.
 func readOnce(f *os.File, p []byte, off int64) (int, error) { return f.ReadAt(p, off) }

@@ -27,8 +27,8 @@ type FS interface {
 	Remove(name string) error
 	// RemoveAll removes name and everything below it. It returns nil if name does not exist.
 	RemoveAll(name string) error
-	// Rename moves a file, replacing any file at newName. The change is durable only after SyncDir
-	// of the affected directories.
+	// Rename moves a file or a directory. A file replaces any file at newName. The change is
+	// durable only after SyncDir of the affected directories.
 	Rename(oldName, newName string) error
 	// List returns the sorted names of the entries of dir, without the directory prefix.
 	List(dir string) ([]string, error)
@@ -46,13 +46,14 @@ type FS interface {
 // Mode is a set of flags for opening a file.
 type Mode uint8
 
-// The flags of a Mode. Reading is always allowed.
+// The flags of a Mode. Reading is always allowed, so the mode 0 opens a file read-only.
 const (
 	Write     Mode = 1 << iota // allow writing
 	Create                     // with Write: create the file if it does not exist
 	Exclusive                  // with Create: fail if the file exists
 	// WriteThrough allows writing, and makes each WriteAt durable when it returns. WriteAt panics
-	// unless it is aligned to AlignBytes.
+	// unless its offset, its length and the address of its buffer are multiples of AlignBytes; see
+	// AlignedBytes.
 	WriteThrough
 	// ReadOnce indicates that the data will not be read again. On Linux, it disables read-ahead and
 	// leaves the page cache unchanged.
@@ -64,7 +65,7 @@ type Info struct {
 	SizeBytes int64
 	IsDir     bool
 	// Shared reports whether the file's mode grants access to users other than its owner. It is
-	// always false on Windows, where modes do not reflect permissions, and in memory. Files that an
+	// always false in memfs, and on Windows, where modes do not reflect permissions. Files that an
 	// FS creates are not shared.
 	Shared bool
 }
@@ -100,7 +101,8 @@ type File interface {
 
 // Mapping is a read-only view of a file's bytes.
 type Mapping interface {
-	// Bytes returns the mapped bytes, which are valid until Close. Writing to them causes a fault.
+	// Bytes returns the mapped bytes, which are valid until Close. They must not be modified: with
+	// a real file, writing to them crashes the process.
 	Bytes() []byte
 	io.Closer
 }

@@ -14,8 +14,8 @@ import (
 // connState is shared by the two ends of a connection. Network.mu guards it.
 type connState struct {
 	sawHandshake  bool // the first write, which names the service, has been seen
-	isMessageConn bool // the connection carries posted Raft messages
-	lost          bool // a write was dropped
+	isMessageConn bool // the connection carries Raft messages, which are posted (see Faults)
+	lost          bool // a write was dropped, so the next one that could arrive resets the connection
 }
 
 // memConn is one end of a connection.
@@ -25,19 +25,23 @@ type memConn struct {
 	in, out       *stream
 	shared        *connState
 	delayed       []byte // delivered after the next write; guarded by network.mu
-	lastArrival   time.Time
+	// lastArrival is when the previous write arrives. No later write arrives earlier. It is guarded
+	// by network.mu.
+	lastArrival time.Time
 }
 
 var errReset = &net.OpError{Op: "write", Net: "memory", Err: syscall.ECONNRESET}
 
-// writeOutcome describes what the network does to one write.
+// writeOutcome describes what the network does to one write: it drops the write silently (lost),
+// resets the connection, or delivers packets. There may be no packets or several because of message
+// faults.
 type writeOutcome struct {
 	lost, reset bool
 	packets     []packet
 }
 
-// Write silently drops b while the link is cut. The first write after the cut has healed resets the
-// connection.
+// Write silently drops b while the link is cut. If a write was dropped in that way, the first write
+// after the cut has healed resets the connection.
 func (c *memConn) Write(b []byte) (int, error) {
 	outcome := c.planWrite(b)
 	if outcome.reset {
@@ -58,8 +62,8 @@ func (c *memConn) Write(b []byte) (int, error) {
 
 // planWrite decides whether and when b arrives, from the state of the link and the random faults.
 // Writes to a crashed node are lost until it has restarted with a new port; after that they reset
-// the connection, as in TCP. Message faults apply only to connections that carry posted messages,
-// and never to their handshake, which starts with "ROOKERY".
+// the connection, as in TCP. Message faults (see Faults.Dropped) apply only to the connections of
+// the transport's "messages" service, and never to their handshake, which starts with "ROOKERY".
 func (c *memConn) planWrite(b []byte) (outcome writeOutcome) {
 	network := c.network
 	network.mu.Lock()
@@ -98,8 +102,9 @@ func (c *memConn) planWrite(b []byte) (outcome writeOutcome) {
 	return writeOutcome{packets: c.applyMessageFaults(pkt)}
 }
 
-// applyMessageFaults drops, duplicates or reorders a packet of posted messages. Each write contains
-// only whole messages.
+// applyMessageFaults drops, duplicates or reorders a packet of Raft messages, and returns the
+// packets to deliver now. Each write contains only whole messages, so the receiver can still parse
+// the stream.
 func (c *memConn) applyMessageFaults(p packet) (packets []packet) {
 	chance, faults := c.network.rand.IntN(1000), c.network.faults
 	switch {
@@ -206,6 +211,8 @@ func (s *stream) setDeadline(forReader bool, t time.Time) error {
 	return nil
 }
 
+// put queues p for the reader. It blocks while the stream is full, until the writer's deadline, and
+// fails once the stream has ended.
 func (s *stream) put(p packet) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -223,6 +230,7 @@ func (s *stream) put(p packet) error {
 	return nil
 }
 
+// read blocks until the first packet has arrived, and copies as much of it as fits into b.
 func (s *stream) read(b []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

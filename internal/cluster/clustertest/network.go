@@ -34,9 +34,10 @@ type Faults struct {
 	DelayMin, DelayMax time.Duration // delays preserve the order of writes, as in TCP
 	// ResetsPerMillion is how many of a million writes reset their connection instead of arriving.
 	ResetsPerMillion int
-	// Dropped, Duplicated and Reordered are how many of a thousand posted messages are lost, arrive
-	// twice, or arrive after the next one. Posted messages have no ordering guarantee. Messages of
-	// a service always arrive as they would over TCP.
+	// Dropped, Duplicated and Reordered are how many of a thousand writes of Raft messages are
+	// lost, arrive twice, or arrive after the next write. Raft messages are posted
+	// (transport.Endpoint.Post), which guarantees neither delivery nor order. All other traffic,
+	// such as a request and its response, always arrives as it would over TCP.
 	Dropped, Duplicated, Reordered int
 }
 
@@ -71,7 +72,8 @@ func (n *Network) SetFaults(f Faults, r *rand.Rand) {
 }
 
 // LimitLink limits each connection from one node to another to a number of bytes per second.
-// Connections do not share the rate, so heartbeats are not delayed. 0 removes the limit.
+// Connections do not share the rate, so heartbeats, which have their own connection, are not
+// delayed. 0 removes the limit.
 func (n *Network) LimitLink(from, to string, bytesPerSecond int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -96,8 +98,8 @@ func (n *Network) CutLink(from, to string) {
 	n.cutLinks[[2]string{from, to}] = true
 }
 
-// Heal restores the links that were cut by naming address. Connections that lost data in the
-// meantime are reset.
+// Heal undoes each Cut or CutLink that had address as an argument. Connections that lost data in
+// the meantime are reset at their next write.
 func (n *Network) Heal(address string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -165,7 +167,7 @@ func (p *port) Dial(ctx context.Context, address string) (net.Conn, error) {
 	}
 }
 
-// link creates a connection between a and b, and returns its two ends.
+// newConnPair creates a connection between the ports a and b, and returns its two ends.
 func (n *Network) link(a, b *port) (atA, atB *memConn) {
 	aToB, bToA := newStream(), newStream()
 	shared := &connState{}

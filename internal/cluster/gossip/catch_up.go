@@ -2,18 +2,22 @@ package gossip
 
 // CatchUp reports the progress of a promotable or rehab replica on the node.
 type CatchUp struct {
-	ID      string // database ID
-	Stamp   uint64 // index of the topology that the report is based on
-	Data    bool   `json:",omitempty"` // the replica has all the data that its mentor had a moment ago
-	Indexes bool   `json:",omitempty"` // its indexes have processed that data too
+	ID string // database ID
+	// Topology.Stamp.Index of the database when the report was made; the observer ignores a report
+	// for another topology
+	Stamp   uint64
+	Data    bool `json:",omitempty"` // the replica has all the data that its mentor had a moment ago
+	Indexes bool `json:",omitempty"` // its indexes have processed that data too
 }
 
 // catchUpsMax limits how many entries of Record.CatchingUp are sent, to about 4 KB. The remaining
 // replicas are reported once the first ones have become members.
 const catchUpsMax = 50
 
-// DigestMessage returns a message that starts an exchange with one node outside a round. It returns
-// nil if the round's budget is used up.
+// DigestMessage returns a message that starts an exchange with one node outside a round. A node
+// whose replicas are catching up sends it to the leader, so that the leader gets the CatchUp
+// reports without delay. DigestMessage returns nil if the round's budget (RoundBytesMax) is used
+// up.
 func (t *Table) DigestMessage() []byte {
 	return t.chargeBudget((&message{fullDigest: true, versions: t.digest()}).encode())
 }

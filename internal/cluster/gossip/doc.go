@@ -1,17 +1,20 @@
-// Package gossip gossips the status of each node to all other nodes, without a leader. A status
+// Package gossip spreads the status of each node to all other nodes, without a leader. A status
 // describes the health of the node and the progress of its replicas.
 //
-// Start at Table (table.go), which holds one node's copy of all statuses. In each round, a node
-// creates a new version of its own status and sends a digest of the versions that it has to a few
-// random peers. Each peer responds with the statuses that are newer on its side, and requests the
-// ones that it lacks. This is anti-entropy with flow control, as in "Efficient Reconciliation and
-// Flow Control for Anti-Entropy Protocols" (van Renesse, Dumitriu, Gough, Thomas, 2008): if not
-// everything fits in a message, the statuses on which the receiver is furthest behind go first. A
-// Table treats a status as an opaque payload; Record (record.go) defines its contents.
+// Start at Table (table.go), which holds one node's copy of all statuses. In each round, once per
+// second, a node creates a new version of its own status and sends a digest, the list of the
+// versions that it has, to a few random peers. Each peer responds with the statuses that are newer
+// on its side, and requests the ones that it lacks. This is anti-entropy with flow control, as in
+// "Efficient Reconciliation and Flow Control for Anti-Entropy Protocols" (van Renesse, Dumitriu,
+// Gough, Thomas, 2008): if not everything fits in a message, the statuses on which the receiver is
+// furthest behind go first. A Table treats a status as an opaque payload; Record (record.go)
+// defines its contents.
 //
-// A Table does no I/O, reads no clock and starts no goroutines. Package cluster posts the messages
-// that it returns, on a separate connection. The tests drive a hundred tables through message loss,
-// crashes and partitions in virtual time.
+// A Table does no I/O, reads no clock and starts no goroutines. It returns messages, and package
+// cluster posts them: it sends them on a separate connection, without a guarantee of delivery. The
+// tests drive a hundred tables through message loss, crashes and partitions in virtual time. Each
+// call of mutation.Is enables a deliberate bug that these tests must detect, and is false in normal
+// builds.
 //
 // The list of members comes from the Raft log. Gossip decides neither membership nor leadership: a
 // lost or late message only makes a status stale, and its age is reported.

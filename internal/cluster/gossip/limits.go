@@ -10,7 +10,7 @@ const (
 	// messageBytesMax limits the total size of the payloads in one message. At least two payloads
 	// fit.
 	messageBytesMax = 64 << 10
-	// RoundBytesMax limits the bytes that a node sends per round, including responses. For
-	// comparison, one heartbeat per millisecond would take more.
+	// RoundBytesMax limits the bytes that a node sends per round, including responses. There is one
+	// round per second, so gossip takes at most 256 KiB per second.
 	RoundBytesMax = 256 << 10
 )

@@ -7,15 +7,17 @@ import (
 )
 
 // messageVersion is the version of the gossip message format, which
-// docs/format/cluster-connections.md also describes. Numbers without a size are uvarints.
+// docs/format/cluster-connections.md also describes. It is unrelated to the versions of statuses.
+// Numbers without a size are uvarints.
 //
 //	1 byte   format version, 1
-//	1 byte   1: the versions are the sender's full digest; 0: the sender requests these statuses
-//	n        number of versions, each: Raft ID (8 bytes, big endian), generation, counter
-//	m        number of updates, each: the same, then age in milliseconds, length, payload
+//	1 byte   1: the digest entries are the sender's full digest; 0: they request newer statuses
+//	n        number of digest entries, each: Raft ID (8 bytes, big endian), generation, counter
+//	m        number of updates, each: a digest entry, age in milliseconds, length, payload
 const messageVersion = 1
 
-// versionBytesMin and versionBytesMax bound the encoded size of a digestEntry.
+// digestEntryBytesMin and digestEntryBytesMax bound the encoded size of a digestEntry. An update
+// takes at least two more bytes, for its age and its length.
 const (
 	versionBytesMin = 8 + 1 + 1
 	versionBytesMax = 8 + 2*binary.MaxVarintLen64
@@ -33,6 +35,7 @@ func (v version) isNewerThan(other version) bool {
 
 // digestEntry names the version that the sender has of one node's status.
 type digestEntry struct {
+	// id is the Raft ID of the node that published the status.
 	id uint64
 	version
 }
@@ -110,7 +113,8 @@ func decodeMessage(b []byte) (m message, err error) {
 	return m, nil
 }
 
-// ageMillisMax limits the age of an update to ten years.
+// ageMillisMax limits the age of a received update to ten years, so that it cannot overflow a
+// time.Duration.
 const ageMillisMax = 10 * 365 * 24 * 3600 * 1000
 
 // reader consumes the bytes of a message. truncated is set once a read runs past the end.

@@ -8,6 +8,8 @@ import (
 	"time"
 )
 
+// sampleMessage returns a valid encoded message with a digest entry and an update for each of two
+// nodes. One node has small numbers and an empty payload, and the other has large numbers.
 func sampleMessage() []byte {
 	one, two := digestEntry{1, version{7, 8}}, digestEntry{1 << 63, version{1_800_000_000_000, 3}}
 	return (&message{
@@ -37,7 +39,7 @@ func TestDecodeMessage_RejectsMalformedInput(t *testing.T) {
 }
 
 // Any input either fails to decode or survives a round trip, and a table handles it without a
-// panic.
+// panic. The second seed claims to have 2^32-1 digest entries.
 func FuzzDecodeMessage(f *testing.F) {
 	f.Add(sampleMessage())
 	f.Add([]byte{1, 1, 0xff, 0xff, 0xff, 0xff, 0x0f, 0})

@@ -13,13 +13,14 @@ import (
 // Record is the status that a node publishes about itself. Fields may be added: older nodes relay
 // them without reading them.
 type Record struct {
-	Format     int // set to recordFormat by Encode
-	Started    time.Time
-	Version    string // product version
-	Problems   []Problem
-	Unreached  []string `json:",omitempty"` // tags of the nodes that are up but that this node cannot connect to
-	Load       Load
-	Databases  []Database
+	Format    int // set to recordFormat by Encode
+	Started   time.Time
+	Version   string // product version
+	Problems  []Problem
+	Unreached []string `json:",omitempty"` // tags of the nodes that are up but that this node cannot connect to
+	Load      Load
+	Databases []Database
+	// CatchingUp describes the replicas on the node that are not members of their groups.
 	CatchingUp []CatchUp `json:",omitempty"`
 	// Omitted is the number of databases that did not fit. Databases with replication problems are
 	// kept first.
@@ -61,12 +62,14 @@ func (p Problem) IsBackupProblem() bool {
 // Load describes how busy a node is. CPU usage is a fraction of all cores, from 0 to 1, or nil if
 // the system does not report it.
 type Load struct {
-	CPU               *float64 `json:",omitempty"` // usage of this process
+	CPU *float64 `json:",omitempty"` // usage of this process
+	// MachineCPU is the usage of all processes on the machine.
 	MachineCPU        *float64 `json:",omitempty"`
 	MemoryBytes       int64
 	AvailableBytes    int64 // available memory on the machine
 	RequestsPerSecond float64
-	PendingWrites     int
+	// PendingWrites is the number of writes in the queues of all databases.
+	PendingWrites int
 }
 
 // Database describes a replica on the node.
@@ -79,13 +82,15 @@ type Database struct {
 
 // Link describes the replication from this replica to another one.
 type Link struct {
-	To     string        // tag of the destination node
-	IsDown bool          `json:",omitempty"`
-	Items  int64         `json:",omitempty"` // items that the destination lacks
-	Bytes  int64         `json:",omitempty"` // approximate size of those items
-	Lag    time.Duration `json:",omitempty"` // how long the destination has lacked the oldest of them
-	Error  string        `json:",omitempty"` // why replication makes no progress
-	// the link also relays the changes of other replicas, and keeps up with them
+	To     string // tag of the destination node
+	IsDown bool   `json:",omitempty"`
+	// number of changes, such as document writes, that the destination lacks
+	Items int64         `json:",omitempty"`
+	Bytes int64         `json:",omitempty"` // approximate size of those changes
+	Lag   time.Duration `json:",omitempty"` // how long the destination has lacked the oldest of them
+	Error string        `json:",omitempty"` // why replication makes no progress
+	// Relays reports that the link also forwards the changes that other replicas have made, and
+	// does so without much delay.
 	Relays bool `json:",omitempty"`
 }
 
@@ -142,7 +147,8 @@ func (r Record) Encode() ([]byte, error) {
 }
 
 // selectProblems returns a copy of up to problemsMax problems. Backup problems come last, because
-// there may be some for each database and the observer acts on the other kinds.
+// there may be some for each database, and they must not crowd out the kinds on which package
+// observer acts.
 func selectProblems(all []Problem) []Problem {
 	var selected []Problem
 	for _, wantBackup := range [...]bool{false, true} {

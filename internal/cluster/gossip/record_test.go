@@ -13,6 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/gossip"
 )
 
+// newRecord returns a record with one problem and the given number of databases. Every second
+// database has a replication backlog of one change.
 func newRecord(databases int) gossip.Record {
 	cpuUsage := 0.25
 	r := gossip.Record{
@@ -43,7 +45,8 @@ func TestRecord_RoundTrip(t *testing.T) {
 	}
 }
 
-// Databases that do not fit are counted, and the ones that need attention are kept.
+// Databases that do not fit are counted, and the ones with the largest replication backlog are
+// kept.
 func TestRecord_OmitsDatabasesThatDoNotFit(t *testing.T) {
 	r := newRecord(2000)
 	r.Databases[1998].Links[0] = gossip.Link{To: "B", Items: 500, Error: strings.Repeat("ü", 1000)}

@@ -25,7 +25,8 @@ type sim struct {
 	sentBytesMax int // the most bytes that any node has sent in one round
 }
 
-// node is a simulated node. Its payload consists of its status, padding and a sequence number.
+// node is a simulated node. The payload that it publishes consists of its label, which tests change
+// in order to watch it spread, paddingBytes zero bytes, and an 8-byte sequence number.
 type node struct {
 	id          uint64
 	table       *gossip.Table // nil while the node is down
@@ -62,6 +63,7 @@ func (e *eventQueue) Pop() any {
 	return last
 }
 
+// round is the interval between two gossip rounds of a node.
 const round = time.Second
 
 // newSim starts count nodes, whose payloads have paddingBytes bytes of padding.
@@ -92,6 +94,8 @@ func (s *sim) start(n *node) {
 	s.schedule(time.Duration(s.rand.Int64N(int64(round))), func() { s.runRound(n, n.starts) })
 }
 
+// runRound runs one round of n and schedules the next. incarnation is the value of n.starts for
+// which the round was scheduled, so the rounds of an earlier start end after a restart.
 func (s *sim) runRound(n *node, incarnation int) {
 	if n.table == nil || n.starts != incarnation {
 		return
@@ -105,6 +109,8 @@ func (s *sim) runRound(n *node, incarnation int) {
 	s.schedule(round, func() { s.runRound(n, incarnation) })
 }
 
+// post delivers data after a random delay, unless it is lost, and posts the response in the same
+// way.
 func (s *sim) post(from *node, to uint64, data []byte) {
 	from.sentBytes += len(data)
 	s.sentBytesMax = max(s.sentBytesMax, from.sentBytes)
@@ -172,7 +178,7 @@ func (s *sim) roundsUntil(limit int, problem func() string) int {
 	return limit
 }
 
-// divergence describes a running node that lacks the latest status of a node in its partition, or
+// divergence describes a running node that lacks the current label of a node in its partition, or
 // that still has the status of a removed node. It returns "" if there is none.
 func (s *sim) divergence() string {
 	for _, n := range s.nodes {
@@ -254,7 +260,8 @@ func TestTable_HundredNodesConverge(t *testing.T) {
 		s.roundsUntil(roundsMax, s.divergence)
 		s.checkAges()
 
-		// The two halves of a partition keep gossiping, and converge soon after it heals.
+		// The two halves of a partition keep gossiping, and converge soon after it heals. The nodes
+		// that are down publish nothing, so they keep their first label.
 		for i, n := range s.nodes {
 			n.partition = i % 2
 			n.status = fmt.Sprint("side ", n.partition)
@@ -302,7 +309,8 @@ func (s *sim) checkAges() {
 	}
 }
 
-// If the statuses do not fit in the budget, all of them still spread, only more slowly.
+// If the statuses do not fit in the budget, all of them still spread, only more slowly. Each
+// payload has almost the maximum size; 20 bytes are left for its label and sequence number.
 func TestTable_SpreadsPayloadsBeyondBudget(t *testing.T) {
 	t.Parallel()
 	runWithSeeds(t, func(t *testing.T, seed uint64) {

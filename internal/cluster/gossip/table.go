@@ -14,8 +14,9 @@ import (
 
 // Table holds one node's copy of the statuses of all nodes. It is not safe for concurrent use.
 type Table struct {
-	self     uint64
-	rand     *rand.Rand
+	self uint64
+	rand *rand.Rand
+	// members lists the Raft IDs of the cluster's nodes, as of the last Round.
 	members  []uint64
 	statuses map[uint64]*entry
 	budget   int // bytes that may still be sent before the next round
@@ -36,6 +37,7 @@ type Message struct {
 
 // NodeStatus is the latest status that a node has published.
 type NodeStatus struct {
+	// ID is the Raft ID of the node.
 	ID         uint64
 	Generation uint64    // changes with each start of the node
 	At         time.Time // when it was published, by the local clock and ignoring network delay
@@ -110,9 +112,9 @@ func (t *Table) chargeBudget(data []byte) []byte {
 // nil if there is none. The error is a *MessageError.
 //
 // An exchange has up to three messages. The first is a full digest. Its response carries the
-// statuses that are newer here, and requests those that are newer on the peer by listing the local
-// versions. The third message carries the requested statuses. Only a full digest leads to requests,
-// so the exchange always ends.
+// statuses that are newer here. It also requests the statuses that are newer on the peer, by
+// listing their outdated local versions. The third message carries the requested statuses. Only a
+// full digest leads to requests, so the exchange always ends.
 func (t *Table) Receive(now time.Time, data []byte) (response []byte, err error) {
 	request, err := decodeMessage(data)
 	if err != nil {
@@ -170,8 +172,9 @@ func (t *Table) merge(now time.Time, u update) {
 	t.statuses[u.id] = &entry{version: u.version, at: now.Add(-age), payload: bytes.Clone(u.payload)}
 }
 
-// advanceGeneration moves this node to a generation after v, if peers have seen a newer version
-// than its own. That happens when its clock was set back between two starts.
+// advanceGeneration takes v, a version of this node's own status that a peer has. If v is newer
+// than the current version, peers would ignore what this node publishes, so it moves to the
+// generation after v's. That happens when the node's clock was set back between two starts.
 func (t *Table) advanceGeneration(v version) {
 	if own := t.statuses[t.self]; v.isNewerThan(own.version) && !mutation.Is(mutation.IgnoreRestartedNode) {
 		own.version = version{generation: v.generation + 1}

@@ -46,8 +46,9 @@ type group struct {
 	replicaCounts map[string]int // replicas per node, including the ones that this call of Decide has added
 }
 
-// decide tries the rules in order, and returns the change of the first one that applies. Until a
-// new leader has stabilized, it applies only the rules that rely on reports of healthy nodes.
+// decide tries the rules in order, and returns the change of the first one that applies. For its
+// first Options.Stabilization, a new leader applies only the first two rules, which act on good
+// news. The others act on failures and lag, of which a new leader knows too little.
 func (g *group) decide() *state.Change {
 	rules := []func() *state.Change{g.finishReplacement, g.promote}
 	if g.LeaderFor >= g.options.Stabilization {
@@ -96,8 +97,9 @@ func (g *group) promote() *state.Change {
 	return nil
 }
 
-// rescue promotes a rehab when all members have failed, because stale data serves clients better
-// than none. It prefers the most recently demoted rehab, which lacks the fewest writes.
+// rescue promotes a healthy rehab when all members have been failing for Options.RotateAfter,
+// because stale data serves clients better than none. It prefers the most recently demoted rehab,
+// which lacks the fewest writes.
 func (g *group) rescue() *state.Change {
 	for _, tag := range g.topology.Members {
 		if _, ok := g.failure(tag, g.options.RotateAfter); !ok {
@@ -115,9 +117,9 @@ func (g *group) rescue() *state.Change {
 	return nil
 }
 
-// demote moves a member that has failed or lags to rehab, provided that another member is healthy.
-// It checks the members from last to first, so if two members each lack the other's changes, the
-// one that is earlier in the list stays.
+// demote moves a member to rehab if it has been failing for Options.RehabAfter or lags, provided
+// that another member is healthy. It checks the members from last to first, so if two members each
+// lack the other's changes, the one that is earlier in the list stays.
 func (g *group) demote() *state.Change {
 	for _, tag := range slices.Backward(g.topology.Members) {
 		if !slices.ContainsFunc(g.topology.Members, func(other string) bool { return other != tag && g.isHealthy(other) }) {
@@ -146,8 +148,10 @@ func (g *group) rotate() *state.Change {
 	return nil
 }
 
-// replace adds a replica on another node in place of a lost replica. If the replacement is lost
-// too, it is removed so that another replacement can be added.
+// replace adds a replica on another node in place of a lost replica, which is a rehab or promotable
+// that has been failing for Options.ReplaceAfter. If the replacement is lost too, it is removed so
+// that another replacement can be added. Both steps need dynamic distribution (Topology.Dynamic), a
+// healthy member and a spare node.
 func (g *group) replace() *state.Change {
 	if !g.topology.Dynamic || !slices.ContainsFunc(g.topology.Members, g.isHealthy) {
 		return nil
@@ -176,7 +180,8 @@ func (g *group) replace() *state.Change {
 }
 
 // spareNode returns the node with the fewest replicas among the nodes that can take a replica of
-// the database, or "" if there is none.
+// the database, or "" if there is none. Such a node has no replica of the database, not even one
+// that is being deleted. It is healthy, has a recent report, is not draining and has no full disk.
 func (g *group) spareNode() (tag string) {
 	for _, n := range g.State.Nodes {
 		_, isLeaving := g.topology.LeavingReplica(n.Tag)
@@ -191,7 +196,8 @@ func (g *group) spareNode() (tag string) {
 	return tag
 }
 
-// isHealthy reports whether no problem is known with the replica on a node.
+// isHealthy reports whether the node with the given tag responds, is not marked away, and has not
+// reported that the database rejects writes.
 func (g *group) isHealthy(tag string) bool {
 	sample, known := g.Nodes[tag]
 	_, failed := sample.failedSince(g.db.Name)
@@ -267,9 +273,9 @@ func (g *group) isBehind(l gossip.Link) bool {
 	return l.Items > g.options.DistanceMax && l.Lag >= max(g.options.Stabilization, reportAgeMin)
 }
 
-// hasRelay reports whether the changes of member from reach member to without delay through a third
-// member. The backlog of a slow direct link then does not mean that the receiver lacks those
-// changes.
+// hasRelay reports whether the changes of the member source reach the member dest without delay
+// through a third member. The backlog of a slow direct link then does not mean that dest lacks
+// those changes.
 func (g *group) hasRelay(from, to string) bool {
 	return slices.ContainsFunc(g.topology.Members, func(via string) bool {
 		first, ok := g.link(from, via)

@@ -34,7 +34,8 @@ type testCluster struct {
 	lastContact map[uint64]time.Time
 }
 
-// node describes the behavior of a simulated node.
+// node describes the behavior of a simulated node. It does not respond if down is set, and reports
+// that its database has failed if failed is set.
 type node struct {
 	down, failed  bool
 	slow, hangs   bool // state of its disk
@@ -210,6 +211,9 @@ func (c *testCluster) runScript(script string) {
 	}
 }
 
+// Each case has a name, the tags of the nodes, the initial members of the group, and a script (see
+// runScript). The times in the scripts probe the limits in defaults: counted from a failure, the
+// first member rotates after 5 s, moves to rehab after 60 s, and is replaced after 15 minutes.
 func TestDecide_ReactsToFailureScenarios(t *testing.T) {
 	check := func(name, tags, members, script string) {
 		t.Helper()
@@ -296,7 +300,9 @@ func TestDecide_RestoresReplicationFactor(t *testing.T) {
 	}
 }
 
-// A change has no effect once the conditions that it was based on no longer hold.
+// A change has no effect once the conditions that it was based on no longer hold. Each case has the
+// term of the change (the current term is 1), the node to demote (A is not a member), a command
+// that is applied first, and whether the change takes effect.
 func TestRegroup_IgnoresStaleChanges(t *testing.T) {
 	checkApplied := func(term uint64, node string, intervening state.Command, want bool) {
 		t.Helper()
@@ -315,6 +321,9 @@ func TestRegroup_IgnoresStaleChanges(t *testing.T) {
 	checkApplied(1, "B", state.SetDisabled{Names: []string{"db"}, Disabled: true}, false)
 }
 
+// No node responds in this test, and a node is silent after 600 ms. wantAway lets time pass and
+// lists the nodes for which Check returns a command. It does not apply the commands, so a silent
+// node is listed each time.
 func TestFailureDetector_MarksSilentNodesAway(t *testing.T) {
 	c := newTestCluster(t, defaults, "ABC", "ABC", false)
 	wantAway := func(after time.Duration, want string) {
@@ -341,6 +350,7 @@ func TestFailureDetector_MarksSilentNodesAway(t *testing.T) {
 	wantAway(150*time.Millisecond, "ABC")
 }
 
+// The State keeps only the latest 256 decisions of the observer.
 func TestDecisions_AreBounded(t *testing.T) {
 	c := newTestCluster(t, defaults, "AB", "AB", false)
 	for i := range 300 {

@@ -18,7 +18,7 @@ type FailureDetector struct {
 	groups       map[string]groupStamp   // by database ID
 }
 
-// nodeHistory is what the detector remembers about one node.
+// nodeHistory holds the detector's past observations of one node.
 type nodeHistory struct {
 	graceUntil  time.Time // silence before this time does not count
 	steadySince time.Time // since when the node has responded without a gap; zero if it is silent
@@ -44,6 +44,11 @@ func NewFailureDetector(o Options, now time.Time, formerLeader string) *FailureD
 // Check returns a command for each node that must be marked away, or is no longer away. lastContact
 // returns the time of the last message from the node with a Raft ID; for the leader itself it must
 // return the current time. Call Check several times per election timeout.
+//
+// A node is silent, and is marked away, when awayElectionTimeouts election timeouts have passed
+// both since its last message and since the end of its grace period. It is back when it has
+// responded without such a gap for Options.Stabilization, and for at least that many election
+// timeouts.
 func (f *FailureDetector) Check(s *state.State, now time.Time, lastContact func(id uint64) time.Time) (commands []state.SetAway) {
 	awayAfter := awayElectionTimeouts * f.options.ElectionTimeout
 	// A long gap between checks means that the leader itself was paused and has sent no heartbeats.
@@ -96,7 +101,7 @@ func (f *FailureDetector) grace(tag string) time.Duration {
 }
 
 // View returns the leader's knowledge as of the last Check. reports holds the recent reports, by
-// tag.
+// tag. View also records when it first saw each failure of a database and each change of a group.
 func (f *FailureDetector) View(s *state.State, reports map[string]*gossip.Record) View {
 	now := f.lastCheck
 	v := View{State: s, Now: now, LeaderFor: now.Sub(f.termStart), Nodes: map[string]Sample{}, Changed: map[string]time.Time{}}

@@ -12,12 +12,13 @@ import (
 // tolerance. Only ElectionTimeout must be positive.
 type Options struct {
 	ElectionTimeout time.Duration
-	SuspectAfter    time.Duration // older reports are ignored
+	SuspectAfter    time.Duration // age at which a node's report is no longer trusted; see ReportAgeMax
 	// Stabilization is how long a node must respond before it counts as back, how long a new leader
 	// waits before it demotes, and how long a member may lag.
 	Stabilization time.Duration
 	// RotateAfter, RehabAfter and ReplaceAfter are all measured from the time when a replica
-	// failed.
+	// failed. After RotateAfter, a first member moves to the end of the list. After RehabAfter, a
+	// member becomes a rehab. After ReplaceAfter, another node gets a replica in its place.
 	RotateAfter, RehabAfter, ReplaceAfter time.Duration
 
 	DistanceMax int64 // number of changes that a member may lag behind
@@ -29,10 +30,12 @@ func (o Options) ReportAgeMax() time.Duration { return max(o.SuspectAfter, repor
 
 // Sample holds the leader's knowledge of one node.
 type Sample struct {
-	Silent    bool                 // the node has been silent long enough to be marked away
-	AwaySince time.Time            // zero unless it is marked away
-	Report    *gossip.Record       // nil if there is no recent report
-	Failed    map[string]time.Time // since when each database has rejected writes, by name; "" means all
+	Silent    bool           // the node has been silent long enough to be marked away
+	AwaySince time.Time      // zero unless it is marked away
+	Report    *gossip.Record // nil if there is no recent report
+	// since when each database has rejected writes, by name; the name "" stands for all databases
+	// of the node
+	Failed map[string]time.Time
 }
 
 // View holds the leader's knowledge of the cluster at one point in time.
@@ -44,8 +47,9 @@ type View struct {
 	Changed   map[string]time.Time // time of each group's last change, by database ID; missing means long ago
 }
 
-// ReplicaStatus returns the status of d's replica on a node, given a recent report of that node. If the
-// replica has failed, it also returns the problem.
+// ReplicaStatus returns the status of d's replica on a node, given a recent report of that node. If
+// the replica has failed, it also returns the problem. A replica that is not a member has
+// state.StatusUnknown until the node has reported its progress for the current topology.
 func ReplicaStatus(d *state.Database, tag string, report *gossip.Record) (status state.ReplicaStatus, problem string) {
 	if i := slices.IndexFunc(report.Problems, func(p gossip.Problem) bool { return (p.Database == d.Name || p.Database == "") && stopsWrites(p) }); i >= 0 {
 		return state.StatusFaulted, report.Problems[i].Text
@@ -65,6 +69,8 @@ func ReplicaStatus(d *state.Database, tag string, report *gossip.Record) (status
 	return state.StatusOK, ""
 }
 
+// stopsWrites reports whether p keeps its database, or all databases of the node, from accepting
+// writes.
 func stopsWrites(p gossip.Problem) bool {
 	return p.Kind == gossip.DatabaseFailed || p.Kind == gossip.DiskFull || p.Hangs
 }

@@ -8,7 +8,8 @@ import (
 
 // coalesce merges each MsgApp into the previous MsgApp for the same follower, if their entries are
 // contiguous. The library creates one message per proposal, and each message costs a response and
-// may cost the follower a durable write. coalesce does not modify messages.
+// may cost the follower a durable write. coalesce merges into copies, and does not modify its
+// input.
 func coalesce(messages []*raftpb.Message) []*raftpb.Message {
 	if len(messages) < 2 {
 		return messages
@@ -39,7 +40,9 @@ type extendableAppend struct {
 	bytes   int
 }
 
-// extend adds the entries of next to a, and reports whether it could. It reports false if a is nil.
+// extend appends the entries of the message next, and reports whether it could. That requires the
+// same term, entries that directly follow the existing ones, and a total of at most
+// messageBytesMax. It reports false for a nil receiver.
 func (a *extendableAppend) extend(next *raftpb.Message) bool {
 	size := entryBytes(next)
 	if a == nil || next.GetTerm() != a.message.GetTerm() || next.GetIndex() != a.message.GetIndex()+uint64(len(a.message.Entries)) ||

@@ -7,7 +7,9 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 )
 
-// The expected messages have the form to:prevIndex+entryCount@commit.
+// Each input message has one entry, and is written as msgApp(to, term, prevIndex, size of the
+// entry); its commit index equals prevIndex. The expected messages have the form
+// to:prevIndex+entryCount@commit.
 func TestCoalesce_MergesOnlyContiguousAppends(t *testing.T) {
 	msgApp := func(to, term, prevIndex uint64, bytes int) *raftpb.Message {
 		return &raftpb.Message{
@@ -25,7 +27,8 @@ func TestCoalesce_MergesOnlyContiguousAppends(t *testing.T) {
 		}
 	}
 	check("[2:5+2@6 3:5+2@6]", msgApp(2, 1, 5, 1), msgApp(3, 1, 5, 1), msgApp(2, 1, 6, 1), msgApp(3, 1, 6, 1))
-	check("[2:5+1@5 2:3+1@3]", msgApp(2, 1, 5, 1), msgApp(2, 1, 3, 1))               // the follower has rejected an append
+	// the follower has rejected an append
+	check("[2:5+1@5 2:3+1@3]", msgApp(2, 1, 5, 1), msgApp(2, 1, 3, 1))
 	check("[2:5+1@5 2:6+1@6]", msgApp(2, 1, 5, 1), msgApp(2, 2, 6, 1))               // another term
 	check("[2:5+1@5 2:6+1@6]", msgApp(2, 1, 5, 1), msgApp(2, 1, 6, messageBytesMax)) // too large
 }

@@ -60,9 +60,10 @@ func (l *Log) restartFromDisk(fullErr *storage.DiskFullError) error {
 	return l.startNode(committed)
 }
 
-// applyUntilDiskFull applies committed entries one at a time, and stops at the first one that fails
-// on the full disk. Entries that were applied before the restart need no space, so the node never
-// publishes an older state than it did then. durableIndex is Options.DurableIndex.
+// applyUntilDiskFull is called by Open if the disk is too full to apply the committed entries as a
+// batch. It applies them one at a time, and stops at the first one that fails on the full disk.
+// Entries that the node had applied before it was last stopped need no space, so it never publishes
+// an older state than it did then. durableIndex is Options.DurableIndex.
 func (l *Log) applyUntilDiskFull(durableIndex uint64) error {
 	committed := max(durableIndex, l.node.BasicStatus().GetCommit())
 	for l.applied < committed {
@@ -132,7 +133,9 @@ func (l *Log) mayUseReserve() bool {
 }
 
 // storageOverlay is the store as the library sees it, with a configuration and a commit index that
-// may be newer than the stored ones.
+// may be newer than the stored ones. When the library is restarted after a full disk, it continues
+// from the last applied entry. The store, however, has only the configuration of the latest
+// snapshot, and may have had no space for the commit index.
 type storageOverlay struct {
 	*raftstore.Store
 	confState *raftpb.ConfState

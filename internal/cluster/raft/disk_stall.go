@@ -17,13 +17,15 @@ type diskStallState struct {
 	stalled         bool
 	leaderlessTicks int // ticks without a leader
 	pauseTicks      int // ticks until the next transfer attempt
-	attempts        int
-	lastResponder   uint64 // the member that last responded to a heartbeat
-	firstTarget     int    // position among the other voters of the first attempt's target
+	// attempts counts the transfers that this leader has tried during the current stall.
+	attempts      int
+	lastResponder uint64 // the member that last responded to a heartbeat
+	firstTarget   int    // position among the other voters of the first attempt's target
 }
 
 // tickDiskStall samples the state of the disk, and tries to transfer leadership while this node is
-// the leader and its disk is stalled.
+// the leader and its disk is stalled. Each attempt takes two ticks: the reason is announced when
+// pauseTicks reaches 0, and the transfer starts on the next tick.
 func (l *Log) tickDiskStall() {
 	stall := &l.diskStall
 	stall.stalled = l.diskStalled != nil && l.diskStalled()

@@ -15,8 +15,10 @@ import (
 // therefore appended in that term or never, and it is safe to resend a message that may have been
 // lost.
 type proposalForwarder struct {
-	session      uint64 // Options.SessionID; sequence numbers of different sessions are unrelated
-	leader       uint64 // the leader in term
+	// Options.SessionID: a session lasts from Open to the end of this Log, and has its own sequence
+	// numbers
+	session      uint64
+	leader       uint64 // Raft ID of the leader of the term below; raft.None until it is known
 	term         uint64
 	firstSeq     uint64   // sequence number of unacked[0]
 	unacked      [][]byte // encoded messages that the leader has not acknowledged
@@ -24,19 +26,19 @@ type proposalForwarder struct {
 	idleTicks    int // ticks since the last send or acknowledgment
 }
 
-// forwardedProposals is the leader's record of the proposals that followers have forwarded in one
-// term.
+// forwardReceiver is the leader's side of forwarding: its record of the proposals that followers
+// have forwarded in one term.
 type forwardedProposals struct {
 	term uint64
 	next map[proposer]uint64 // the next expected sequence number
 }
 
-// proposer identifies one session of a member. Messages of an earlier session may arrive after
-// messages of a later one.
+// proposer identifies one session (Options.SessionID) of a member. The leader tracks all sessions
+// of a member, because messages of an earlier session may arrive after messages of a later one.
 type proposer struct{ from, session uint64 }
 
-// forward sends p to the leader. It reports false if there is no leader, or if too many proposals
-// are unacknowledged.
+// forward sends p to the leader, and reports p as accepted in the current term. It reports false,
+// and does neither, if there is no leader or too many proposals are unacknowledged.
 func (l *Log) forward(p *Proposal, status raft.BasicStatus) bool {
 	leader, forwarder := status.Lead, &l.forwarder
 	if leader == raft.None || leader == l.id {
@@ -130,8 +132,9 @@ func (l *Log) receiveForwarded(message []byte) error {
 	return nil
 }
 
-// acceptForwarded appends a forwarded proposal if it has the next expected sequence number. It
-// returns the number that is expected now.
+// acceptForwarded appends a forwarded proposal if it has the next expected sequence number and the
+// leader can take proposals now. Otherwise it drops the proposal, which its sender resends unless
+// it was a duplicate. It returns the number that is expected now.
 func (l *Log) acceptForwarded(msg forwardMessage) uint64 {
 	accepted := &l.forwarded
 	if accepted.term != msg.term {

@@ -88,7 +88,8 @@ func TestRun_FailsBlockedProposalOnExit(t *testing.T) {
 }
 
 // A forwarded proposal may be duplicated, and may arrive after messages from its sender's next
-// session. It is appended once.
+// session. It is appended once. Here member 2 sends in the sessions 7 and 8. Node 3 is not a
+// member, so its proposal is dropped.
 func TestReceive_DeduplicatesForwardedProposals(t *testing.T) {
 	machine := &listMachine{}
 	log := openSingleNode(t, machine, func(o *raft.Options) { o.OnStatusChange = func(raft.Status) {} })
@@ -106,7 +107,9 @@ func TestReceive_DeduplicatesForwardedProposals(t *testing.T) {
 	}
 }
 
-// A message that is still in flight to this node's Raft ID in a previous cluster is dropped.
+// A message that is still in flight to this node's Raft ID in a previous cluster is dropped. This
+// node has the ID 1. The heartbeat is for the ID 9, and its term, 99, would make the node step
+// down.
 func TestReceive_DropsMessagesForAnotherRaftID(t *testing.T) {
 	log := openSingleNode(t, &listMachine{}, nil)
 	before := log.Term()
@@ -118,7 +121,8 @@ func TestReceive_DropsMessagesForAnotherRaftID(t *testing.T) {
 }
 
 // InstallSnapshot refuses a snapshot while the disk is full. Otherwise the snapshot would be
-// installed only later, when its staged values may have been dropped.
+// installed only later, when its staged values may have been dropped (see SnapshotSender). The
+// configuration change only serves to make diskFullMachine report a full disk.
 func TestInstallSnapshot_RefusesWhileTheDiskIsFull(t *testing.T) {
 	log := openSingleNode(t, &diskFullMachine{failures: 100}, nil)
 	changeConf(t, log, raft.AddLearner, 2)

@@ -1,8 +1,9 @@
 package raft
 
 const (
-	// ProposalBatchMax limits how many proposals share one durable write. It is also a good
-	// capacity for the channel that is passed to Run.
+	// ProposalBatchMax limits how many proposals, or received messages, share one durable write. It
+	// also limits the number of unacknowledged messages to a follower, and of unacknowledged
+	// forwarded proposals. It is a good capacity for the channel that is passed to Run.
 	ProposalBatchMax = 256
 	// electionTicks is the election timeout in ticks. The leader sends three heartbeats in that
 	// time.
@@ -10,8 +11,9 @@ const (
 	// diskStallTicks is how long a node with a stalled disk leaves an election to the other nodes.
 	// It is also how long such a node keeps leading after a failed round of leadership transfers.
 	diskStallTicks = 10 * electionTicks
-	// reasonTicks is how long an expected reason for a leader change stays valid. It covers an
-	// election that starts as late as possible, and one more election.
+	// reasonTicks is how long an event, such as a transfer, counts as the reason for the next
+	// leader change (see expectedReason). It covers an election that starts as late as possible,
+	// after two election timeouts, and one more election.
 	reasonTicks = 4 * electionTicks
 	// diskFullRetryTicks is the pause before a Ready that failed on a full disk is retried.
 	diskFullRetryTicks = electionTicks

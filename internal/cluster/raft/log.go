@@ -25,7 +25,8 @@ type Options struct {
 	// Both are nil for a node that never has peers.
 	Transport      Transport
 	SnapshotSender SnapshotSender
-	// SessionID is a random number that must differ each time the log is opened.
+	// SessionID is a random number that must differ each time the log is opened. It keeps forwarded
+	// proposals and ReadIndex requests apart from those sent before a restart.
 	SessionID uint64
 	// OnStatusChange, if not nil, is called with each new Status, on the goroutine that owns the
 	// Log.
@@ -64,12 +65,14 @@ type Log struct {
 	ticks          <-chan time.Time
 	logger         *slog.Logger
 
-	confState         *raftpb.ConfState // configuration as of the last applied entry
-	applied           uint64
-	appliedTerm       uint64            // term of the last applied entry
-	checkpoint        uint64            // index of the latest snapshot
-	checkpointEvery   uint64            // entries between snapshots
-	blocked           *Proposal         // a proposal that waits because the leader has too many uncommitted entries
+	confState       *raftpb.ConfState // configuration as of the last applied entry
+	applied         uint64
+	appliedTerm     uint64 // term of the last applied entry
+	checkpoint      uint64 // index of the latest snapshot
+	checkpointEvery uint64 // entries between snapshots
+	// a proposal that the leader holds back, because it has too many uncommitted entries or is
+	// transferring leadership
+	blocked           *Proposal
 	unsaved           []unsavedProposal // accepted by the library, but not yet in the store
 	confChangeTerm    uint64            // term of an unapplied configuration change that was proposed here, or 0
 	snapshotsInFlight map[uint64]uint64 // snapshot index, by Raft ID of the receiver
@@ -197,9 +200,12 @@ func (l *Log) Receive(message []byte) {
 	}
 }
 
+// receive dispatches a message by its kind (wire.go). The error explains why the message was
+// dropped: for example, it is addressed to a Raft ID that this node had in an earlier cluster, or
+// it is a snapshot, which must arrive through InstallSnapshot.
 func (l *Log) receive(message []byte) error {
 	if len(message) == 0 {
-		return nil // a keepalive
+		return nil // an empty message is a keepalive
 	}
 	if message[0] == stepDownNotice {
 		return l.receiveAnnouncement(message)
@@ -227,9 +233,9 @@ func (l *Log) receive(message []byte) error {
 	return l.node.Step(m)
 }
 
-// Propose appends p to the log, or forwards it to the leader. If the leader has too many
-// uncommitted entries, p is held back and IsFull reports true. The only voter of a cluster rejects
-// p while its disk is full.
+// Propose appends p to the log, or forwards it to the leader. If this node is the leader, but has
+// too many uncommitted entries or is transferring leadership, p is held back and HasBlockedProposal
+// reports true. The only voter of a cluster rejects p while its disk is full.
 func (l *Log) Propose(p *Proposal) {
 	defer recoverLibraryPanic(&l.err)
 	if p.Claim == nil || p.Claim() {
@@ -237,6 +243,8 @@ func (l *Log) Propose(p *Proposal) {
 	}
 }
 
+// propose is Propose for a proposal that is already claimed. The library's own forwarding is
+// disabled, so the library refuses every proposal unless this node is the leader.
 func (l *Log) propose(p *Proposal) {
 	if cause := l.checkDiskFull(); cause != nil {
 		p.OnAccepted(0, cause)
@@ -256,8 +264,8 @@ func (l *Log) propose(p *Proposal) {
 // Fail makes Run return err. It is for a node that must no longer take part in the cluster.
 func (l *Log) Fail(err error) { l.err = err }
 
-// IsFull reports whether a proposal is held back. If so, Propose must not be called until
-// ProcessReady has been able to append that proposal.
+// HasBlockedProposal reports whether a proposal is held back. If so, Propose must not be called
+// until ProcessReady has been able to append that proposal.
 func (l *Log) IsFull() bool { return l.blocked != nil }
 
 // ProcessReady does all the work that results from earlier calls: it saves, sends and applies until
@@ -393,9 +401,9 @@ func (l *Log) cleanup() (<-chan struct{}, error) {
 	return ready, err
 }
 
-// recoverLibraryPanic converts the library's panics into errors. The library panics through its logger,
-// and with errors from the store, which it cannot return. Both mean that this log is no longer
-// consistent. Any other panic is raised again.
+// recoverLibraryPanic converts the library's panics into errors. The library panics through its
+// logger, and with errors from the store, which it cannot return. Both mean that this log is no
+// longer consistent. Any other panic is raised again.
 func recoverLibraryPanic(err *error) {
 	switch reason := recover().(type) {
 	case nil:

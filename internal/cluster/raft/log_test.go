@@ -37,7 +37,8 @@ func (m *diskFullMachine) Apply(entries []raft.Entry) (bool, error) {
 }
 
 // On a full disk, the same entries are applied repeatedly. The library must see a configuration
-// change only once, because it panics if a joint configuration is entered twice.
+// change only once, because it panics if a joint configuration is entered twice. The test adds two
+// learners in one entry, since only a change of several members enters a joint configuration.
 func TestLog_ChangesMembersOnceOnAFullDisk(t *testing.T) {
 	store, _ := openStore(t, memfs.New())
 	bootstrap(t, store, 1, 1)
@@ -164,7 +165,8 @@ func TestLog_FailsWhenAcknowledgedEntriesAreLost(t *testing.T) {
 	}
 }
 
-// lowSpaceMachine is a listMachine whose disk has no space for the entry "large".
+// lowSpaceMachine is a listMachine whose disk has no space for the entry "large" while full is set.
+// appliedData is the concatenated data of the entries that it has applied.
 type lowSpaceMachine struct {
 	listMachine
 	full    bool

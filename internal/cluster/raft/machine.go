@@ -7,7 +7,11 @@ import "github.com/rookerydb/rookery/internal/storage"
 type StateMachine interface {
 	// Apply applies entries in order, atomically. After an error nothing has changed, and after a
 	// *storage.DiskFullError the same entries are passed again. The effects must not be visible
-	// before Publish. logOnly reports whether some of the effects are durable only in the log.
+	// before Publish.
+	//
+	// logOnly reports whether some of the effects are kept only in memory, so that after a restart
+	// they must be replayed from the log. The Log then ensures that it still knows after a restart
+	// that these entries are committed.
 	Apply(entries []Entry) (logOnly bool, err error)
 	// Install replaces the whole state with another member's snapshot, within the transaction that
 	// makes the snapshot durable. After an error nothing has changed, and the same snapshot may be
@@ -42,7 +46,8 @@ type Proposal struct {
 	// reserved for a full disk.
 	FreesSpace bool
 	// Claim, if not nil, is called on the goroutine that owns the Log, before the log accepts the
-	// entry. If it returns false, the proposal is dropped and OnAccepted is not called.
+	// entry. If it returns false, the proposal is dropped and OnAccepted is not called. A proposer
+	// uses it to withdraw a proposal that is still queued.
 	Claim func() bool
 	// OnAccepted is called once, on the same goroutine. If err is nil, the entry was accepted in
 	// term, and is durable here or on its way to other nodes. Otherwise err says why the entry will

@@ -6,9 +6,9 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/raftstore"
 )
 
-// ReadEntries yields, in batches, the entries of a log that is not running, from the index from to
-// the end, whether or not they are committed. The entries have the form that a StateMachine takes.
-// The sequence stops at the first error.
+// ReadEntries yields, in batches, the entries of a log that is not running, from firstIndex to the
+// end, whether or not they are committed. The entries have the form that a StateMachine takes. The
+// sequence stops at the first error.
 func ReadEntries(store *raftstore.Store, from uint64) iter.Seq2[[]Entry, error] {
 	return func(yield func([]Entry, error) bool) {
 		last, _ := store.LastIndex() // never fails

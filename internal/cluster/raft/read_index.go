@@ -13,7 +13,8 @@ import (
 type readIndexTracker struct {
 	queued   []func(index uint64) // reads that arrived after the current request was sent
 	inFlight []func(index uint64) // reads that the current request serves
-	context  [16]byte             // identifies the current request: session ID and attempt number
+	// identifies the current request, as its ReadState.RequestCtx: session ID and attempt number
+	context  [16]byte
 	attempts uint64
 	ageTicks int // ticks since the current request was sent
 }
@@ -41,8 +42,8 @@ func (l *Log) startRead() {
 	l.sendReadIndex()
 }
 
-// sendReadIndex sends a request with a context that was never used before, because the response to
-// an earlier request may predate the reads that are waiting now.
+// sendReadIndex sends a request with an ID that was never used before, because the response to an
+// earlier request may predate the reads that are waiting now.
 func (l *Log) sendReadIndex() {
 	r := &l.reads
 	if !mutation.Is(mutation.ReuseContext) {

@@ -10,6 +10,10 @@ import (
 // A leader that has been replaced without knowing it must not complete a read based on earlier
 // acknowledgments. Version 3.6 of the library did: a duplicated request made old acknowledgments
 // count again, even for other requests that had arrived in the meantime (etcd issue 20418).
+//
+// The test keeps a follower's ReadIndex request and its heartbeat response, has a new leader commit
+// an entry, and then delivers both messages to the old leader. sim.read fails the test if the old
+// leader's read returns a stale index.
 func TestReadIndex_IgnoresLateAcks(t *testing.T) {
 	s := newSim(t, 1, 3, 0, nil)
 	s.runWithoutFaults(60)

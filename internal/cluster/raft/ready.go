@@ -41,7 +41,8 @@ func (l *Log) handleReady(ready *raft.Ready) error {
 }
 
 // send sends a subset of messages. If beforeSave is true, it sends the messages that may go out
-// before this node has saved the Ready; otherwise it sends the rest.
+// before this node has saved the Ready, which are a leader's appends and heartbeats. Otherwise it
+// sends the rest. All messages are urgent, except appends and their responses.
 func (l *Log) send(messages []*raftpb.Message, beforeSave bool) {
 	for _, m := range messages {
 		kind := m.GetType()
@@ -78,8 +79,8 @@ func (l *Log) save(ready *raft.Ready) error {
 	}
 	err := l.store.Save(batch)
 	if storage.IsDiskFull(err) && batch.InTx != nil {
-		// The failed attempt has made storage clean up, so a second attempt may be able to reuse a
-		// journal file.
+		// After the failed attempt, the storage engine has freed what it could, so a second attempt
+		// may be able to reuse a journal file.
 		err = l.store.Save(batch)
 	}
 	if err != nil {
@@ -164,7 +165,8 @@ func convertEntries(committed []*raftpb.Entry) ([]Entry, []confChangeEntry, erro
 }
 
 // takeCheckpoint saves a snapshot and compacts the log, once enough entries have been applied since
-// the last snapshot. A full disk only postpones it.
+// the last snapshot. Unless this node is the only voter, it keeps the latest entries, so that a
+// follower that lags a little needs no snapshot. A full disk only postpones the checkpoint.
 func (l *Log) takeCheckpoint() error {
 	if l.applied < l.checkpoint+l.checkpointEvery {
 		return nil

@@ -22,7 +22,7 @@ const (
 	DiskHangs    Reason = "DiskHangs"    // the leader transferred leadership because its disk is stalled
 	DiskFull     Reason = "DiskFull"     // the leader had no disk space for its log
 	// Stalled means that this node was the leader, and its Raft loop was blocked for longer than
-	// the other nodes wait.
+	// the other nodes wait. A blocked Log cannot report that, so package cluster does.
 	Stalled    Reason = "Stalled"
 	NoMajority Reason = "NoMajority" // this node was the leader, and lost contact with the majority
 	NewerTerm  Reason = "NewerTerm"  // this node was the leader, and the others have moved to a newer term
@@ -64,6 +64,8 @@ func (l *Log) announceStepDown(reason Reason) {
 	}
 }
 
+// receiveAnnouncement records the reason in a stepDownNotice from announceStepDown, if the notice
+// is for the current term.
 func (l *Log) receiveAnnouncement(message []byte) error {
 	if len(message) != stepDownNoticeBytes || int(message[stepDownNoticeBytes-1]) >= len(announcedReasons) {
 		return errors.New("it names no reason for a leader to leave")
@@ -74,7 +76,8 @@ func (l *Log) receiveAnnouncement(message []byte) error {
 	return nil
 }
 
-// detectTransfer detects a leadership transfer that was not announced.
+// detectTransfer records HandOver as the expected reason if m is part of a leadership transfer that
+// was not announced.
 func (l *Log) detectTransfer(m *raftpb.Message) {
 	// only the vote request of a transfer has a context
 	isTransferVote := m.GetType() == raftpb.MsgVote && len(m.GetContext()) > 0
@@ -85,6 +88,11 @@ func (l *Log) detectTransfer(m *raftpb.Message) {
 
 // fillReason sets current.Former and current.Reason, by comparing current with the last reported
 // Status.
+//
+// Both are set at the moment when a known leader is lost or replaced, and then stay the same
+// through the election and the next leader's term. An expected reason takes precedence over one
+// that is inferred from the previous role and term. If a leader becomes known again in the former
+// leader's term, there was no election, and the reason becomes Reconnected.
 func (l *Log) fillReason(current *Status) {
 	previous := l.lastStatus
 	current.Former, current.Reason = previous.Former, previous.Reason
@@ -94,7 +102,7 @@ func (l *Log) fillReason(current *Status) {
 		} else if previous.Leader == raft.None && current.Leader != raft.None && current.Term == l.formerTerm {
 			current.Reason = Reconnected
 		}
-		return // the same election is still in progress, or there is none
+		return // no known leader has been lost since the last report
 	}
 	current.Former, l.formerTerm = previous.Leader, previous.Term
 	switch {

@@ -24,8 +24,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// listMachine is a StateMachine whose state is a list of the first bytes of each proposal, in log
-// order.
+// listMachine is a StateMachine whose state is a list of values in log order. A value is the first
+// 32 bytes of a proposal's data.
 type listMachine struct {
 	Values []string
 	// next holds the result of the last Apply or Install, which Publish moves to Values.
@@ -140,7 +140,8 @@ func openStore(t testing.TB, disk *memfs.FS) (*raftstore.Store, *storage.Env) {
 	return store, env
 }
 
-// bootstrap writes the initial snapshot of a cluster, for the member with the given ID.
+// bootstrap writes the initial snapshot of a cluster, for the member with the Raft ID id. members
+// lists the Raft IDs of all voters.
 func bootstrap(t testing.TB, store *raftstore.Store, id uint64, members ...uint64) {
 	t.Helper()
 	err := store.Save(raftstore.Batch{
@@ -352,8 +353,8 @@ func (s *sim) receive(msg simMessage) {
 	s.processReady(s.members[msg.from-1])
 }
 
-// changeMembers adds, promotes or removes a random node. The first three voters always stay, so
-// that a majority remains.
+// changeMembers adds, promotes or removes a random node. It leaves the nodes 1 to 3 alone, so that
+// a majority remains, and never adds a removed node again.
 func (s *sim) changeMembers() {
 	m := s.members[s.rand.IntN(len(s.members))]
 	change := []raft.ChangeType{raft.AddLearner, raft.AddVoter, raft.Remove}[s.rand.IntN(3)]
@@ -493,10 +494,12 @@ func (s *sim) leader() (*member, []*member) {
 	return s.members[i], slices.Delete(slices.Clone(s.members), i, i+1)
 }
 
-// coverage counts the events that must have happened in at least one run.
+// coverage counts the events that must have happened in at least one run. The spares are the nodes
+// that were not initial members (see newSim).
 type coverage struct{ acked, snapshots, reads, voters, removed, diskFullRejections int }
 
-// runSimulation runs one simulation, and returns the hash of its trace.
+// runSimulation runs one simulation, adds its events to seen, and returns the hash of its trace.
+// Depending on the seed, the cluster has three members and two spares, five members, or one.
 func runSimulation(t *testing.T, seed uint64, steps int, seen *coverage) string {
 	t.Helper()
 	size, spares := 3, 2
@@ -551,7 +554,7 @@ func runSimulation(t *testing.T, seed uint64, steps int, seen *coverage) string 
 
 // Under any faults of messages, nodes and disks, every acknowledged value is on all nodes exactly
 // once and in the same order, no node loses what it has published, and no rejected value is
-// applied. The same seed produces the same run.
+// applied. The same seed produces the same run. ROOKERY_RAFT_SEEDS sets the number of seeds.
 func TestLog_StaysConsistentUnderFaults(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)

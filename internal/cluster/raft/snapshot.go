@@ -12,8 +12,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// SnapshotSender sends snapshots to followers that need entries which have been compacted. A
-// snapshot includes the value store, and is too large for a message.
+// SnapshotSender sends snapshots to followers that need entries which have been compacted. Besides
+// the result of StateMachine.Snapshot, a follower needs the state that the state machine stores
+// elsewhere: the value store (package values), which is too large for a message. The sender
+// transfers it first, and the receiver stages it, which means that it saves the data without using
+// it until StateMachine.Install.
 type SnapshotSender interface {
 	// SendSnapshot starts to send the state machine's current state, and returns at once. The
 	// receiver finishes by passing message to Log.InstallSnapshot. The sender calls
@@ -21,8 +24,9 @@ type SnapshotSender interface {
 	SendSnapshot(to uint64, message []byte)
 }
 
-// sendSnapshot handles a MsgSnap from the library. It sends the state machine's current state in
-// place of the store's latest snapshot, which the library asked for.
+// sendSnapshot handles a MsgSnap from the library. The message holds the store's latest snapshot,
+// but sendSnapshot sends the state machine's current state in its place, because only that matches
+// the value store. It ignores the message while another snapshot is on its way to that follower.
 func (l *Log) sendSnapshot(m *raftpb.Message) {
 	to := m.GetTo()
 	if _, ok := l.snapshotsInFlight[to]; ok || l.snapshotSender == nil {
@@ -49,8 +53,8 @@ func (l *Log) sendSnapshot(m *raftpb.Message) {
 	l.snapshotSender.SendSnapshot(to, b)
 }
 
-// ReportSnapshot reports whether the transfer of a snapshot to the member with the given Raft ID
-// has succeeded.
+// ReportSnapshot notifies the log that the transfer of a snapshot to the member with the given Raft
+// ID has ended. ok is true if it has succeeded.
 func (l *Log) ReportSnapshot(to uint64, ok bool) {
 	defer recoverLibraryPanic(&l.err)
 	delete(l.snapshotsInFlight, to)
@@ -61,14 +65,15 @@ func (l *Log) ReportSnapshot(to uint64, ok bool) {
 	l.node.ReportSnapshot(to, status)
 }
 
-// InstallSnapshot processes the message of a snapshot whose values have all arrived. If the
-// snapshot is out of date by now, nothing changes and StateMachine.Install is not called.
+// InstallSnapshot processes the message of a snapshot, once the sender's value store has been
+// staged completely (see SnapshotSender). If the snapshot is out of date by now, nothing changes
+// and StateMachine.Install is not called.
 func (l *Log) InstallSnapshot(message []byte) (err error) {
 	defer func() { err = cmp.Or(err, l.err) }()
 	defer recoverLibraryPanic(&l.err)
 	if l.diskFull.retryTicks > 0 {
-		// Refuse the snapshot. The library would hand it over only at the next retry, when its
-		// staged values may have been dropped.
+		// Refuse the snapshot. No Ready is processed until the next retry, so it would be installed
+		// only then, when its staged values may have been dropped.
 		return l.diskFull.err
 	}
 	m := &raftpb.Message{}

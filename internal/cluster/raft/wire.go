@@ -6,7 +6,7 @@ import (
 )
 
 // A message between members is a message of the Raft library, a notice that the leader steps down,
-// a forwarded proposal or its acknowledgment. Numbers are big endian:
+// a forwarded proposal or its acknowledgment (see proposalForwarder). Numbers are big endian:
 //
 //	off  bytes  what
 //	  0      1  kind
@@ -15,7 +15,7 @@ import (
 //	           other kinds:
 //	  1      8  Raft ID of the sender
 //	  9      8  session ID of the proposer
-//	 17      8  term in which the proposer knows the leader
+//	 17      8  the proposer's current term; the leader accepts the proposal only in that term
 //	 25      8  sequence number, from 0 in each session and term; in a forwardAck, the next one expected
 //	 33      …  in a forwardedProposal, the entry's data
 const (

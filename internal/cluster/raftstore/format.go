@@ -129,8 +129,8 @@ func decodeMetadata(b []byte) (*raftpb.SnapshotMetadata, error) {
 	return raftpb.EnsureSnapshotMetadata(&m), nil
 }
 
-// stateValue returns the value of key in stateTree, without copying it. ok is false if the key does
-// not exist.
+// stateValue returns the value of key in stateTree. The value is not a copy, and is valid only
+// until tx ends. ok is false if the key does not exist.
 func stateValue(tx storage.Tx, key string) (value []byte, ok bool, err error) {
 	tree, ok := tx.Tree(stateTree)
 	if !ok {

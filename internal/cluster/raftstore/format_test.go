@@ -47,6 +47,8 @@ func FuzzDecodeEntry(f *testing.F) {
 	})
 }
 
+// FuzzDecodeState checks the binary values of stateTree: any input that decodes as a hard state, an
+// entry ID or snapshot metadata survives a round trip. The seeds have the sizes of the first two.
 func FuzzDecodeState(f *testing.F) {
 	f.Add([]byte("0123456789012345"))
 	f.Add([]byte("012345678901234567890123"))

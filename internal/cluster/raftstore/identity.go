@@ -12,18 +12,19 @@ import (
 type Identity struct {
 	Tag    string // the node's name in change vectors and topologies
 	RaftID uint64 // the node's ID in the Raft library; never 0
-	// Instance is a GUID of this log. It stays the same when the node joins another cluster. It is
-	// empty in data of older versions.
+	// Instance is a GUID that identifies the node's data directory. It stays the same when the node
+	// joins another cluster. It is empty in data of older versions.
 	Instance string `json:",omitempty"`
 	// ClusterID is the cluster that the node has joined. The node knows nothing else about that
 	// cluster until it receives a snapshot. It is empty for a node that bootstrapped its own
 	// cluster.
 	ClusterID string `json:",omitempty"`
-	// Recoveries lists the IDs of that cluster's recoveries. Like ClusterID, it is used until the
-	// node receives its first snapshot.
+	// Recoveries has an ID for each time that cluster was recovered after losing its majority. Like
+	// ClusterID, it is used until the node receives its first snapshot.
 	Recoveries []string `json:",omitempty"`
 	// Starts counts the node's incarnations. An incarnation is a start of the node with networking
-	// enabled. Runs has a random number for each of the latest incarnations, oldest first.
+	// enabled. Runs has a random number for each of the latest incarnations, oldest first. Peers
+	// use both to detect a copy of the data directory (see incarnations.go in package cluster).
 	Starts uint64   `json:",omitempty"`
 	Runs   []uint32 `json:",omitempty"`
 	// Former reports that the databases in the data directory date from before the node joined.

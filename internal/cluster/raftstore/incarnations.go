@@ -7,10 +7,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Incarnation identifies one start of a node.
+// Incarnation identifies one start of a node. Peers remember it to detect a copy of the node's data
+// directory (see incarnations.go in package cluster).
 type Incarnation struct {
 	Starts uint64 // number of starts, including this one
-	Number uint32 // random
+	Number uint32 // drawn at random at this start, so a copy with the same Starts has another Number
 }
 
 // Incarnations returns the last incarnation that this node has seen of each peer, by Raft ID.

@@ -11,13 +11,15 @@ import (
 // the node has another Raft ID or its cluster was recovered.
 type Refusals struct {
 	RaftID     uint64 // this node's Raft ID
-	Recoveries int    // how many recoveries the cluster had gone through
-	// NewestVersion is the highest cluster version that this node's build knew.
+	Recoveries int    // how many times the cluster had been recovered after losing its majority
+	// NewestVersion is the highest cluster version that this node's build knew. Once the build
+	// knows another one, refusals with the cause RefusedOutdated no longer apply.
 	NewestVersion int
 	Peers         []Refusal
 }
 
-// Refusal is one member's reason to refuse this node.
+// Refusal is one member's refusal of this node. Cause classifies it, and Reason and Remedy are
+// texts for the operator.
 type Refusal struct {
 	RaftID uint64 // the refusing member's Raft ID
 	Cause  RefusalCause

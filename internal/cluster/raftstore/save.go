@@ -38,7 +38,8 @@ func (s *Store) Save(b Batch) error {
 	return nil
 }
 
-// Replace deletes the log and all of its metadata, and saves b in its place, in one transaction.
+// Replace deletes everything in the store, including the identity, the incarnations and the
+// refusals, and saves b in its place, in one transaction.
 func (s *Store) Replace(b Batch) error {
 	next := Store{env: s.env, metadata: raftpb.EnsureSnapshotMetadata(nil)}
 	err := s.env.Update(func(tx *storage.WriteTx) error {
@@ -141,6 +142,7 @@ func deleteEntries(tx *storage.WriteTx, first, last uint64) error {
 	return nil
 }
 
+// putState sets key in stateTree to value.
 func putState(tx *storage.WriteTx, key string, value []byte) error {
 	tree, err := tx.WriteTree(stateTree)
 	if err != nil {

@@ -82,6 +82,8 @@ func (s *Store) install(tx *storage.WriteTx, snap *raftpb.Snapshot) error {
 	return putState(tx, compactedKey, appendEntryID(nil, lastEntry))
 }
 
+// putSnapshot writes data as the latest snapshot, together with s.metadata, which the caller must
+// have set.
 func (s *Store) putSnapshot(tx *storage.WriteTx, data []byte) error {
 	metadata, err := appendMetadata(nil, s.metadata)
 	if err != nil {

@@ -240,8 +240,12 @@ func (m *modelTest) wantEntries(t *rapid.T, lo, hi uint64) {
 	}
 }
 
-// A Ready is saved in one transaction. After a power cut at any operation, every confirmed batch is
-// complete, and the batch in progress is either complete or absent.
+// A Ready is saved in one transaction. After a power cut at any operation, every batch for which
+// Save has returned nil (a confirmed batch) is complete, and the batch in progress is either
+// complete or absent.
+//
+// The initial snapshot has index 1. Batch i, counted from 0, has term i+1 and the three entries
+// from index 3*i+2 on.
 func TestStore_SurvivesPowerCuts(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	batch := func(i uint64) raftstore.Batch {
@@ -289,6 +293,8 @@ func TestStore_SurvivesPowerCuts(t *testing.T) {
 	t.Logf("%d crash images", crashImages)
 }
 
+// wantBatches checks that the store on fs has at least the confirmed batches, and only whole ones.
+// batch returns each batch as it was saved, and label prefixes the failure messages.
 func wantBatches(t *testing.T, fs vfs.FS, confirmed uint64, batch func(uint64) raftstore.Batch, label string) {
 	t.Helper()
 	env, err := openEnv(fs)
@@ -301,8 +307,8 @@ func wantBatches(t *testing.T, fs vfs.FS, confirmed uint64, batch func(uint64) r
 		t.Fatalf("%s: %v", label, err)
 	}
 	hard, _, _ := s.InitialState()
-	// Batch i has term i+1, so the term counts the saved batches. The initial snapshot also has
-	// term 1.
+	// Batch i has term i+1, so the term counts the saved batches. The exception is term 1, which is
+	// also the term of the initial snapshot before any batch is saved.
 	savedBatches := hard.GetTerm()
 	if savedBatches < confirmed {
 		t.Fatalf("%s: %d batches survived, want at least the %d confirmed ones", label, savedBatches, confirmed)
@@ -333,6 +339,9 @@ func wantBatches(t *testing.T, fs vfs.FS, confirmed uint64, batch func(uint64) r
 	}
 }
 
+// Each case damages a store with the entries 5 to 7, and expects Open or Entries to report that.
+// put takes a tree, a whole key and a value. keyPrefix followed by one byte is the key of the entry
+// with that index. In the last case, the entry has the unknown type 9.
 func TestOpen_DetectsCorruption(t *testing.T) {
 	put := func(tree, keyPrefix, value string) func(*storage.WriteTx) error {
 		return func(tx *storage.WriteTx) error {

@@ -16,8 +16,8 @@ type Entry struct {
 	// retried.
 	RequestID string
 	At        time.Time // when it was proposed, by the proposer's clock
-	// SealedFor is the ID of the encrypted database for which the command's names and values are
-	// sealed.
+	// SealedFor is the ID of the encrypted database with whose key the command's names and values
+	// are sealed. It is empty for a plaintext command.
 	SealedFor string
 }
 
@@ -45,9 +45,13 @@ type Outcome struct {
 // An entry without a command, such as a new leader's first entry, only advances the index. So does
 // a rejected command. For a command of another package, call State.WithIndex instead.
 //
-// After a successful command, Apply updates what depends on it: the home nodes of backup tasks, and
-// the hints behind OnlyProgressSince and SameOwnersAs. Commands about individual tasks skip the
-// updates that they cannot affect.
+// After a successful command, Apply updates the derived parts of the State:
+//   - the home nodes of backup tasks (see assignBackupHomes);
+//   - State.ownersIndex, on which SameOwnersAs relies;
+//   - State.progressSaves, on which OnlyProgressSince relies.
+//
+// A command about individual tasks changes no other task's owner, so it leaves ownersIndex alone.
+// Among these commands, only ChangeTask can affect a home node.
 func Apply(s *State, e Entry) (*State, Result) {
 	if previous, ok := s.findRequest(e.RequestID); ok {
 		return s.WithIndex(e.Index), previous
@@ -76,7 +80,8 @@ func Apply(s *State, e Entry) (*State, Result) {
 	return next, result
 }
 
-// WithIndex returns a copy of s whose applied index is index.
+// WithIndex returns a copy of s whose applied index is index. For OnlyProgressSince, the entry at
+// that index counts as more than a save of progress.
 func (s *State) WithIndex(index uint64) *State {
 	next := *s
 	next.Index, next.progressSaves = index, 0
@@ -90,8 +95,8 @@ func (s *State) OnlyProgressSince(index uint64) bool {
 	return index <= s.Index && s.Index-index <= s.progressSaves
 }
 
-// SameOwnersAs reports whether each task has the same owner as in the State earlier, not counting
-// tasks that have themselves changed. It may report false when it does not know.
+// SameOwnersAs reports whether each task has the same owner as in olderState, not counting tasks
+// that have themselves changed. It may report false when it does not know.
 func (s *State) SameOwnersAs(earlier *State) bool {
 	return s.ownersIndex == earlier.ownersIndex && s.ClusterID == earlier.ClusterID && s.TopologyEtag == earlier.TopologyEtag
 }
@@ -257,9 +262,9 @@ func (s *State) createDatabase(e Entry, cmd CreateDatabase) (*State, []Outcome, 
 }
 
 // chooseMembers returns the nodes for a new database. If requested is not empty, it validates and
-// returns those nodes. Otherwise it picks factor nodes: first the node with the tag prefer, and
-// then the nodes with the fewest databases. Nodes that are away or draining come last, even if
-// preferred.
+// returns those nodes. Otherwise it picks replicationFactor nodes, and at least one: first the node
+// with preferredTag, and then the nodes with the fewest replicas. Nodes that are away or draining
+// come last, even if preferred.
 func (s *State) chooseMembers(requested []string, factor int, prefer string) ([]string, error) {
 	for i, tag := range requested {
 		if _, ok := s.findNode(tag); !ok {
@@ -388,6 +393,8 @@ func (d *Database) withDeletion(e Entry, cmd DeleteDatabases) *Database {
 	return next
 }
 
+// confirmDeletion removes the node's replica from the topology. The last confirmation removes the
+// database from the State, which frees its name.
 func (s *State) confirmDeletion(cmd ConfirmDeletion) (*State, []Outcome, error) {
 	d, ok := s.databases[Key(cmd.Name)]
 	if !ok || d.ID != cmd.DatabaseID {

@@ -15,7 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// Database IDs for tests: 16 bytes in base64.
+// Valid IDs (16 bytes in base64) for databases, topologies and cluster-wide transactions.
 const (
 	id1 = "AAAAAAAAAAAAAAAAAAAAAQ"
 	id2 = "AAAAAAAAAAAAAAAAAAAAAg"
@@ -65,6 +65,8 @@ func (f *fixture) mustApply(cmd state.Command) state.Result {
 	return r
 }
 
+// create creates a database with the given record, which is JSON or empty. Every database that it
+// creates has the ID id1.
 func (f *fixture) create(name string, record string) state.Result {
 	f.t.Helper()
 	return f.mustApply(state.CreateDatabase{
@@ -94,6 +96,8 @@ func (f *fixture) databaseNames() string {
 	return strings.Join(list, " ")
 }
 
+// wantRejected checks that the command with the result r failed with an error of type E and of the
+// given kind.
 func wantRejected[E error](t *testing.T, r state.Result, kind fault.Kind) {
 	t.Helper()
 	if _, ok := errors.AsType[E](r.Err); !ok || fault.Of(r.Err) != kind {
@@ -154,6 +158,7 @@ func TestApply_CreateDatabaseRejectsInvalidInput(t *testing.T) {
 	}
 }
 
+// The record of the database "silent" does not mention encryption, so the command alone decides it.
 func TestApply_EncryptionIsFixedAtCreation(t *testing.T) {
 	fx := fixture{t: t, state: singleNodeState(t)}
 	create := func(name, record string, encrypted bool) state.Result {
@@ -293,6 +298,7 @@ func TestApply_DeleteDatabases(t *testing.T) {
 	}
 }
 
+// formatOutcomes formats each outcome as its Name and its Done field, such as "a true".
 func formatOutcomes(r state.Result) []string {
 	var list []string
 	for _, o := range r.Outcomes {
@@ -390,6 +396,8 @@ func TestApply_PutClientConfiguration(t *testing.T) {
 	wantRejected[*state.InvalidCommandError](t, put("", `[]`), fault.Invalid)
 }
 
+// Index names are case-insensitive: putting "i" replaces "I". The record keeps the last 10
+// definitions of an index.
 func TestApply_PutIndexes(t *testing.T) {
 	fx := fixture{t: t, state: singleNodeState(t)}
 	fx.create("a", `{}`)
@@ -428,6 +436,7 @@ func TestApply_PutIndexes(t *testing.T) {
 	wantRejected[*state.DatabaseMissingError](t, fx.apply(state.PutIndexes{Name: "none"}), fault.NotFound)
 }
 
+// Names of analyzers and sorters are case-insensitive: a database's "n" hides the server-wide "N".
 func TestApply_PutCode(t *testing.T) {
 	fx := fixture{t: t, state: singleNodeState(t)}
 	fx.create("a", `{}`)
@@ -526,6 +535,9 @@ func TestApply_DeduplicatesRetriedRequest(t *testing.T) {
 	}
 }
 
+// A remembered request returns the index at which it was first applied, which is 2 for request 0. A
+// forgotten request is applied again, at a new index. Every call of apply advances the index, so in
+// the last check request n was first applied two entries before the latest.
 func TestApply_ForgetsOldRequests(t *testing.T) {
 	url := func(i int) state.SetNodeURL { return state.SetNodeURL{Tag: "A", URL: fmt.Sprint(i)} }
 	const n = 1024

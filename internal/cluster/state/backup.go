@@ -23,7 +23,7 @@ const (
 	RecordBackups = "PeriodicBackups"
 )
 
-// Backup is a backup schedule. The corresponding Task records whether it is disabled, and where it
+// Backup is a backup schedule. The corresponding Task records whether it is paused, and where it
 // runs.
 type Backup struct {
 	ID         uint64 // the log index of its creation
@@ -35,7 +35,7 @@ type Backup struct {
 	// node that runs it: access to any folder, running a program, or using a secret of the server.
 	ByOperator bool            `json:",omitempty"`
 	Definition json.RawMessage // an opaque JSON object, without secrets
-	Secrets    []byte          `json:",omitempty"` // sealed by the server
+	Secrets    []byte          `json:",omitempty"` // the secrets of the definition, which the server has sealed
 }
 
 // ServerWideBackup is a schedule that is copied to every database, including databases that are
@@ -71,6 +71,7 @@ func (b *Backup) check() error {
 	return checkDefinition(b.Name, b.Definition, b.Secrets, backupBytesMax)
 }
 
+// checkBackups validates all backup schedules of a decoded snapshot.
 func (stored *storedState) checkBackups() error {
 	isInvalid := func(b Backup) bool { return !IsEncodableTime(b.CreatedAt) || len(b.Definition) == 0 }
 	if slices.ContainsFunc(stored.Backups, func(b ServerWideBackup) bool { return isInvalid(b.Backup) }) ||
@@ -81,8 +82,9 @@ func (stored *storedState) checkBackups() error {
 }
 
 // assignBackupHomes assigns a home node (Task.Home) to each backup task that lacks a valid one. The
-// home is the task's preferred node if that is available, or else the member with the fewest backup
-// tasks. It modifies s, which must not be shared yet.
+// home is the task's preferred node (Task.Mentor, which is unrelated to the mentor of a replica) if
+// that is available, or else the member with the fewest backup tasks that are not paused. It
+// modifies s, which must not be shared yet.
 //
 // Other tasks are assigned by hash, and move back when a node returns. A backup task stays on its
 // new home, because each move costs a full backup.
@@ -131,7 +133,8 @@ func (s *State) hasValidHome(d *Database, t Task) bool {
 	return s.unavailableReason(d, t.Home) == ""
 }
 
-// bestHome returns the best home node for t, or "" if no member is available.
+// bestHome returns t's preferred node if it is available, and otherwise the available member with
+// the lowest count in taskCounts. It returns "" if no member is available.
 func (s *State) bestHome(d *Database, t Task, taskCounts map[string]int) (best string) {
 	for _, tag := range d.Topology.Members {
 		switch {

@@ -10,13 +10,14 @@ import (
 	"strings"
 )
 
-// PutBackup creates or replaces a backup schedule of a database. Nil fields keep their current
-// value. The outcome has the schedule's name. Errors: *DatabaseMissingError, *BackupMissingError,
-// *BackupConflictError, *NodeMissingError, *InvalidCommandError.
+// PutBackup creates or replaces a backup schedule of the database Name. If Paused or Assign is nil,
+// the schedule's task keeps its current value. The outcome has the schedule's name. Errors:
+// *DatabaseMissingError, *BackupMissingError, *BackupConflictError, *NodeMissingError,
+// *InvalidCommandError.
 type PutBackup struct {
 	Name, DatabaseID string
-	// Backup has the ID and the Etag of the schedule that it replaces. If the ID is 0, the schedule
-	// is new, and the entry's index becomes its ID.
+	// Backup is the new schedule. To replace a schedule, it must have that schedule's ID and
+	// current Etag. If the ID is 0, the schedule is new, and the entry's index becomes its ID.
 	Backup Backup
 	Paused *bool       `json:",omitempty"`
 	Assign *Assignment `json:",omitempty"`
@@ -119,8 +120,8 @@ func prepareBackup(e Entry, b Backup, existing []Backup) (Backup, error) {
 }
 
 // setBackup stores b in d, which must be a copy from withClonedTasks. It removes b's task from d
-// and returns it, and the caller must store the task again. A renamed task starts a new term and
-// keeps its progress.
+// and returns it, and the caller must store the task again. A new or renamed task gets a new
+// Task.Term without a holder, and a renamed task keeps its progress.
 func (d *Database) setBackup(e Entry, b Backup) Task {
 	var t Task
 	if old, ok := d.BackupByID(b.ID); ok {
@@ -143,9 +144,9 @@ func (d *Database) removeBackup(b Backup) {
 	}
 }
 
-// withoutOpaqueTask returns d without the element called name in the opaque list propertyName of
-// its record. Such an element is only stored and never runs, so callers remove it when a real task
-// takes its name.
+// withoutOpaqueTask returns d without the task called taskName in the opaque property propertyName,
+// which is a JSON array of task definitions that a client has put into the record. Such a
+// definition is only stored and never runs, so callers remove it when a real task takes its name.
 func (d *Database) withoutOpaqueTask(propertyName, name string) *Database {
 	var items []json.RawMessage
 	if json.Unmarshal(d.Field(propertyName), &items) != nil {

@@ -19,8 +19,9 @@ func (f *fixture) putBackup(database string, b state.Backup) state.Result {
 	return f.apply(state.PutBackup{Name: database, DatabaseID: id1, Backup: b})
 }
 
-// formatBackups lists the schedules of a database as name@owner, after a round trip through a
-// snapshot.
+// formatBackups lists the backup schedules of a database as name@owner, after a round trip through
+// a snapshot. owner is the tag of the node that owns the schedule's task, and is empty if no node
+// does.
 func (f *fixture) formatBackups(database string) string {
 	f.t.Helper()
 	decoded, err := state.DecodeState(state.AppendState(nil, f.state))
@@ -45,6 +46,10 @@ func (f *fixture) wantBackups(database, want string) {
 	}
 }
 
+// The test follows one schedule from its creation to its deletion. Besides the rename, it checks
+// that the schedule replaces the entry of the same name in the record's opaque PeriodicBackups,
+// that a put with an outdated etag is rejected, and that a late claim under the old name does not
+// recreate the old task.
 func TestBackup_KeepsItsProgressWhenRenamed(t *testing.T) {
 	fx := fixture{t: t, state: singleNodeState(t)}
 	fx.mustApply(state.RaiseVersion{To: state.BackupsVersion})
@@ -113,6 +118,11 @@ func TestServerWideBackup_AppliesToAllButExcluded(t *testing.T) {
 	fx.wantBackups("c", "")
 }
 
+// Four schedules, named 0 to 3, spread over three members. When B is away, its schedules move to C.
+// When B returns, only schedule 2 moves back, because it prefers B. Once it is pinned to B, it has
+// no owner while B is away.
+//
+// The initial snapshot has format version 7 and cluster version 4 (state.BackupsVersion).
 func TestBackup_GoesToTheLeastLoadedMemberAndStays(t *testing.T) {
 	threeNodes, err := state.DecodeState([]byte(`{"Version":7,"ClusterVersion":4,"Index":1,"ClusterID":"c","Nodes":[{"Tag":"A"},{"Tag":"B"},{"Tag":"C"}]}`))
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// BenchmarkApply measures the cost of a command in a State with many databases, whose map is
-// copied.
+// BenchmarkApply measures how the cost of a command grows with the number of databases. A command
+// that changes one database copies the State's map of all databases.
 func BenchmarkApply(b *testing.B) {
 	for _, databases := range []int{1, 1000} {
 		b.Run(fmt.Sprint("databases=", databases), func(b *testing.B) {

@@ -17,8 +17,8 @@ type ClientConfiguration struct {
 	JSON json.RawMessage
 }
 
-// newClientConfiguration returns the configuration in text with etag as its first property, or nil
-// if text is empty or null. It ignores an Etag in text.
+// newClientConfiguration parses configJSON, and makes etag its first property in place of any Etag
+// that it has. It returns nil if configJSON is empty or null.
 func newClientConfiguration(text json.RawMessage, etag uint64) (*ClientConfiguration, error) {
 	if len(text) == 0 || string(text) == "null" {
 		return nil, nil
@@ -54,8 +54,8 @@ func (c *ClientConfiguration) Separator() byte {
 	return separatorDefault
 }
 
-// updateClientConfiguration returns the configuration in text, with the given etag. If the
-// configuration equals previous, it keeps the etag of previous instead.
+// updateClientConfiguration is newClientConfiguration for a configuration that replaces previous,
+// which may be nil. If the settings are unchanged, the result keeps the etag of previous.
 func updateClientConfiguration(previous *ClientConfiguration, text json.RawMessage, etag uint64) (*ClientConfiguration, error) {
 	if previous == nil {
 		return newClientConfiguration(text, etag)

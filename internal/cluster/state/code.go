@@ -86,8 +86,8 @@ func (s *State) Code(d *Database, kind CodeKind) json.RawMessage {
 	return encodeObject(all)
 }
 
-// OwnCode returns the Key of each analyzer or sorter that the database itself defines, excluding
-// server-wide ones.
+// OwnCode returns the set of lower-case names (see Key) of the analyzers or sorters that the
+// database itself defines, excluding server-wide ones.
 func (d *Database) OwnCode(kind CodeKind) map[string]bool {
 	var properties map[string]json.RawMessage
 	// as in State.Code, a value that is not an object counts as empty

@@ -8,12 +8,16 @@ import (
 	"slices"
 )
 
-// Format versions of storedState. A reader rejects a version above newestFormatVersion. AppendState
-// writes the lowest version from which older readers lose nothing.
+// Format versions of storedState. A build rejects a version above its newestFormatVersion.
+// AppendState writes the lowest version that covers the features that the State uses. An older
+// build can therefore read a snapshot unless it contains something that the older build would
+// silently drop.
 const (
-	singleNodeFormatVersion    = 1 // one node, which never had peers
-	multiNodeFormatVersion     = 2
-	recoveredFormatVersion     = 3 // recovered from the loss of a majority
+	singleNodeFormatVersion = 1 // one node, which never had peers
+	// multiNodeFormatVersion is for a cluster that has, or once had, several nodes.
+	multiNodeFormatVersion = 2
+	recoveredFormatVersion = 3 // recovered from the loss of a majority
+	// securedFormatVersion is for a cluster that has security records (see State.Secured).
 	securedFormatVersion       = 4
 	raisedFormatVersion        = 5 // with a raised cluster version
 	subscriptionsFormatVersion = 6 // with cluster version 3
@@ -145,6 +149,7 @@ func decodeFormatVersion(data []byte) int {
 	return head.Version
 }
 
+// toState validates a decoded snapshot, and converts it to a State.
 func (stored *storedState) toState() (*State, error) {
 	s := &State{
 		Index: stored.Index, ClusterID: stored.ClusterID, Nodes: stored.Nodes, TopologyEtag: stored.TopologyEtag,
@@ -230,8 +235,8 @@ func (stored *storedDatabase) toDatabase() (*Database, error) {
 	}, nil
 }
 
-// checkTasks sorts the tasks and checks that the subscriptions are sorted, because binary searches
-// rely on both orders. Older builds stored tasks in the order in which they were created.
+// sortAndCheckTasks sorts the tasks and checks that the subscriptions are sorted, because binary
+// searches rely on both orders. Older builds stored tasks in the order in which they were created.
 func (stored *storedDatabase) checkTasks() error {
 	if slices.Contains(stored.Tasks, nil) {
 		return errors.New("a task is null")

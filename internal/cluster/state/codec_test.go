@@ -9,6 +9,10 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
+// Format version 9 is newer than this build knows, which is reported as fault.Unavailable. The
+// corrupt snapshots are, in order: empty input, no cluster ID or nodes, a lower-case tag, unsorted
+// nodes, a duplicate database, an invalid database name, an invalid database ID, an unknown
+// deletion state, and a database without its opaque properties (Rest).
 func TestDecodeState_RejectsCorruptAndNewerSnapshots(t *testing.T) {
 	wantErrorKind := func(text string, kind fault.Kind) {
 		t.Helper()

@@ -28,7 +28,8 @@ type CreateDatabase struct {
 	// Prefer is the tag of the node that should be the first member, if the record names no
 	// members.
 	Prefer string `json:",omitempty"`
-	// Each ID is 22 characters of base64. Cluster.Propose fills in the empty ones.
+	// The values for Database.ID, Topology.TopologyID and Topology.ClusterTransactionID, each 22
+	// characters of base64. Cluster.Propose fills in the empty ones at random.
 	DatabaseID, TopologyID, ClusterTransactionID string
 }
 
@@ -42,7 +43,9 @@ type UpdateDatabase struct {
 }
 
 // DeleteDatabases starts to delete databases. They become invisible at once. Each node that has a
-// replica then closes it, erases its files if HardDelete is set, and proposes ConfirmDeletion.
+// replica then closes it, erases its files if HardDelete is set, and proposes ConfirmDeletion. If
+// FromNodes names only some nodes of a group, only their replicas are deleted, and the database
+// stays visible.
 //
 // The command is atomic, and fails with a *DatabaseMissingError, *LockModeError or
 // *NodeMissingError. A database with the lock mode PreventDeletesIgnore is not deleted, which its
@@ -50,8 +53,9 @@ type UpdateDatabase struct {
 type DeleteDatabases struct {
 	Names      []string
 	HardDelete bool
-	FromNodes  []string // node tags; empty means all nodes
-	IgnoreLock bool     `json:",omitempty"` // ignore the lock mode, because the nodes are leaving the cluster
+	FromNodes  []string // tags of the nodes whose replicas to delete; empty means all nodes
+	// ignore the lock mode; set when the node in FromNodes is being removed from the cluster
+	IgnoreLock bool `json:",omitempty"`
 }
 
 // ConfirmDeletion records that the node with the given Tag has deleted its replica. It has no

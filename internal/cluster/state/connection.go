@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// ConnectionTypes lists the types of connection strings.
+// ConnectionTypes lists the types of connection strings, by the names that clients use. "Raven" is
+// for a database in another cluster.
 var ConnectionTypes = []string{"Raven", "Sql", "Olap", "ElasticSearch", "Queue"}
 
 // ConnectionStringsProperty returns the name of the record property from which clients read the
@@ -30,7 +31,7 @@ func (n ConnectionName) Is(other ConnectionName) bool {
 }
 
 // ConnectionString describes how to connect to another system. Tasks refer to it only by name, so
-// that their definitions can move between environments.
+// that their definitions can move between deployments, such as from staging to production.
 type ConnectionString struct {
 	ConnectionName
 	Etag uint64 // the log index of its last change
@@ -41,8 +42,8 @@ type ConnectionString struct {
 	// ServerWide reports that the connection string belongs to a ServerWideReplication. Each
 	// database then replicates to the database of its own name at the destination.
 	ServerWide bool            `json:",omitempty"`
-	Definition json.RawMessage // an opaque JSON object, with its secrets masked
-	Secrets    []byte          `json:",omitempty"` // sealed by the server
+	Definition json.RawMessage // an opaque JSON object, with placeholders in place of its secrets
+	Secrets    []byte          `json:",omitempty"` // the secrets of the definition, which the server has sealed
 }
 
 // ConnectionString returns the connection string with the given type and name.
@@ -65,9 +66,10 @@ func (d *Database) TasksUsingConnection(name ConnectionName) (tasks []string) {
 // *InvalidCommandError.
 type PutConnectionString struct {
 	Name, DatabaseID string
-	// String is the new connection string. If it inherits secrets or an approval from the
-	// connection string that it replaces, it has the Etag of the replaced one. Otherwise its Etag
-	// is 0.
+	// String is the new connection string. If the proposer has copied secrets or the approval
+	// (ByOperator) from the connection string that it replaces, String has the Etag of the replaced
+	// one, and the command fails if that has changed since. Otherwise its Etag is 0, and is not
+	// checked.
 	String ConnectionString
 }
 
@@ -153,7 +155,8 @@ func (d *Database) removeConnection(name ConnectionName) {
 }
 
 // withoutOpaqueConnection returns d without the named connection string in the opaque part of its
-// record.
+// record, and reports whether it was there. A client can put connection strings there, but they are
+// only stored and no task can use them.
 func (d *Database) withoutOpaqueConnection(name ConnectionName) (_ *Database, dropped bool) {
 	propertyName := ConnectionStringsProperty(name.Type)
 	items, _ := parseObject(d.Field(propertyName)) // a value that is not an object counts as empty
@@ -219,7 +222,7 @@ type ConnectionMissingError struct {
 	ConnectionName          // the type may be empty
 	Others         []string // names of the connection strings of that type
 	OtherType      string   // type of another connection string with that name
-	IsKept         bool     // the record has an opaque connection string with that name
+	IsKept         bool     // the record has an opaque connection string with that name, which tasks cannot use
 }
 
 // Kind is fault.Invalid rather than fault.NotFound, because official clients treat "not found" as

@@ -26,7 +26,8 @@ type Database struct {
 	Backups []Backup // its own schedules and the server-wide ones that apply to it, sorted by ID
 	Restore *Restore // nil unless the database was restored from a backup
 
-	Ongoing           []OngoingTask      // its own tasks and the server-wide ones that apply to it, sorted by Key
+	// its own tasks and the server-wide ones that apply to it, sorted by OngoingTask.Key
+	Ongoing           []OngoingTask
 	ConnectionStrings []ConnectionString // including server-wide ones; sorted by type and name
 
 	opaque []property // the uninterpreted properties of the record, in their original order
@@ -65,14 +66,18 @@ type Topology struct {
 	// Mentors maps a promotable to the member that was assigned to bring it up to date.
 	Mentors map[string]string `json:",omitempty"`
 	// Leaving lists the replicas that are being deleted while the database remains.
-	Leaving              []Leaving `json:",omitempty"`
-	Order                []string  `json:",omitempty"` // the fixed order of the members, if there is one
-	ReplicationFactor    int
-	TopologyID           string // 22 characters of base64
-	ClusterTransactionID string // 22 characters of base64
+	Leaving []Leaving `json:",omitempty"`
+	Order   []string  `json:",omitempty"` // the fixed order of the members, if there is one
+	// ReplicationFactor is the number of replicas. A replica and its replacement count as one.
+	ReplicationFactor int
+	TopologyID        string // identifies the group to clients; 22 characters of base64
+	// the ID in the change vectors of cluster-wide transactions; 22 characters of base64
+	ClusterTransactionID string
 	Stamp                Stamp
 	// Moves maps a draining node to the node that takes over its replica.
-	Moves           map[string]string `json:",omitempty"`
+	Moves map[string]string `json:",omitempty"`
+	// NodesModifiedAt is the time of the topology's last change, which clients read from the
+	// record.
 	NodesModifiedAt time.Time
 
 	Dynamic   bool                `json:",omitempty"` // whether the observer replaces lost replicas

@@ -3,12 +3,25 @@
 //
 // Start at Apply (apply.go), a pure function that computes the next State from the current one and
 // a Command (command.go). A State is immutable (state.go): each command copies the parts that it
-// changes, and shares the rest. codec.go encodes a State for snapshots, in the format that
-// docs/format/raft.md describes.
+// changes, and shares the rest. A method whose name starts with "with" returns such a copy.
+// codec.go encodes a State for snapshots, in the format that docs/format/raft.md describes.
 //
 // A database record is the JSON object that clients read and write. This package interprets a few
 // of its properties, such as Disabled and Topology. All others are opaque: it stores them, and
 // returns them as they were put.
+//
+// In a command, the field Name is the name of the database. A command that also has a DatabaseID
+// does not apply to a database that was recreated under the same name.
+//
+// # Terms
+//
+//   - The observer (package observer) runs on the leader. It marks a node as away while the node
+//     does not respond, and changes database groups when replicas fail or catch up.
+//   - A node is draining while an operator has taken it out of service.
+//   - A subscription, a backup schedule and an ongoing task each have a definition, and a Task
+//     (task.go) that records where it runs and how far it has come.
+//   - A server-wide definition applies to all databases of the cluster.
+//   - Sealed data is encrypted. This package stores it, and cannot read it.
 //
 // The package does no I/O, starts no goroutines and has no locks. It knows nothing about the Raft
 // log, connections or encryption keys. Per-database data that can grow large is not in the State;

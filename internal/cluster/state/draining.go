@@ -5,10 +5,11 @@ import (
 	"slices"
 )
 
-// MoveReplica adds a replica on node To that takes over from the replica on node From. From must be
-// draining with Node.MovesReplicas set. The old replica stays until it is deleted in the usual way.
-// The command has no effect if the replica is already moving to some node. Errors: the errors of
-// AddReplica, and *InvalidCommandError.
+// MoveReplica adds a replica on node To that takes over from the replica on node From. Node From
+// must be draining with Node.MovesReplicas set. Its replica stays until a DeleteDatabases command
+// deletes it. The command has no effect if the replica is already moving to some node. The outcome
+// has the tag of the node that takes over. Errors: the errors of AddReplica, and
+// *InvalidCommandError.
 type MoveReplica struct{ Name, From, To string }
 
 // Type returns the command's name in the log.
@@ -46,6 +47,8 @@ func (s *State) moveReplica(e Entry, cmd MoveReplica) (*State, []Outcome, error)
 	return next.withDatabase(d), outcomes, nil
 }
 
+// setDraining updates the node, and the order of the members in each group. Once Node.MovesReplicas
+// is set, it stays set until the node returns to service.
 func (s *State) setDraining(e Entry, cmd SetDraining) (*State, []Outcome, error) {
 	before, _ := s.Node(cmd.Tag)
 	movesReplicas := cmd.Draining && (cmd.MoveReplicas || before.MovesReplicas)
@@ -91,9 +94,10 @@ func (s *State) sortDrainingLast(tags []string) []string {
 	return append(serving, draining...)
 }
 
-// withDrainingMembersLast returns d with its draining members moved to the end, if d is new or has
-// more members than it has in s. Otherwise it leaves the order alone, so that a failed member that
-// the observer has moved to the end stays after the draining members.
+// withDrainingMembersLast takes d, a database that is about to be stored in s. If d is new or has
+// gained members, it returns d with its draining members moved to the end. Otherwise it leaves the
+// order alone, so that a failed member that the observer has moved to the end stays after the
+// draining members.
 func (s *State) withDrainingMembersLast(d *Database) *Database {
 	if before := s.databases[Key(d.Name)]; before != nil && len(d.Topology.Members) <= len(before.Topology.Members) {
 		return d

@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// AddReplica adds a replica of a database on the node Tag, or on any node without one if Tag is
-// empty. The replica is a promotable until it is promoted to member. Errors: *DatabaseMissingError,
+// AddReplica adds a replica of a database on the node Tag. If Tag is empty, it picks a node without
+// a replica, preferably one that is neither away nor draining. The outcome has the node's tag. The
+// replica is a promotable until it is promoted to member. Errors: *DatabaseMissingError,
 // *NodeMissingError, *ReplicaExistsError, *InvalidCommandError.
 type AddReplica struct{ Name, Tag string }
 
@@ -53,10 +54,10 @@ type Leaving struct {
 }
 
 // Nodes returns a new slice with the tags of all nodes that have a replica: first the members, then
-// the promotables, then the rehabs.
+// the promotables, then the rehabs. Leaving replicas do not count.
 func (t *Topology) Nodes() []string { return slices.Concat(t.Members, t.Promotables, t.Rehabs) }
 
-// Has reports whether the node with the given tag has a replica.
+// Has reports whether the node with the given tag has a replica that is not leaving.
 func (t *Topology) Has(tag string) bool {
 	return slices.Contains(t.Members, tag) || slices.Contains(t.Promotables, tag) || slices.Contains(t.Rehabs, tag)
 }
@@ -105,7 +106,8 @@ func (d *Database) ForNode(tag string) (view *Database, ok bool) {
 
 func (t *Topology) isEmpty() bool { return len(t.Nodes())+len(t.Leaving) == 0 }
 
-// withoutNode returns a copy of d with all references to the node with the given tag removed.
+// withoutNode returns a copy of d with all references to the node with the given tag removed. If
+// that node was the only member, another replica is promoted.
 func (d *Database) withoutNode(e Entry, tag string) *Database {
 	next := d.withNewStamp(e)
 	t := &next.Topology
@@ -292,8 +294,9 @@ func (s *State) reorderMembers(e Entry, cmd ReorderMembers) (*State, []Outcome, 
 	return s.withDatabase(next), doneOutcomes(d.Name), nil
 }
 
-// dropReplicas returns a copy of d in which the replicas on nodes are leaving the group. The
-// database is removed once no replica is left.
+// dropReplicas returns a copy of d in which the replicas on the nodes in nodeTags are leaving the
+// group. If hard is true, their files are to be erased. Each one stays in Topology.Leaving until
+// its node proposes ConfirmDeletion, and that command removes the database once no replica is left.
 func (d *Database) dropReplicas(e Entry, nodes []string, hard bool) *Database {
 	next := d.withNewStamp(e)
 	t := &next.Topology

@@ -34,7 +34,7 @@ func TestDeletingNodes_ListsUnconfirmedNodes(t *testing.T) {
 	}
 }
 
-// Callers may modify the slice that Nodes returns.
+// Callers may modify the slice that Topology.Nodes returns.
 func TestNodes_ReturnsCopy(t *testing.T) {
 	fx := newFixtureWithVoters(t, 2)
 	fx.create("Shop", `{"Topology":{"Members":["A","B"]}}`)

@@ -20,8 +20,9 @@ func NewDatabaseID(r *rand.Rand) string {
 }
 
 // ReplicaID returns the ID that d's replica on node n uses in change vectors. Each replica numbers
-// its writes independently, so each has its own ID. The original replica on the first node of a
-// cluster uses the database ID.
+// its writes independently, so each has its own ID: a hash of the database ID and the node's Raft
+// ID. The exception is a replica that was created with the database on the first node of a cluster,
+// whose Node.RaftID is 0. It uses the database ID itself.
 func (d *Database) ReplicaID(n Node) string {
 	added := d.Topology.Added[n.Tag]
 	if n.RaftID == 0 && added == 0 {

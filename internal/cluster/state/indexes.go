@@ -103,8 +103,9 @@ func (d *Database) setObjectProperty(name string, properties []property) {
 	d.opaque = append(d.opaque, property{name: name, value: encodeObject(properties)})
 }
 
-// updateIndexHistory adds each definition in put to the history of its index, newest first, and
-// drops the history of removed indexes.
+// updateIndexHistory adds each definition in put to the history of its index, and drops the history
+// of the indexes in remove. A history is a JSON array of the last indexHistoryMax versions, newest
+// first, each an object with the properties Definition and CreatedAt.
 func (d *Database) updateIndexHistory(at time.Time, put []property, remove []string) error {
 	history, err := parseOptionalObject(d.Field(indexHistory))
 	if err != nil {

@@ -14,7 +14,7 @@ const (
 	// tagBytesMax limits the length of a node tag. The change vectors of official clients hold at
 	// most four letters.
 	tagBytesMax = 4
-	// urlBytesMax limits the length of a node's URL.
+	// urlBytesMax limits the length of a node's URL, and of its address.
 	urlBytesMax = 2048
 	// indexHistoryMax is how many definitions of an index are kept in its database's record.
 	// Clients depend on this limit.
@@ -34,7 +34,7 @@ const (
 // new cluster version.
 const (
 	// SubscriptionsMax limits the subscriptions of a database, because each save of progress copies
-	// one pointer per subscription.
+	// Database.Tasks, which has one pointer per subscription.
 	SubscriptionsMax = 4096
 	// subscriptionNameBytesMax limits the name of a subscription. The name and the kind of its task
 	// together stay below taskNameBytesMax.
@@ -43,8 +43,12 @@ const (
 	// database, because queries are in every node's memory and in every snapshot.
 	subscriptionQueryBytesMax = 64 << 10
 	allQueriesBytesMax        = 16 << 20
-	orderByBytesMax           = 512
+	// orderByBytesMax limits the length of SubscriptionOptions.OrderBy.
+	orderByBytesMax = 512
 
+	// The bounds and defaults of the SubscriptionOptions and Webhook fields with similar names.
+	// retryAfterMaxDefault is the default of RetryAfterMax, while retryAfterMax is the upper bound
+	// of both RetryAfter and RetryAfterMax.
 	visibilityTimeoutMin = 100 * time.Millisecond
 	visibilityTimeoutMax = 12 * time.Hour
 	retriesMax           = 1000
@@ -83,6 +87,7 @@ const (
 	// allOngoingBytesMax limits the total size of a database's definitions, which are in every
 	// node's memory and in every snapshot.
 	allOngoingBytesMax = 16 << 20
+	// connectionBytesMax limits the definition of a connection string together with its secrets.
 	connectionBytesMax = 64 << 10
 	// OngoingHistoryMax limits how many definitions of a task are kept, and historyBytesMax limits
 	// the total size of the earlier definitions.

@@ -38,8 +38,8 @@ func ValidateName(name string) error {
 	return nil
 }
 
-// isReservedDeviceName reports whether the part of name before its first dot is a reserved device name: CON,
-// PRN, AUX, NUL, COM0 to COM9, or LPT0 to LPT9.
+// isReservedDeviceName reports whether the part of name before its first dot is a reserved device
+// name: CON, PRN, AUX, NUL, COM0 to COM9, or LPT0 to LPT9.
 func isReservedDeviceName(name string) bool {
 	base, _, _ := strings.Cut(strings.ToUpper(name), ".")
 	base = strings.TrimRight(base, " ")
@@ -50,8 +50,9 @@ func isReservedDeviceName(name string) bool {
 	return len(base) == 4 && (base[:3] == "COM" || base[:3] == "LPT") && base[3] >= '0' && base[3] <= '9'
 }
 
-// Key returns the lookup key of a database name. Names that differ only in case have the same key.
-// It does not allocate if name is already in lower case.
+// Key returns the lookup key of a case-insensitive name, such as the name of a database or an
+// index. Names that differ only in case have the same key. It does not allocate if name is already
+// in lower case.
 func Key(name string) string { return strings.ToLower(name) }
 
 // validTag reports whether tag is a valid node tag: 1 to 4 upper-case letters.
@@ -64,8 +65,9 @@ func validTag(tag string) bool {
 	return len(tag) > 0 && len(tag) <= tagBytesMax
 }
 
-// RaftID returns the default Raft ID for a tag: the tag read as a number in bijective base 26, with
-// A = 1.
+// RaftID returns the Raft ID of a node whose Node.RaftID is 0: its tag read as a number in
+// bijective base 26, so that A is 1, Z is 26 and AA is 27. These numbers also define the order in
+// which tags are assigned.
 func RaftID(tag string) uint64 {
 	id := uint64(0)
 	for i := range len(tag) {

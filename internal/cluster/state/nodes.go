@@ -13,11 +13,16 @@ type SetNodeURL struct {
 	Address  string `json:",omitempty"` // if empty, the address stays the same
 }
 
-// AddNode adds a node to the cluster. The node receives the log, and becomes a voter once it has
-// caught up, unless it is a watcher. If a node with the same Instance exists, that node is not
-// changed. Errors: *NodeExistsError, *InvalidCommandError.
+// AddNode adds a node to the cluster; its fields are described at Node. The node receives the log,
+// and becomes a voter once it has caught up, unless it is a watcher. The outcome has the node's
+// tag.
+//
+// If a node with the same Instance or Raft ID exists, the command changes nothing and fails with a
+// *NodeExistsError whose Same is set. Errors: *NodeExistsError, *InvalidCommandError.
 type AddNode struct {
-	Tag      string // if empty, the tag that is reserved for URL, or else the next tag that was never used
+	// if empty, the tag that is reserved for URL (see ReserveTag), or else the next tag that was
+	// never used
+	Tag      string
 	URL      string
 	Address  string
 	Instance string
@@ -116,7 +121,7 @@ func (s *State) addNode(e Entry, cmd AddNode) (*State, []Outcome, error) {
 	return next.withReservationApplied(e, tag), []Outcome{{Name: tag, Done: true}}, nil
 }
 
-// lastTag returns the highest tag that was ever assigned.
+// lastTag returns the highest tag that was ever assigned, in the order of the function RaftID.
 func (s *State) lastTag() string {
 	last := s.LastTag
 	for _, n := range s.Nodes {

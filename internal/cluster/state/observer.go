@@ -9,13 +9,15 @@ import (
 // Action is the kind of an observer decision.
 type Action string
 
-// The actions. A Change has one of the first five.
+// The actions. A Change (regroup.go) has one of the first five. The others appear only in a
+// Decision: a node was marked away or is back, or an operator has suspended or resumed the
+// observer.
 const (
 	ActionRotate  Action = "Rotate"  // the preferred member moves to the end of the list
 	ActionRehab   Action = "Rehab"   // a member becomes a rehab
 	ActionReplace Action = "Replace" // a node gets a replica that is to replace another one
 	ActionPromote Action = "Promote" // a promotable or a rehab becomes a member
-	ActionRemove  Action = "Remove"  // one of a replica and its replacement is deleted
+	ActionRemove  Action = "Remove"  // a replaced replica, or a replacement that is no longer needed, is deleted
 	ActionAway    Action = "Away"
 	ActionBack    Action = "Back"
 	ActionSuspend Action = "Suspend"
@@ -107,8 +109,9 @@ func (s *State) suspendObserver(e Entry, cmd SuspendObserver) (*State, []Outcome
 	return next, nil, nil
 }
 
-// withPresenceDecision returns next. If the node with the given tag was marked away, or is no
-// longer away, between s and next, it adds a decision that records this.
+// withPresenceDecision compares the node with the given tag in s and in next, the State that
+// follows s. If the node was marked away or is no longer away, it returns next with a decision that
+// records this. Otherwise it returns next unchanged.
 func (s *State) withPresenceDecision(e Entry, next *State, tag string) *State {
 	before, _ := s.Node(tag)
 	switch after, _ := next.Node(tag); {

@@ -9,6 +9,10 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
+// Unless the record sets it, dynamic distribution is on only for an unencrypted database with
+// several replicas whose nodes the cluster chooses. Each case gives the cluster version, the
+// replication factor, whether the database is encrypted, the properties of the record's Topology,
+// and the expected result.
 func TestCreateDatabase_DynamicDistribution(t *testing.T) {
 	check := func(version, factor int, encrypted bool, topology, want string) {
 		t.Helper()

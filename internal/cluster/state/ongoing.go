@@ -34,7 +34,8 @@ type OngoingKind struct {
 	IsEtl          bool
 }
 
-// OngoingKinds lists all kinds of ongoing tasks.
+// OngoingKinds lists all kinds of ongoing tasks. The columns are Name, RecordProperty,
+// ConnectionType and IsEtl.
 var OngoingKinds = []OngoingKind{
 	{RavenEtlKind, "RavenEtls", "Raven", true},
 	{SQLEtlKind, "SqlEtls", "Sql", true},
@@ -57,11 +58,13 @@ func (n TaskName) IsOngoing() bool {
 	return slices.ContainsFunc(OngoingKinds, func(k OngoingKind) bool { return k.Name == n.Kind })
 }
 
-// OngoingTask defines work that moves data between a database and another system. The corresponding
-// Task records whether it is disabled, and where it runs.
+// OngoingTask is the definition of work that moves data between a database and another system. A
+// separate Task with the same kind and name records whether that work is paused, and where it runs.
 type OngoingTask struct {
-	// Key is the log index of the task's creation. It identifies the task in saved positions,
-	// fencing records and dead letters.
+	// Key is the log index of the task's creation. Unlike the name and the ID, it never changes, so
+	// it identifies the task in the data that is stored about it: its saved positions, the records
+	// with which a destination fences off former owners, and its dead letters (the items that it
+	// failed to process).
 	Key  uint64
 	ID   uint64 // the TaskId that clients see; equals Key, except that an ETL task gets a new ID with each change
 	Etag uint64 // the log index of its last change
@@ -73,7 +76,7 @@ type OngoingTask struct {
 	// Definition is the opaque JSON object that was put, without secrets and without the properties
 	// that the other fields and the Task hold.
 	Definition json.RawMessage
-	Secrets    []byte `json:",omitempty"` // sealed by the server
+	Secrets    []byte `json:",omitempty"` // the secrets of the definition, which the server has sealed
 
 	// History has the last few definitions, newest first. The first element describes the current
 	// definition, and its own Definition field is empty.
@@ -89,7 +92,7 @@ type PastDefinition struct {
 	Definition       json.RawMessage `json:",omitempty"`
 }
 
-// Task returns the name of the task that runs t.
+// Task returns the name of the Task that records where t runs.
 func (t OngoingTask) Task() TaskName { return TaskName{Kind: t.Kind, Name: t.Name} }
 
 // OngoingByName returns the ongoing task with the given name, ignoring case.
@@ -130,6 +133,9 @@ func (t *OngoingTask) Check() error {
 	return checkDefinition(t.Name, t.Definition, t.Secrets, ongoingBytesMax)
 }
 
+// checkDefinition validates the parts that backup schedules, ongoing tasks and connection strings
+// have in common: the name, and a definition that is a JSON object of at most bytesMax bytes
+// together with its secrets.
 func checkDefinition(name string, definition json.RawMessage, secrets []byte, bytesMax int) error {
 	switch _, err := parseObject(definition); {
 	case strings.TrimSpace(name) == "" || len(name) > definedNameBytesMax || !utf8.ValidString(name) ||
@@ -145,6 +151,7 @@ func checkDefinition(name string, definition json.RawMessage, secrets []byte, by
 	return nil
 }
 
+// checkOngoing validates all ongoing tasks and connection strings of a decoded snapshot.
 func (stored *storedState) checkOngoing() error {
 	isInvalid := func(t OngoingTask) bool {
 		return !IsEncodableTime(t.CreatedAt) || len(t.Definition) == 0 ||

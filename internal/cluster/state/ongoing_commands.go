@@ -8,21 +8,21 @@ import (
 	"strings"
 )
 
-// PutOngoingTask creates or replaces an ongoing task of a database. Nil fields keep their current
-// value. The outcome has the task's name. Errors: *DatabaseMissingError, *OngoingMissingError,
-// *OngoingConflictError, *ConnectionMissingError, *ConnectionConflictError, *NodeMissingError,
-// *InvalidCommandError.
+// PutOngoingTask creates or replaces an ongoing task of the database Name. If Paused, Assign or
+// Progress is nil, the task keeps its current value. The outcome has the task's name. Errors:
+// *DatabaseMissingError, *OngoingMissingError, *OngoingConflictError, *ConnectionMissingError,
+// *ConnectionConflictError, *NodeMissingError, *InvalidCommandError.
 type PutOngoingTask struct {
 	Name, DatabaseID string
-	// Task has the Key and the Etag of the task that it replaces. If the Key is 0, the task is new,
-	// and the entry's index becomes its Key.
+	// Task is the new definition. To replace a task, it must have that task's Key and current Etag.
+	// If the Key is 0, the task is new, and the entry's index becomes its Key.
 	Task   OngoingTask
 	Paused *bool       `json:",omitempty"`
 	Assign *Assignment `json:",omitempty"`
 	// Copied reports that the task comes from a backup or an export. Its connection string may then
 	// be missing.
 	Copied bool `json:",omitempty"`
-	// Progress has the same effect as ChangeTask.Restart.
+	// Progress replaces the position at which the task resumes, as ChangeTask.Restart does.
 	Progress []byte `json:",omitempty"`
 }
 
@@ -46,8 +46,9 @@ func (PutOngoingTask) ClusterVersion() int { return OngoingVersion }
 func (DeleteOngoingTask) ClusterVersion() int { return OngoingVersion }
 
 // StartsReplication reports whether cmd sets up replication with another cluster. Such replication
-// works from OngoingVersion on, but callers should prefer DurabilityVersion: only that version
-// keeps the server's own writes from overriding the writes of users.
+// works from OngoingVersion on, but callers should prefer DurabilityVersion. Only from that version
+// on do documents store their origin (ADR 0105). Without it, a write that the server makes by
+// itself, such as a refresh of an old version, can win a conflict against a user's newer write.
 func StartsReplication(cmd Command) bool {
 	switch cmd := cmd.(type) {
 	case PutOngoingTask:
@@ -152,7 +153,8 @@ func prepareOngoing(e Entry, t OngoingTask, existing []OngoingTask, countMax int
 }
 
 // retainedHistory returns the definitions of t that are kept when a new definition replaces the
-// current one.
+// current one: the newest ones, within historyBytesMax, and leaving one of the OngoingHistoryMax
+// places for the new definition.
 func (t *OngoingTask) retainedHistory() []PastDefinition {
 	past, size := t.Definitions(), 0
 	for i, p := range past {
@@ -173,8 +175,8 @@ func (t *OngoingTask) Definitions() []PastDefinition {
 }
 
 // setOngoing stores t in d, which must be a copy from withClonedTasks. It removes the corresponding
-// Task from d and returns it, and the caller must store that Task again. A renamed task starts a
-// new term and keeps its progress.
+// Task from d and returns it, and the caller must store that Task again. A new or renamed task gets
+// a new Task.Term without a holder, and a renamed task keeps its progress.
 func (d *Database) setOngoing(e Entry, t OngoingTask) Task {
 	var task Task
 	if old, ok := d.OngoingByKey(t.Key); ok {

@@ -22,12 +22,13 @@ type ServerWideReplication struct {
 	Excluded []string         `json:",omitempty"` // database names, case-insensitive
 }
 
-// PutServerWideReplication is PutOngoingTask for all databases. Errors: *OngoingMissingError,
-// *OngoingConflictError, *NodeMissingError, *InvalidCommandError.
+// PutServerWideReplication creates a server-wide replication if Replication.Task.Key is 0, and
+// otherwise updates the one with that key, as PutOngoingTask does for the task of one database.
+// Errors: *OngoingMissingError, *OngoingConflictError, *NodeMissingError, *InvalidCommandError.
 type PutServerWideReplication struct{ Replication ServerWideReplication }
 
-// DeleteServerWideReplication removes a server-wide replication from all databases. The error is an
-// *OngoingMissingError.
+// DeleteServerWideReplication removes a server-wide replication from all databases. Key is the
+// OngoingTask.Key of its task. The error is an *OngoingMissingError.
 type DeleteServerWideReplication struct{ Key uint64 }
 
 // Type returns the command's name in the log.
@@ -58,7 +59,9 @@ func (s *State) putServerWideReplication(e Entry, cmd PutServerWideReplication) 
 	if err = cmp.Or(err, r.To.Check(), s.checkServerWide(r.Assign, old.Assign, r.Excluded)); err != nil {
 		return nil, nil, err
 	}
-	// Keep no history, because a snapshot would contain it once per database.
+	// Drop the task's earlier definitions (History), because the task is copied to every database,
+	// and a snapshot would contain them once per database. A change of the destination counts as a
+	// change of the task, so the task takes the later of the two etags.
 	r.To, r.Task.History = r.To.withReplacementEtag(e, old.To), nil
 	r.Task.Etag = max(r.Task.Etag, r.To.Etag)
 	r.Task.ServerWide, r.To.ServerWide = true, true

@@ -13,10 +13,12 @@ import (
 
 var warehouseConnection = state.ConnectionName{Type: "Sql", Name: "dw"}
 
+// putConnectionCmd returns the command that puts a connection string into the database "a".
 func putConnection(name state.ConnectionName, definition string) state.PutConnectionString {
 	return state.PutConnectionString{Name: "a", DatabaseID: id1, String: state.ConnectionString{ConnectionName: name, Definition: json.RawMessage(definition)}}
 }
 
+// putOngoingCmd returns the command that puts t into the database "a".
 func putOngoing(t state.OngoingTask) state.PutOngoingTask {
 	return state.PutOngoingTask{Name: "a", DatabaseID: id1, Task: t}
 }
@@ -34,7 +36,8 @@ func newOngoingFixture(t *testing.T, record string) *fixture {
 }
 
 // wantOngoing checks the ongoing tasks and connection strings of a database, after a round trip
-// through a snapshot.
+// through a snapshot. want lists the names of the tasks, and then the connection strings as
+// type:name, separated by "; ".
 func (f *fixture) wantOngoing(database, want string) {
 	f.t.Helper()
 	decoded, err := state.DecodeState(state.AppendState(nil, f.state))
@@ -55,6 +58,10 @@ func (f *fixture) wantOngoing(database, want string) {
 	}
 }
 
+// The test follows one ETL task from its creation to its deletion. Besides the rename, it checks
+// that the task replaces the entry of the same name in the record's opaque SqlEtls, that a late
+// claim under the old name does not recreate the old task, and that a connection string cannot be
+// deleted while the task uses it.
 func TestOngoing_KeepsKeyAndProgressWhenChanged(t *testing.T) {
 	fx := newOngoingFixture(t, `{"SqlEtls":[{"Name":"Old"},{"Name":"other"}]}`)
 	wantRejected[*state.ConnectionMissingError](t, fx.apply(putOngoing(newETLTask("old"))), fault.Invalid)
@@ -118,8 +125,10 @@ func TestOngoing_EtagChangesOnlyWithDefinition(t *testing.T) {
 	wantRejected[*state.ConnectionConflictError](t, fx.apply(stale), fault.Conflict)
 }
 
-// The expected history has the first character of each kept definition, newest first. The history
-// is limited both in the number of definitions and in their size.
+// Each definition is {"v":"<text>"}, and the expected history has the first character of each kept
+// text (byte 6 of the definition), newest first. The three steps show that an unchanged definition
+// is not recorded again, that at most 5 definitions are kept, and that the earlier definitions may
+// take at most 128 KiB together.
 func TestOngoing_KeepsAShortHistory(t *testing.T) {
 	fx := newOngoingFixture(t, `{}`)
 	fx.mustApply(putConnection(warehouseConnection, `{}`))
@@ -144,6 +153,9 @@ func TestOngoing_KeepsAShortHistory(t *testing.T) {
 	putAndWantHistory("98", strings.Repeat("7", 100<<10), strings.Repeat("8", 100<<10), "9")
 }
 
+// The error for a missing connection string lists the others of its type, or points out that the
+// name exists with another type ("q"), or only as an opaque property of the record ("kept").
+// DeleteConnectionString removes such an opaque one, too.
 func TestConnectionString_MissingErrorSuggestsAlternatives(t *testing.T) {
 	fx := newOngoingFixture(t, `{"SqlConnectionStrings":{"kept":{}}}`)
 	fx.mustApply(putConnection(state.ConnectionName{Type: "Sql", Name: "dw-test"}, `{}`))

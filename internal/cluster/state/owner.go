@@ -11,9 +11,12 @@ import (
 // Work is a responsibility that one member of a database group has on behalf of the group: running
 // a task, or bringing a new replica up to date.
 type Work struct {
-	Key    uint64 // distinguishes it from other work on the database; never changes
-	Mentor string // tag of the node that is preferred for it; may be empty
-	Pinned bool   // only Mentor may do it, as long as Mentor has a replica
+	Key uint64 // distinguishes it from other work on the database; never changes
+	// Mentor is the tag of the node that is preferred for the work, or empty. The name is the
+	// clients' term for a preferred node; it does not imply that the work is to bring a replica up
+	// to date.
+	Mentor string
+	Pinned bool // only Mentor may do it, as long as Mentor has a replica
 }
 
 // Ownership names the node that is responsible for some work.
@@ -25,10 +28,14 @@ type Ownership struct {
 // Owner returns the member of d that is responsible for w. It is a pure function of the State, so
 // all nodes agree without coordination, and work moves only when its owner fails or returns.
 //
-// The preferred node owns the work if it is available. Otherwise the key is hashed onto the sorted
-// members and rehabs. If the chosen node is unavailable, it is removed from the candidates and the
-// key is hashed again, so that its work spreads over all other members instead of falling on its
-// neighbor. A draining node is used only if no other member is available.
+// The preferred node (w.Mentor) owns the work if it is available. Pinned work stays with the
+// preferred node even while that node is draining, and has no owner while the node is otherwise
+// unavailable.
+//
+// In all other cases, w.Key is hashed onto the sorted members and rehabs. If the chosen node is
+// unavailable, it is removed from the candidates and the key is hashed again, so that its work
+// spreads over all other members instead of falling on its neighbor. A draining node is used only
+// if no other member is available.
 func (s *State) Owner(d *Database, w Work) Ownership {
 	var skipped []string // why other nodes were skipped
 	if w.Mentor != "" {
@@ -46,8 +53,9 @@ func (s *State) Owner(d *Database, w Work) Ownership {
 		}
 		skipped = append(skipped, w.Mentor+" "+reason)
 	}
-	// Rehabs stay among the candidates. Otherwise the work of all members would move again when an
-	// absent member is demoted.
+	// A rehab never owns work, but it stays among the candidates. Otherwise the demotion of a
+	// member that is away would shorten the list, and keys would hash to other nodes, including the
+	// keys of healthy members.
 	candidates := slices.Concat(d.Topology.Members, d.Topology.Rehabs)
 	slices.Sort(candidates)
 	var firstDraining string
@@ -78,7 +86,9 @@ func (s *State) Owner(d *Database, w Work) Ownership {
 // Mentor returns the member that brings the promotable or rehab replica on the node with the given
 // tag up to date, or "" if no member can.
 func (s *State) Mentor(d *Database, tag string) string {
-	const mentorKeyBit = 1 << 63 // keeps these keys distinct from the keys of tasks
+	// mentorKeyBit keeps the Work.Key of a mentor's work distinct from the keys of tasks, which
+	// have 53 bits.
+	const mentorKeyBit = 1 << 63
 	return s.Owner(d, Work{Key: mentorKeyBit | RaftID(tag), Mentor: d.Topology.Mentors[tag]}).Tag
 }
 
@@ -99,6 +109,8 @@ func (s *State) unavailableReason(d *Database, tag string) string {
 	return ""
 }
 
+// workHash returns the hash from which Owner chooses a node. It includes the database ID, so that
+// work with the same key in different databases spreads over the nodes.
 func workHash(databaseID string, key uint64) uint64 {
 	sum := sha256.Sum256(strconv.AppendUint([]byte(databaseID+"/"), key, 10))
 	return binary.BigEndian.Uint64(sum[:])

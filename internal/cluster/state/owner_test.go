@@ -16,7 +16,7 @@ func newGroup(members, away, draining string) (*State, *Database) {
 			n.AwaySince = time.Unix(1, 0)
 		}
 		s.Nodes = append(s.Nodes, n)
-		// reversed, because their order must not matter
+		// List the members in reverse, because the order of the members must not affect the owner.
 		d.Topology.Members = append([]string{tag}, d.Topology.Members...)
 	}
 	return s, d
@@ -41,6 +41,7 @@ func TestOwner_IsStableAcrossBuilds(t *testing.T) {
 	}
 }
 
+// B owns about a third of the 10,000 keys, so A and C should each take over about 1,667 of them.
 func TestOwner_MovesOnlyWorkOfAwayNode(t *testing.T) {
 	allUp, d := newGroup("ABC", "", "")
 	withBAway, _ := newGroup("ABC", "B", "")
@@ -63,6 +64,7 @@ func TestOwner_MovesOnlyWorkOfAwayNode(t *testing.T) {
 	}
 }
 
+// The group has the members A, B and C. Key 33 hashes to B first, then to A, then to C.
 func TestOwner_ExplainsChoice(t *testing.T) {
 	for _, c := range []struct {
 		away, draining string

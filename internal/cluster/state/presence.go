@@ -14,7 +14,8 @@ type SetAway struct {
 type SetDraining struct {
 	Tag      string
 	Draining bool
-	// MoveReplicas also moves the node's replicas to other nodes, until it returns to service.
+	// MoveReplicas also moves the node's replicas to other nodes. Once set, it stays in effect
+	// until the node returns to service, even if a later SetDraining omits it.
 	MoveReplicas bool `json:",omitempty"`
 }
 

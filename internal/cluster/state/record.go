@@ -54,8 +54,9 @@ var (
 	emptyArray  = json.RawMessage(`[]`)
 )
 
-// isInterpreted reports whether this package manages the named property of a record. Either it is
-// parsed into a typed field, or the value that a client puts is ignored.
+// isInterpreted reports whether the named property of a record is managed by this package, and so
+// is not opaque. Such a property is either parsed into a typed field, or, like Etag, ignored when a
+// client puts it.
 func isInterpreted(name string) bool {
 	switch name {
 	case "DatabaseName", "Etag", "Disabled", "LockMode", "DeletionInProgress", "Topology", "Settings", "Client", "Encrypted":
@@ -72,7 +73,7 @@ type record struct {
 	settings  map[string]string
 	client    json.RawMessage // nil or a JSON object
 	members   []string        // members of the topology; nil if none are named
-	dynamic   json.RawMessage // DynamicNodesDistribution of the topology, as it was put
+	dynamic   json.RawMessage // raw value of Topology.DynamicNodesDistribution; nil if it is missing
 	opaque    []property
 }
 
@@ -219,6 +220,8 @@ func (d *Database) appendOpaque(dst, indexes []byte) []byte {
 	return dst
 }
 
+// deletionJSON returns the record's DeletionInProgress property: an object that maps the tag of
+// each node that has yet to delete its replica to "SoftDelete" or "HardDelete".
 func (d *Database) deletionJSON() []byte {
 	leaving := slices.Clone(d.Topology.Leaving)
 	if d.Deletion != NotDeleting {

@@ -2,10 +2,13 @@ package state
 
 import "slices"
 
-// epochEntries is the number of indexes in an index epoch. Each recovery continues the log in a
-// later epoch. These epochs are unrelated to the epochs of replicas, and to the log epochs of
-// package cluster. The size leaves room for 16,000 recoveries in the TRXN entry of a change vector,
-// which multiplies an index by 65,536.
+// epochEntries is the size of an index epoch: an aligned range of Raft log indexes. Each recovery
+// from the loss of the majority continues the log in a later epoch. These epochs are unrelated to
+// the epochs of replicas, and to the log epochs of package cluster.
+//
+// Indexes cannot use all 64 bits: the change vector of a cluster-wide transaction's document may
+// contain the log index multiplied by 65,536 (see docstore.OrderTag). This size leaves room for
+// 16,000 recoveries.
 const epochEntries = 1 << 32
 
 // IndexAfterRecovery returns the index at which a recovered log continues if it ended at last.
@@ -17,14 +20,15 @@ func IndexAfterRecovery(last uint64) uint64 {
 	return EpochStart(last+epochEntries/2) + epochEntries
 }
 
-// EpochStart returns the first index of the epoch that contains index. An entry before it may have
-// been lost in a recovery.
+// EpochStart returns the first index of the index epoch that contains index (see epochEntries).
+// Entries of earlier epochs may have been lost in a recovery.
 func EpochStart(index uint64) uint64 { return index - index%epochEntries }
 
 // Recover returns the State in which the node with the given tag is the only node, after the
 // cluster has lost its majority. recoveryID is a new GUID, which is appended to State.Recoveries.
 // Nodes that lack that GUID were left out of the recovery, and are refused until they rejoin. Each
-// database that was only on the lost nodes gets an outcome. The error is a *NodeMissingError.
+// database that had replicas only on the lost nodes is removed, and is reported in an Outcome. The
+// error is a *NodeMissingError.
 //
 // Recover is not a Command, because there is no majority to commit it.
 func (s *State) Recover(e Entry, tag, recoveryID string) (*State, []Outcome, error) {
@@ -54,7 +58,7 @@ type RecoveryOrder uint8
 
 // The results of CompareRecoveries.
 const (
-	Same     RecoveryOrder = iota // they have the same history, and are members of the same cluster
+	Same     RecoveryOrder = iota // the two nodes have the same history, and so still belong to the same cluster
 	Behind                        // the first node was left out of a recovery that the second took part in
 	Ahead                         // the second node was left out of a recovery that the first took part in
 	Diverged                      // each was recovered without the other
@@ -74,8 +78,9 @@ func CompareRecoveries(a, b []string) RecoveryOrder {
 	return Same
 }
 
-// withoutReplicas returns s without the replicas on the node with the given tag. Each database that
-// is removed as a result gets an outcome.
+// withoutReplicas returns s without the replicas on the node with the given tag. A database that is
+// left without any replica is removed, and is reported in an Outcome. The Outcome has a Reason
+// unless the database was being deleted anyway.
 func (s *State) withoutReplicas(e Entry, tag string) (*State, []Outcome) {
 	result, outcomes := s, []Outcome(nil)
 	for d := range s.AllDatabases() {

@@ -5,9 +5,11 @@ import (
 	"slices"
 )
 
-// Regroup applies the observer's changes to database groups. A change has no effect if the topology
-// has changed since it was decided, or if the leader that decided it has been replaced; its outcome
-// then gives the reason. Errors: *InvalidCommandError for more than ChangesMax changes.
+// Regroup applies the observer's changes to database groups. The result has an outcome for each
+// change, in the same order. A change has no effect, and its outcome gives the reason, if the
+// leader that decided it has been replaced, the observer is suspended, the topology has changed
+// since the decision, or a precondition does not hold (see allowsChange). Errors:
+// *InvalidCommandError for more than ChangesMax changes.
 type Regroup struct {
 	Term    uint64 // term of the leader that decided the changes
 	Changes []Change
@@ -16,14 +18,16 @@ type Regroup struct {
 // Change is one step for one database group.
 type Change struct {
 	Database string
-	Stamp    uint64 // Stamp.Index of the topology that it is based on
+	Stamp    uint64 // Stamp.Index of the topology on which the observer based the change
 	Action   Action
-	Node     string
-	Other    string        `json:",omitempty"` // for ActionReplace, the node that Node replaces
-	Status   ReplicaStatus `json:",omitempty"` // for ActionRehab, what is wrong with the replica
-	// for ActionRemove, whether to erase the files; ignored if the database's lock mode prevents
-	// deletes
-	Hard   bool `json:",omitempty"`
+	// Node is the tag of the node whose replica the action applies to.
+	Node   string
+	Other  string        `json:",omitempty"` // for ActionReplace, the node that Node replaces
+	Status ReplicaStatus `json:",omitempty"` // for ActionRehab, what is wrong with the replica
+	// Hard specifies, for ActionRemove, that the replica's files are erased. It is ignored if the
+	// database's lock mode prevents deletes.
+	Hard bool `json:",omitempty"`
+	// Reason explains the change to operators; see Decision.Reason.
 	Reason string
 }
 
@@ -31,7 +35,9 @@ type Change struct {
 // Faulted.
 type ReplicaStatus string
 
-// The statuses.
+// The statuses. The last three apply to a promotable or rehab: StatusUnknown means that its node
+// has not yet reported its progress for the current topology, StatusDataBehind that it still lacks
+// writes, and StatusIndexesBehind that it has the writes but its indexes have not caught up.
 const (
 	StatusOK            ReplicaStatus = "Ok"
 	StatusNotResponding ReplicaStatus = "NotResponding"
@@ -82,7 +88,16 @@ func (s *State) regroup(e Entry, cmd Regroup) (*State, []Outcome, error) {
 }
 
 // allowsChange reports whether the preconditions of c hold for d. They include the conditions that
-// can change without a new stamp: the state of the nodes, and whether d is disabled.
+// can change without a new topology stamp: the state of the nodes, and whether d is disabled. A
+// disabled database allows no change. Otherwise:
+//   - ActionRotate needs c.Node to be the first of several members, in a group without a fixed
+//     order.
+//   - ActionRehab needs c.Node to be a member, but not the only one.
+//   - ActionPromote needs c.Node to be a promotable or rehab.
+//   - ActionReplace needs dynamic distribution. c.Node must be in service, and must neither have a
+//     replica nor be deleting one. c.Other must be a promotable or rehab that has no Counterpart
+//     yet.
+//   - ActionRemove needs c.Node to have a Counterpart, and not to be the only member.
 func (s *State) allowsChange(d *Database, c Change) bool {
 	t := &d.Topology
 	isMember := slices.Contains(t.Members, c.Node)

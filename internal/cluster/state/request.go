@@ -2,7 +2,9 @@ package state
 
 import "slices"
 
-// appliedRequest is the ID and the result of an applied request.
+// appliedRequest records the result of a command that was proposed with a request ID
+// (Entry.RequestID). If the command is proposed again with that ID, Apply returns this result
+// instead of applying it twice.
 type appliedRequest struct {
 	ID     string
 	Result Result
@@ -28,7 +30,8 @@ func (s *State) recordRequest(r appliedRequest) {
 	s.requests = append(slices.Clone(keep), r)
 }
 
-// RequestResult returns the result of an earlier request with the given ID. Callers use it to
-// recognize a retry before they validate the request, because validation may fail if the first
-// attempt has replaced the object that the request names.
+// RequestResult returns the result of an earlier request with the given ID, if it is still
+// remembered. Callers use it to recognize a retry before they validate the request. Validation
+// could wrongly reject the retry: for example, the first attempt may have deleted the task that the
+// request names.
 func (s *State) RequestResult(requestID string) (Result, bool) { return s.findRequest(requestID) }

@@ -8,11 +8,14 @@ import (
 
 // ReserveTag reserves a node's place for the node that will replace it. Once the old node is
 // removed, the next node that joins from URL, or under Tag, gets the old node's tag and role, and
-// new replicas of its databases. If the tag is already reserved and its node has been removed, the
-// command only changes the URL. Errors: *NodeMissingError, *InvalidCommandError.
+// new replicas of its databases.
+//
+// The command records the role and the replicas, so it must precede the removal. After the removal,
+// it can only change the URL of an existing reservation, or cancel it. Errors: *NodeMissingError,
+// *InvalidCommandError.
 type ReserveTag struct {
 	Tag    string
-	URL    string `json:",omitempty"` // if empty, the node's current URL
+	URL    string `json:",omitempty"` // URL from which the new node will join; if empty, the URL stays the same
 	Cancel bool   `json:",omitempty"` // cancel the reservation, if there is one
 }
 
@@ -22,7 +25,8 @@ func (ReserveTag) Type() string { return "ReserveTag" }
 // ClusterVersion returns the lowest cluster version that supports the command.
 func (ReserveTag) ClusterVersion() int { return ObserverVersion }
 
-// Reservation holds the place of a node that is being rebuilt.
+// Reservation holds the place of a node until its replacement joins; see ReserveTag. Watcher
+// records that the old node had the role Watcher.
 type Reservation struct {
 	Tag, URL string
 	Watcher  bool              `json:",omitempty"`
@@ -47,7 +51,8 @@ func (s *State) Reservation(tag string) (Reservation, bool) {
 	return s.reserved[i], true
 }
 
-// ReservedTag returns the free tag that is reserved for a node at url, or "" if there is none.
+// ReservedTag returns the tag that is reserved for a node that joins from url. It returns "" if
+// there is none, or if the old node still has the tag.
 func (s *State) ReservedTag(url string) string {
 	for _, r := range s.reserved {
 		if _, taken := s.findNode(r.Tag); r.URL == url && url != "" && !taken {
@@ -99,7 +104,9 @@ func (s *State) withoutReservation(tag string) *State {
 }
 
 // withReservationApplied gives a node that has just joined the role and the replicas that were
-// reserved under its tag. It skips a database that has received another replica in the meantime.
+// reserved under its tag, and removes the reservation. It skips a database that has been deleted,
+// and one whose replication factor is back at ReservedReplica.Factor because it has received
+// another replica in the meantime.
 func (s *State) withReservationApplied(e Entry, tag string) *State {
 	r, ok := s.Reservation(tag)
 	if !ok {

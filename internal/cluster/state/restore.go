@@ -18,15 +18,16 @@ type Restore struct {
 	Backup string    `json:",omitempty"`
 	From   Origin    `json:",omitzero"` // zero while in progress
 	At     time.Time // the start time while in progress, and then the end time
-	// TasksOff is true from the end of the restore until ResumeTasks. During that time, no data is
-	// removed because of its age.
+	// TasksOff is true from the end of the restore until the ResumeTasks command. During that time,
+	// no data is removed because of its age; see Database.KeepsExpired.
 	TasksOff bool `json:",omitempty"`
-	// the tasks that were enabled in the backup, which FinishRestore has paused and ResumeTasks
-	// resumes
+	// Paused lists the tasks that were enabled in the backup. FinishRestore has paused them, and
+	// ResumeTasks resumes them.
 	Paused []TaskName `json:",omitempty"`
 }
 
-// Origin is the point in another database's history at which a restored database starts.
+// Origin is the point in the backed-up database's history at which a restored database starts. It
+// is unrelated to the origin of a document version.
 type Origin struct {
 	Database    string
 	DatabaseID  string    `json:",omitempty"`
@@ -36,8 +37,8 @@ type Origin struct {
 	Time        time.Time `json:",omitzero"`
 }
 
-// BeginRestore creates a database on one node. The database cannot be used until FinishRestore. It
-// has the same errors as CreateDatabase.
+// BeginRestore creates the database Name, with a single replica on the node Tag. The database
+// cannot be used until FinishRestore. The command has the same errors as CreateDatabase.
 type BeginRestore struct {
 	Name, Tag                                    string
 	Encrypted                                    bool `json:",omitempty"`
@@ -45,9 +46,9 @@ type BeginRestore struct {
 	Backup                                       string `json:",omitempty"` // see Restore.Backup
 }
 
-// FinishRestore atomically makes a restored database available, pauses its tasks, and adds
-// replicas. A second FinishRestore has no effect. Errors: *DatabaseMissingError,
-// *InvalidCommandError, and *ReplicaExistsError if there are too few nodes.
+// FinishRestore atomically makes a restored database available, pauses the tasks that Pause lists,
+// and adds replicas up to ReplicationFactor. A second FinishRestore has no effect. Errors:
+// *DatabaseMissingError, *InvalidCommandError, and *ReplicaExistsError if there are too few nodes.
 type FinishRestore struct {
 	Name, DatabaseID  string
 	From              Origin
@@ -60,7 +61,8 @@ type FinishRestore struct {
 // outcome.
 type AbandonRestore struct{ Name, DatabaseID string }
 
-// ResumeTasks resumes the tasks that FinishRestore has paused. The result has an outcome for each
+// ResumeTasks resumes the tasks that FinishRestore has paused in the database Name. It also clears
+// Restore.TasksOff, so that expired data is removed again. The result has an outcome for each
 // resumed task. Errors: *DatabaseMissingError, *RestoringError.
 type ResumeTasks struct{ Name string }
 
@@ -176,7 +178,8 @@ func (s *State) resumeTasks(e Entry, cmd ResumeTasks) (*State, []Outcome, error)
 	return s.withDatabase(d), outcomes, nil
 }
 
-// check rejects a Restore that could not be encoded again.
+// check rejects a Restore with a time that JSON cannot represent, because the next snapshot could
+// not be encoded. r may be nil.
 func (r *Restore) check() error {
 	if r != nil && slices.ContainsFunc([]time.Time{r.At, r.From.Time}, func(t time.Time) bool { return !IsEncodableTime(t) }) {
 		return &InvalidCommandError{Field: "Restore", Reason: "has a time out of range"}

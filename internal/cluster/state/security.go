@@ -52,13 +52,17 @@ func (c SecurityChange) IfEtag(etag uint64) SecurityChange {
 	return c
 }
 
-// Secured reports whether the cluster has ever been secured.
+// Secured reports whether the cluster has ever been secured, that is, has had a security record
+// such as a certificate. It stays true after all records are deleted, because their empty tables
+// remain.
 func (s *State) Secured() bool { return len(s.security) > 0 }
 
 // Security returns the records of a kind, or nil if there never were any. The pointer changes
 // whenever the records do.
 func (s *State) Security(kind string) *SecurityTable { return s.security[kind] }
 
+// changeSecurity copies each table before the first change to it, and shares the other tables with
+// s. A table has not been copied yet if both States still have the same pointer for it.
 func (s *State) changeSecurity(e Entry, cmd ChangeSecurity) (*State, []Outcome, error) {
 	next := *s
 	next.security = map[string]*SecurityTable{}

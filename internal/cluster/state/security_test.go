@@ -8,6 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
+// A change with an empty value deletes the record, and IfEtag(0) requires that the record does not
+// exist. A state with security records is stored in format version 4.
 func TestChangeSecurity_IsAtomicAndConditional(t *testing.T) {
 	s, err := state.New("c", state.Node{Tag: "A"})
 	if err != nil {

@@ -20,7 +20,8 @@ type State struct {
 	TopologyEtag uint64
 	// LastTag is the highest tag that has been assigned. Tags are not reused automatically.
 	LastTag string
-	// Removed lists the most recently removed nodes, oldest first, so that they can be notified.
+	// Removed lists the most recently removed nodes, oldest first, so that they can be notified of
+	// their removal.
 	Removed []Node
 	// Recoveries has a GUID for each time that the cluster was recovered after losing its majority,
 	// oldest first. A node with a different list no longer belongs to the cluster.
@@ -33,7 +34,8 @@ type State struct {
 	// ServerWideReplications are the external replications for all databases, oldest first.
 	ServerWideReplications []ServerWideReplication
 
-	// CodeEtag increases with each change of the server-wide analyzers and sorters.
+	// CodeEtag is the log index of the last change to the server-wide code (analyzers and sorters),
+	// or 0.
 	CodeEtag uint64
 
 	version       int    // the cluster version; 0 until it is first raised
@@ -43,7 +45,7 @@ type State struct {
 	// is not about individual tasks. It is not stored.
 	ownersIndex uint64
 	observer    observerState
-	reserved    []Reservation             // for nodes that are being rebuilt
+	reserved    []Reservation             // tags held for the replacements of nodes; see ReserveTag
 	code        map[CodeKind][]property   // server-wide analyzers and sorters
 	databases   map[string]*Database      // by Key(Name); includes databases that are being deleted
 	security    map[string]*SecurityTable // by kind
@@ -57,7 +59,7 @@ type Node struct {
 
 	// The following fields are zero in a cluster that never had several nodes.
 
-	RaftID   uint64 `json:",omitempty"` // Raft ID of this membership; 0 means RaftID(Tag)
+	RaftID   uint64 `json:",omitempty"` // ID in the Raft configuration; 0 means RaftID(Tag). Read it with Node.ID.
 	Role     Role   `json:",omitempty"`
 	Address  string `json:",omitempty"` // host and port at which other nodes connect to it
 	Instance string `json:",omitempty"` // a GUID that identifies its data directory
@@ -173,11 +175,14 @@ func (s *State) NodeByID(id uint64) (Node, bool) {
 	return Node{}, false
 }
 
+// findNode returns the position in s.Nodes at which the node with the given tag is, or would be
+// inserted, and whether it is there.
 func (s *State) findNode(tag string) (int, bool) {
 	return slices.BinarySearchFunc(s.Nodes, tag, func(n Node, tag string) int { return cmp.Compare(n.Tag, tag) })
 }
 
-// withDatabase returns a copy of s in which d is stored under its name. It does not modify s.
+// withDatabase returns a copy of s in which d is stored under its name. If d is new or has gained a
+// member, its draining members move to the end of its member order. It modifies neither s nor d.
 func (s *State) withDatabase(d *Database) *State {
 	d = s.withDrainingMembersLast(d)
 	next := *s

@@ -23,11 +23,15 @@ type Subscription struct {
 	SubscriptionOptions
 }
 
-// SubscriptionOptions holds the options that make a subscription work like a queue. The zero value
-// of each turns it off.
+// SubscriptionOptions holds the options that make a subscription work like a queue; see
+// docs/subscriptions.md. The zero value turns an option off, except that RetryAfter and
+// RetryAfterMax have defaults (see Backoff).
 type SubscriptionOptions struct {
-	Deletes           bool          `json:",omitempty"`
-	OrderBy           string        `json:",omitempty"` // path of the ordering key
+	// Deletes makes the subscription also deliver the deletions of documents.
+	Deletes bool `json:",omitempty"`
+	// path of the document field that holds the ordering key, such as ShipTo.City
+	OrderBy string `json:",omitempty"`
+	// VisibilityTimeout is how long a batch may stay unacknowledged before it is delivered again.
 	VisibilityTimeout time.Duration `json:",omitempty"`
 	// Retries is the number of failed deliveries after which a document becomes a dead letter.
 	Retries       int           `json:",omitempty"`
@@ -37,12 +41,15 @@ type SubscriptionOptions struct {
 	Webhook       *Webhook      `json:",omitempty"`
 }
 
-// Webhook is a URL to which the owner of a subscription posts its batches.
+// Webhook is a URL to which a subscription's batches are posted, by the node that owns its task.
+// SecretName names the secret with which the requests are signed; without it they are unsigned.
+// While that secret is being rotated, PreviousSecretName names the old one, and each request has
+// both signatures.
 type Webhook struct {
 	URL                string
 	SecretName         string        `json:",omitempty"`
 	PreviousSecretName string        `json:",omitempty"`
-	MaxDocs            int           `json:",omitempty"` // 0 means the default
+	MaxDocs            int           `json:",omitempty"` // documents per batch; 0 means the default
 	Timeout            time.Duration `json:",omitempty"` // 0 means the default
 }
 
@@ -162,6 +169,8 @@ func checkCount(field string, n, limit int) error {
 	return nil
 }
 
+// checkDuration returns an *InvalidCommandError for field unless d is between lo and hi, or is 0,
+// which means that the option is not set.
 func checkDuration(field string, d, lo, hi time.Duration) error {
 	if d != 0 && (d < lo || d > hi) {
 		return &InvalidCommandError{Field: field, Reason: fmt.Sprintf("is %v, and must be between %v and %v", d, lo, hi)}

@@ -8,8 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// CreateSubscription creates a subscription, whose ID is the entry's index. Its task starts a new
-// term, which fences the holder of any earlier subscription with the same name. The outcome has the
+// CreateSubscription creates a subscription in the database with the given Name and DatabaseID. The
+// subscription's ID is the index of the log entry. Its task starts a new term, which fences the
+// holder of any earlier subscription with the same name (see Task). The outcome has the
 // subscription's name. Errors: *DatabaseMissingError, *SubscriptionExistsError, *NodeMissingError,
 // *InvalidCommandError.
 type CreateSubscription struct {
@@ -20,8 +21,9 @@ type CreateSubscription struct {
 	Progress         []byte       `json:",omitempty"` // the start position; empty means the beginning
 }
 
-// UpdateSubscription changes a subscription and its task. Nil fields keep their current value.
-// Errors: the errors of CreateSubscription, *SubscriptionMissingError, *SubscriptionConflictError.
+// UpdateSubscription changes a subscription and its task, in the database with the given Name and
+// DatabaseID. Nil fields keep their current value. Errors: the errors of CreateSubscription,
+// *SubscriptionMissingError, *SubscriptionConflictError.
 type UpdateSubscription struct {
 	Name, DatabaseID string
 	// Subscription is the complete new definition. Its ID selects the subscription to update, and
@@ -33,8 +35,8 @@ type UpdateSubscription struct {
 	Restart      []byte      `json:",omitempty"` // as in ChangeTask
 }
 
-// DeleteSubscription removes a subscription and its task. Errors: *DatabaseMissingError,
-// *SubscriptionMissingError.
+// DeleteSubscription removes the subscription with the given ID, and its task, from the database
+// with the given Name and DatabaseID. Errors: *DatabaseMissingError, *SubscriptionMissingError.
 type DeleteSubscription struct {
 	Name, DatabaseID string
 	ID               uint64

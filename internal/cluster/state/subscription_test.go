@@ -20,6 +20,8 @@ func newSubscriptionFixture(t testing.TB) *fixture {
 	return fx
 }
 
+// createSubscriptionCmd returns the command that creates a subscription in the database "db", with
+// start as its initial progress.
 func createSubscription(name, start string) state.CreateSubscription {
 	return state.CreateSubscription{Name: "db", DatabaseID: id1, Subscription: state.Subscription{Name: name, Query: "from Orders"}, Progress: []byte(start)}
 }
@@ -33,11 +35,13 @@ func (f *fixture) subscription(name string) (state.Subscription, state.Task) {
 	return def, f.database("db").Task(def.Task())
 }
 
-// tryClaim and trySave report whether node A's claim or save is accepted.
+// tryClaim claims t for node A, with t.Term as the last known term, and reports whether the claim
+// is accepted.
 func (f *fixture) tryClaim(t state.Task) bool {
 	return f.mustApply(state.ClaimTasks{Name: "db", DatabaseID: id1, Tag: "A", Claims: []state.TaskClaim{{Task: t.TaskName, After: t.Term}}}).Outcomes[0].Done
 }
 
+// trySave saves progress as node A in the term t.Term, and reports whether the save is accepted.
 func (f *fixture) trySave(t state.Task, progress string) bool {
 	save := state.TaskSave{Task: t.TaskName, Term: t.Term, Sequence: f.state.Index, Progress: []byte(progress)}
 	return f.mustApply(state.SaveTasks{Name: "db", DatabaseID: id1, Tag: "A", Saves: []state.TaskSave{save}}).Outcomes[0].Done
@@ -116,6 +120,8 @@ func TestSubscription_UpdateKeepsProgressUnlessRestarted(t *testing.T) {
 	}
 }
 
+// A subscription without a name is named after its ID, which is the index of its log entry. The
+// first subscription takes the name that the second one, two entries from the start, would get.
 func TestSubscription_GeneratesUnusedName(t *testing.T) {
 	fx := newSubscriptionFixture(t)
 	next := fmt.Sprint(fx.state.Index + 2)

@@ -12,43 +12,47 @@ import (
 type TaskName struct{ Kind, Name string }
 
 // Task is the replicated state of a job that one member of a database group runs on behalf of the
-// group. The job itself is defined in the database's record.
+// group. The job's definition is stored separately: in the database's record, or as a Subscription,
+// Backup or OngoingTask.
 //
 // The owner of a task is the node that should run it, which State.TaskOwner computes. The owner
 // becomes the holder by claiming the task, which starts a new term. The term is a fencing token,
-// unrelated to Raft terms: only the holder of the current term can save progress.
+// unrelated to Raft terms: only the holder of the current term can save progress, and earlier
+// holders are said to be fenced.
 type Task struct {
 	TaskName
 
-	Mentor string `json:",omitempty"` // tag of the preferred node
+	Mentor string `json:",omitempty"` // tag of the preferred node; see Work.Mentor
 	Pinned bool   `json:",omitempty"` // only the preferred node may run it
 	Paused bool   `json:",omitempty"`
 	// Home is the node on which a backup task stays while that node is available; see
 	// assignBackupHomes.
 	Home string `json:",omitempty"`
 
-	// Term is the index of the entry that last claimed or restarted the task, or 0 if none has.
+	// Term is the index of the log entry that last claimed or restarted the task, or that created
+	// or renamed its definition. It is 0 if there was no such entry.
 	Term uint64 `json:",omitempty"`
-	// Holder is the node that claimed the task in Term. It is empty after that node has released
-	// the task, and after ChangeTask.Restart.
+	// Holder is the tag of the node that claimed the task in Term. It is empty if no node has
+	// claimed the task in that term, and after the holder has released it.
 	Holder string `json:",omitempty"`
 	// Progress is the position at which the next holder resumes. Only the nodes of the database
-	// group interpret it. For an encrypted database it is sealed.
+	// group interpret it. For an encrypted database it is encrypted.
 	Progress []byte `json:",omitempty"`
 	// Sequence is the sequence number of the last save in this term.
 	Sequence uint64 `json:",omitempty"`
 }
 
-// Key returns the number from which the owner is computed. It has 53 bits, so that JavaScript reads
-// it without loss.
+// Key returns the Work.Key from which the task's owner is computed. It has 53 bits, so that
+// JavaScript reads it without loss.
 func (n TaskName) Key() uint64 {
 	sum := sha256.Sum256([]byte(n.Kind + "/" + n.Name))
 	return binary.BigEndian.Uint64(sum[:]) >> 11
 }
 
-// AssociatedData returns the associated data for sealing the task's progress, so that it cannot be
-// opened as the progress of another task. A subscription, backup task or ongoing task keeps its
-// progress when it is renamed, so for these only the kind is included.
+// AssociatedData returns the associated data for the authenticated encryption of the task's
+// progress, so that the ciphertext cannot be decrypted as the progress of another task. A
+// subscription, backup task or ongoing task keeps its progress when it is renamed, so for these
+// only the kind is included.
 func (n TaskName) AssociatedData() []byte {
 	if n.Kind == SubscriptionKind || n.Kind == BackupKind || n.IsOngoing() {
 		n.Name = ""
@@ -78,7 +82,7 @@ func (n TaskName) Compare(other TaskName) int {
 // on its home node while that node is available, unless the task is pinned to another replica. All
 // other cases follow State.Owner.
 func (s *State) TaskOwner(d *Database, t Task) Ownership {
-	if len(s.Nodes) == 1 { // ignore preferences for nodes that have left
+	if len(s.Nodes) == 1 { // A single node owns every task, even one that prefers a node that has left the cluster.
 		return Ownership{Tag: s.Nodes[0].Tag, Why: "only node"}
 	}
 	if t.Home != "" && t.Home != t.Mentor && !(t.Pinned && d.Topology.Has(t.Mentor)) && s.unavailableReason(d, t.Home) == "" {

@@ -5,9 +5,10 @@ import (
 	"slices"
 )
 
-// ClaimTasks makes the node with the given Tag the holder of tasks that it owns. The entry's index
-// becomes their new term, which fences the previous holders. The result has an outcome for each
-// claim, in the same order. Errors: *DatabaseMissingError, *InvalidCommandError.
+// ClaimTasks makes the node with the given Tag the holder of tasks that it owns, in the database
+// with the given Name and DatabaseID. The index of the log entry becomes their new term, which
+// fences the previous holders. The result has an outcome for each claim, in the same order. Errors:
+// *DatabaseMissingError, *InvalidCommandError.
 type ClaimTasks struct {
 	Name, DatabaseID, Tag string
 	Claims                []TaskClaim
@@ -21,9 +22,10 @@ type TaskClaim struct {
 	After uint64
 }
 
-// SaveTasks stores the progress of tasks that the node with the given Tag holds. The result has an
-// outcome for each save, in the same order. An outcome that is not Done means that the node has
-// been fenced. Errors: *DatabaseMissingError, *InvalidCommandError.
+// SaveTasks stores the progress of tasks that the node with the given Tag holds, in the database
+// with the given Name and DatabaseID. The result has an outcome for each save, in the same order.
+// An outcome that is not Done means that the node has been fenced: it no longer holds the task in
+// that term. Errors: *DatabaseMissingError, *InvalidCommandError.
 type SaveTasks struct {
 	Name, DatabaseID, Tag string
 	Saves                 []TaskSave
@@ -37,18 +39,22 @@ type TaskSave struct {
 	// the progress back.
 	Sequence uint64 `json:",omitempty"`
 	Progress []byte `json:",omitempty"` // if empty, the progress stays the same
-	Release  bool   `json:",omitempty"` // the node has stopped the task, so the next owner need not wait
+	// Release clears Task.Holder: the node has stopped the task, so the next owner need not wait
+	// for it to stop.
+	Release bool `json:",omitempty"`
 }
 
-// ChangeTask is an operator's change to a task. Nil fields keep their current value. Errors:
-// *DatabaseMissingError, *SubscriptionMissingError, *NodeMissingError, *InvalidCommandError.
+// ChangeTask is an operator's change to a task of the database with the given Name and DatabaseID.
+// Nil fields keep their current value. Errors: *DatabaseMissingError, *SubscriptionMissingError,
+// *NodeMissingError, *InvalidCommandError. A backup or ongoing task that is missing or server-wide
+// is rejected with an error of its own kind, such as *BackupConflictError or *OngoingMissingError.
 type ChangeTask struct {
 	Name, DatabaseID string
 	Task             TaskName
 	Paused           *bool       `json:",omitempty"`
 	Assign           *Assignment `json:",omitempty"`
-	// Restart replaces the progress and starts a new term without a holder, so that no earlier save
-	// can undo it.
+	// Restart, if it is not empty, is the progress from which the task starts again. It begins a
+	// new term without a holder, so that a late save from the previous term cannot overwrite it.
 	Restart []byte `json:",omitempty"`
 }
 

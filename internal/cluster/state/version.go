@@ -7,9 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// The cluster versions. A version determines which commands may appear in the log. A node stops at
-// a command that it does not know, so a new command may be used only once every node runs a build
-// that knows it.
+// The cluster versions. A version determines which commands may appear in the log. A node cannot
+// apply the log beyond a command that it does not know, so a new command may be used only once
+// every node runs a build that knows it.
 const (
 	FirstVersion         = 1
 	ObserverVersion      = 2 // the observer, draining nodes, and task ownership

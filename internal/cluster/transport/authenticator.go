@@ -8,11 +8,13 @@ import (
 // Authenticator checks the credentials of a connection, such as a TLS certificate. Its errors are
 // sent to the other side.
 type Authenticator interface {
-	// Verify returns an error unless the credentials belong to some node of the cluster. Nothing
-	// but that error is sent on a connection before it has passed this check.
+	// Verify returns an error unless the credentials belong to some node of the cluster. The
+	// dialing side calls it before the handshake, so that it reveals nothing about itself to a
+	// stranger: if Verify fails, only the error is sent.
 	Verify(conn net.Conn) error
-	// Identify returns an error unless the credentials belong to the node that has presented the
-	// identity peer.
+	// Identify returns an error unless the credentials belong to the particular node that peer
+	// describes. Both sides call it with the identity that the other side has presented in the
+	// handshake.
 	Identify(conn net.Conn, peer Identity) error
 	// CheckRevoked returns an error if the credentials belong to a node that was removed.
 	CheckRevoked(conn net.Conn) error

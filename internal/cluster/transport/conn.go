@@ -26,7 +26,7 @@ type Conn struct {
 
 	probe     chan struct{} // capacity 1; requests an immediate keepalive
 	closed    chan struct{}
-	closeOnce func() error // runs once
+	closeOnce func() error // implements Close; only the first call has an effect
 }
 
 // idleTimeoutConn fails a read or write that does not complete within timeout.
@@ -49,9 +49,13 @@ func (c *idleTimeoutConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
+// newConn wraps conn after its handshake. r is the reader that read the handshake; its buffer is
+// reused.
 func (e *Endpoint) newConn(conn net.Conn, r *bufio.Reader, idleTimeout time.Duration) *Conn {
 	c := &Conn{conn: &idleTimeoutConn{Conn: conn, timeout: idleTimeout}, probe: make(chan struct{}, 1), closed: make(chan struct{})}
-	r.Reset(c.conn) // nothing is buffered, because a peer sends no more data until it has the handshake response
+	// Reset discards buffered bytes, so the peer must not have sent anything after its handshake
+	// message yet. A dialing peer cannot have, because it waits for the handshake response.
+	r.Reset(c.conn)
 	c.r, c.w = r, bufio.NewWriterSize(c.conn, bufferBytes)
 	c.closeOnce = sync.OnceValue(func() error {
 		close(c.closed)
@@ -115,7 +119,9 @@ func (c *Conn) keepAlive() {
 		case <-c.probe:
 			// If the lock is taken, a write is in progress, and that write will detect a failure.
 			if c.writeMu.TryLock() {
-				c.wrote = false // Force a keepalive even after recent writes, because they may have been lost.
+				// Force a keepalive even after recent writes: their success does not prove that the
+				// peer is still alive.
+				c.wrote = false
 				c.writeMu.Unlock()
 			}
 		}
@@ -126,12 +132,14 @@ func (c *Conn) keepAlive() {
 	}
 }
 
-// isFromIncarnation reports whether the peer is the given incarnation of its node.
+// isFromIncarnation reports whether the peer's process is the incarnation with the given random
+// number, which is the last of its Identity.Runs.
 func (c *Conn) isFromIncarnation(incarnation uint32) bool {
 	return len(c.Peer.Runs) > 0 && c.Peer.Runs[len(c.Peer.Runs)-1] == incarnation
 }
 
-// ping sends a keepalive, unless something else has been written since the last call.
+// sendKeepaliveIfIdle sends a keepalive, unless something else has been written since the last
+// call.
 func (c *Conn) ping() error {
 	if !c.writeMu.TryLock() {
 		return nil // a write is in progress

@@ -24,25 +24,29 @@ func (e *Endpoint) Refusals(after uint64) []Refusal {
 	return list
 }
 
-// recordRefusal records a refusal by this node. It ignores peers that merely disconnected. It also
-// ignores nodes of other clusters, because members dial a joining node shortly before that node
-// learns of its new cluster.
+// recordRefusal records err if it is a refusal by this node. It ignores other errors, such as a
+// peer that disconnected or that refused this node. It also ignores nodes of other clusters,
+// because members dial a joining node shortly before that node learns of its new cluster.
 func (e *Endpoint) recordRefusal(from string, err error) {
 	if refused, ok := errors.AsType[*RefusedError](err); ok && !refused.foreign && refused.By == "" {
 		e.refusals.Add(Refusal{From: from, Reason: refused.Reason})
 	}
 }
 
-// recordAttempt records the result of the latest attempt to connect on any lane.
+// recordAttempt records that a lane of any kind has connected (err is nil) or has failed.
 func (p *peer) recordAttempt(now time.Time, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.state.Unreached, p.lastAttempt = err, now
 }
 
-// recordKeepalive records a keepalive from the peer. It clears the last failure only if no lane is
-// still retrying, which it infers from the time since the last attempt to connect. During a one-way
-// partition, old connections still deliver keepalives while new connections fail.
+// recordKeepalive records a keepalive from the peer. It clears PeerState.AnyLaneErr only if no lane
+// is still retrying, because during a one-way partition, old connections still deliver keepalives
+// while new connections fail.
+//
+// A lane that is retrying records an attempt at least once per handshake timeout plus the longest
+// back-off, which jitter can double. If more time has passed since the last attempt, no lane is
+// retrying.
 func (p *peer) recordKeepalive(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

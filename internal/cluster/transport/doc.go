@@ -3,7 +3,8 @@
 //
 // Start at Endpoint (endpoint.go). Endpoint.Post sends a message that may be lost, and never
 // blocks. Endpoint.Dial opens a connection for a long exchange, such as a snapshot or the
-// replication of a database.
+// replication of a database. The dialing side names a service, which selects the handler that
+// serves the connection on the other node.
 //
 // A connection starts with a handshake (handshake.go), in which the two sides exchange their
 // identities, the requested service and the protocol versions that they support. An incompatible
@@ -13,6 +14,10 @@
 // Each kind of posted traffic has its own queue and connection to a peer, called a lane, so that a
 // heartbeat never waits behind a large message. Only the side that has something to send opens a
 // connection.
+//
+// An incarnation is one run of a node, from a start to the next stop. A node's Identity lists a
+// random number for each of its latest incarnations. Package cluster uses them to recognize a
+// process that runs on a copy of a node's data directory.
 //
 // # Concurrency
 //

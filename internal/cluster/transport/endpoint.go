@@ -52,8 +52,8 @@ type Options struct {
 	// Services lists the services that other nodes can Dial, by name.
 	Services map[string]Service
 	// IdleTimeout is how long a connection may be silent before it is closed; 0 means 15 s.
-	// HeartbeatIdleTimeout replaces it on the Heartbeat lane, where a few late heartbeats cause an
-	// election; 0 means IdleTimeout.
+	// HeartbeatIdleTimeout replaces it on the Heartbeat lane, where a dead connection must be
+	// noticed sooner, because a few late heartbeats cause an election; 0 means IdleTimeout.
 	IdleTimeout, HeartbeatIdleTimeout time.Duration
 }
 
@@ -250,9 +250,10 @@ func (e *Endpoint) checkRequest(req *handshakeRequest, self Identity) *RefusedEr
 	return e.admit(req.From, req.Service, service.FromCopies)
 }
 
-// admit returns the reason why a node of this cluster may not use a service, or nil. If
-// admitsCopies is true, it lets in a copy of a member whose refusal has RefusedError.MayHandOver
-// set.
+// admit returns the reason why Options.Admit does not let a node of this cluster use a service, or
+// nil. An open service admits every node. If admitsCopies is true, admit overrides a refusal that
+// has RefusedError.MayHandOver set, and so lets in a node that runs on a copy of a member's data
+// directory.
 func (e *Endpoint) admit(from Identity, service string, admitsCopies bool) *RefusedError {
 	if e.options.Services[service].Open || e.options.Admit == nil {
 		return nil
@@ -264,6 +265,8 @@ func (e *Endpoint) admit(from Identity, service string, admitsCopies bool) *Refu
 	return refused
 }
 
+// asRefusal returns the *RefusedError in err, or a new one with the text of err as its reason. It
+// returns nil if err is nil.
 func asRefusal(err error) *RefusedError {
 	if err == nil {
 		return nil
@@ -335,6 +338,9 @@ func (e *Endpoint) NextHandshake(id uint64) <-chan struct{} {
 	return c
 }
 
+// dialMemberOnce tries each known address of a member in turn, and returns the first connection
+// that succeeds. It passes the member's own response, whether admission or refusal, to
+// reportResponse.
 func (e *Endpoint) dialMemberOnce(ctx context.Context, to uint64, service string, idleTimeout time.Duration) (*Conn, error) {
 	addresses := e.candidateAddresses(to)
 	if len(addresses) == 0 {
@@ -393,10 +399,11 @@ func (e *Endpoint) HandshakeAddress(ctx context.Context, address string) (Identi
 	return c.Peer, c.Close()
 }
 
-// IsConnected reports whether the given incarnation of a node is connected. It considers only
-// connections with the short idle timeout of the Heartbeat lane, which detect a failure quickly. It
-// also triggers a keepalive on every connection with the node, so that the connections of a dead
-// process are closed.
+// IsConnected reports whether an incarnation of the node with the given Raft ID is connected.
+// incarnation is its random number (see Identity.Runs). IsConnected considers only connections with
+// the short idle timeout of the Heartbeat lane, which detect a failure quickly. It also triggers a
+// keepalive on every connection with the node, so that the connections of a dead process are
+// closed.
 func (e *Endpoint) IsConnected(id uint64, incarnation uint32) (connected bool) {
 	for _, c := range e.peerConns(id) {
 		if c.isFromIncarnation(incarnation) && c.conn.timeout <= e.options.HeartbeatIdleTimeout {
@@ -410,8 +417,9 @@ func (e *Endpoint) IsConnected(id uint64, incarnation uint32) (connected bool) {
 	return connected
 }
 
-// CloseOlderIncarnations closes the connections with all incarnations of a node other than the
-// given one.
+// CloseOlderIncarnations closes the connections with all incarnations of a node other than the one
+// with the given random number (see Identity.Runs). It leaves a connection open if the peer does
+// not track incarnations.
 func (e *Endpoint) CloseOlderIncarnations(id uint64, incarnation uint32) {
 	for _, c := range e.peerConns(id) {
 		if len(c.Peer.Runs) > 0 && !c.isFromIncarnation(incarnation) {
@@ -437,6 +445,8 @@ func (e *Endpoint) DialAddress(ctx context.Context, address, service string) (*C
 	return e.dial(ctx, 0, address, service, e.options.IdleTimeout)
 }
 
+// dial connects to address and performs the handshake. to is the Raft ID of the node that is
+// expected there, or 0 for any node.
 func (e *Endpoint) dial(ctx context.Context, to uint64, address, service string, idleTimeout time.Duration) (*Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
@@ -540,6 +550,9 @@ func (e *Endpoint) LearnAddress(id uint64, address string) {
 	e.learnAddressLocked(id, address)
 }
 
+// learnAddressLocked moves address, unless it is empty, to the front of the node's addresses.
+// Because the node is probably reachable now, it also ends the back-off of its lanes, and closes
+// the channel that NextHandshake has returned for it. e.mu must be held.
 func (e *Endpoint) learnAddressLocked(id uint64, address string) {
 	if address != "" {
 		list := slices.DeleteFunc(slices.Clone(e.addresses[id]), func(a string) bool { return a == address })

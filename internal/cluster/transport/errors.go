@@ -25,16 +25,18 @@ type RefusedError struct {
 	By     string // the address or node that refused; empty if this node did
 	Reason string
 	Remedy string // what an operator can do about it; may be empty
-	// Removed reports that the node was removed from the cluster.
+	// Removed reports that the refused node was removed from the cluster.
 	Removed bool
-	// Behind reports that the cluster was recovered without the node. The node can rejoin.
+	// Behind reports that the cluster was recovered from the loss of its majority without the
+	// refused node. That node can rejoin.
 	Behind bool
-	// Copied reports that the node has the identity of a member, but not that member's latest data.
+	// Copied reports that the refused node has the identity of a member, but not that member's
+	// latest data, as when it runs on a copy of the member's data directory.
 	Copied bool
-	// MayHandOver reports that such a copy may still send its writes to the other replicas. This
-	// field is not sent to the other node.
+	// MayHandOver reports that a node that is refused as Copied may still send its database writes
+	// to the other replicas; see Service.FromCopies. This field is not sent to the other node.
 	MayHandOver bool
-	// Outdated reports that the node's build does not know the cluster version.
+	// Outdated reports that the refused node's build does not know the cluster version.
 	Outdated bool
 
 	foreign  bool // this node refused a node of another cluster

@@ -8,6 +8,10 @@ import (
 	"testing"
 )
 
+// The message of 1.5 MB takes two frames. The first loop corrupts each field of the first header,
+// the first frame's body, the kind in the second header, and the last byte. The second loop
+// truncates the message inside and after the first header, inside and after the first frame's body,
+// and before the last byte.
 func TestReadMessage_RejectsMalformedInput(t *testing.T) {
 	var encoded bytes.Buffer
 	if err := writeMessage(&encoded, 3, bytes.Repeat([]byte("abc"), 500_000)); err != nil {
@@ -34,7 +38,8 @@ func TestReadMessage_RejectsMalformedInput(t *testing.T) {
 }
 
 // Any input either fails to decode or survives a round trip, and announcing a large size does not
-// cause a large allocation.
+// cause a large allocation. The bytes are compared only for a message of one frame, because the
+// input may split a message into frames differently than writeMessage does.
 func FuzzReadMessage(f *testing.F) {
 	var b bytes.Buffer
 	_ = writeMessage(&b, 1, []byte("hello"))
@@ -56,6 +61,7 @@ func FuzzReadMessage(f *testing.F) {
 	})
 }
 
+// Reading and checking an arbitrary handshake request does not panic.
 func FuzzReadHello(f *testing.F) {
 	var b bytes.Buffer
 	_ = writeHandshake(&b, handshakeRequest{

@@ -14,7 +14,7 @@ const preamble = "ROOKERY\n"
 // The range of protocol versions that this node supports.
 const (
 	versionMin = 1
-	versionMax = 2 // adds the build to the handshake
+	versionMax = 2 // version 2 adds Identity.Build
 )
 
 // kindHandshake is the message kind of both the handshake request and its response.
@@ -33,8 +33,9 @@ type Identity struct {
 	// Recoveries lists the cluster's recoveries from the loss of its majority, as far as the node
 	// knows them.
 	Recoveries []string `json:",omitempty"`
-	// Starts counts the node's incarnations. Runs has a random number for each of the latest ones,
-	// oldest first. Both are empty if the node does not track incarnations.
+	// Starts counts the node's incarnations, that is, how often it has been started. Runs has a
+	// random number for each of the latest ones, oldest first, so the last number identifies the
+	// running process. Both are empty if the node does not track incarnations.
 	Starts uint64   `json:",omitempty"`
 	Runs   []uint32 `json:",omitempty"`
 	// Build is the product version. NewestVersion is the highest cluster version that the build
@@ -67,6 +68,7 @@ type handshakeRequest struct {
 type handshakeResponse struct {
 	Version int // the negotiated protocol version
 	From    Identity
+	// Now is the responder's clock, which the dialing side compares with its own.
 	Now     time.Time
 	Book    AddressBook       `json:",omitempty"`
 	Refused *handshakeRefusal `json:",omitempty"`
@@ -94,7 +96,8 @@ func writeHandshake(w io.Writer, v any) error {
 	return writeMessage(w, kindHandshake, encoded)
 }
 
-// readHandshake reads a message that writeHandshake has written into v.
+// readHandshake reads the preamble and the message that writeHandshake has written, and decodes the
+// message into v.
 func readHandshake(r io.Reader, v any) error {
 	var received [len(preamble)]byte
 	if _, err := io.ReadFull(r, received[:]); err != nil {

@@ -41,13 +41,16 @@ type peer struct {
 // PeerState describes the connections to another node.
 type PeerState struct {
 	RaftID uint64
-	// the Heartbeat lane is connected, or the Log lane has connected since the Heartbeat lane
-	// failed
+	// Connected reports whether Raft messages can reach the node: the Heartbeat lane is connected,
+	// or the Log lane has connected since the Heartbeat lane failed.
 	Connected bool
 	LastSent  time.Time // zero if nothing was ever sent
 	LastReply time.Time // the last successful handshake or keepalive
-	Err       error     // why it is not connected
-	Unreached error     // like Err, but includes the Gossip lane, which may be the only traffic between followers
+	Err       error     // why Connected is false; nil before the first failure
+	// AnyLaneErr is the error of the lane that last connected or failed, or nil if that lane
+	// connected. Unlike Err, it includes the Gossip lane, which may carry the only traffic between
+	// two followers. recordKeepalive clears an outdated error.
+	Unreached error
 }
 
 // IsDown reports whether the node is known to be unreachable. It is false before the first attempt
@@ -143,6 +146,9 @@ type lane struct {
 	backingOff bool // the lane is backing off, and drops all messages
 }
 
+// post queues message, and reports whether it did. A full Heartbeat or Gossip queue drops its
+// oldest message to make room. A full Log queue rejects the new message, but an empty one accepts a
+// message of any size, so that a message larger than logBytesMax can still be sent.
 func (l *lane) post(message []byte) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -177,6 +183,7 @@ func (l *lane) drain() [][]byte {
 	return messages
 }
 
+// setBackingOff starts or ends the back-off. Starting it discards the queued messages.
 func (l *lane) setBackingOff(backingOff bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -186,7 +193,7 @@ func (l *lane) setBackingOff(backingOff bool) {
 }
 
 // runLane sends the messages that are posted to l, and reconnects with back-off, until the endpoint
-// closes.
+// closes. The time that a failed attempt to connect has taken counts toward the following pause.
 func (e *Endpoint) runLane(l *lane) {
 	backoff, lastLogged, failures := redialBackoffMin, "", 0
 	// After a failure, the Heartbeat lane reconnects as soon as the peer completes a handshake with

@@ -18,8 +18,8 @@ const (
 	// heartbeatHandshakeTimeout is the handshake timeout on the Heartbeat lane. A slower node
 	// cannot take part in elections anyway.
 	heartbeatHandshakeTimeout = 2 * time.Second
-	// dialRestartDelay is how long an attempt to connect runs before another handshake with the
-	// same node restarts it.
+	// dialRestartDelay is how long an attempt to connect may hang before it is restarted, if
+	// another handshake with the same node has succeeded meanwhile; see Endpoint.dialMember.
 	dialRestartDelay = time.Second
 	// handshakesMax limits the concurrent incoming handshakes. Further connections wait in the
 	// listen backlog.
@@ -29,7 +29,8 @@ const (
 	// idleTimeoutMin and idleTimeoutMax bound the idle timeout that a peer may request.
 	idleTimeoutMin = 50 * time.Millisecond
 	idleTimeoutMax = time.Hour
-	// pingsPerIdleTimeout is the number of keepalives per idle timeout.
+	// keepalivesPerIdleTimeout is how often, per idle timeout, a connection checks whether it must
+	// send a keepalive.
 	pingsPerIdleTimeout = 3
 	// redialBackoffMin and redialBackoffMax bound the pause before a lane reconnects. The pause
 	// doubles after each failure.
@@ -41,10 +42,12 @@ const (
 	bufferBytes = 32 << 10
 	// addressesMax is how many addresses are remembered per node.
 	addressesMax = 8
-	// heartbeatMessagesMax, logBytesMax and logMessagesMax limit the queues to one peer.
+	// heartbeatMessagesMax limits each peer's queue on the Heartbeat lane. logBytesMax and
+	// logMessagesMax limit its queue on the Log lane.
 	heartbeatMessagesMax = 256
 	logBytesMax          = 64 << 20
 	logMessagesMax       = 4096
-	// gossipMessagesMax is small, because the next round brings newer messages.
+	// gossipMessagesMax limits each peer's queue on the Gossip lane. It is small, because the next
+	// round of gossip makes the queued messages obsolete.
 	gossipMessagesMax = 8
 )

@@ -49,6 +49,9 @@ func startInMemory(t *testing.T, network *clustertest.Network, id uint64) (*tran
 	return e, flaky
 }
 
+// A lane's failure must not leave a reachable peer marked as down. The Heartbeat lane reconnects
+// when the peer sends a handshake, even though nothing is queued, and a failure of the Log lane is
+// ignored while the Heartbeat lane is connected.
 func TestPeers_ForgetsStaleErrors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var network clustertest.Network

@@ -79,6 +79,7 @@ func (s *Switch) cutDirections(from, to string) (forward, back bool) {
 	return s.cutLinks[[2]string{from, to}], s.cutLinks[[2]string{to, from}]
 }
 
+// switchNetwork is the Network of the node with the given name.
 type switchNetwork struct {
 	TCP
 	sw   *Switch
@@ -101,12 +102,14 @@ func (n *switchNetwork) Dial(ctx context.Context, address string) (net.Conn, err
 	return &switchConn{Conn: conn, sw: n.sw, from: n.name, to: to}, nil
 }
 
-// switchConn is a connection over a link that may be cut.
+// switchConn is a connection over a link that may be cut. It exists only on the dialing side, and
+// so drops the traffic of both directions there.
 type switchConn struct {
 	net.Conn
 	sw       *Switch
 	from, to string
-	lost     atomic.Bool
+	// lost is set once data has been dropped, which leaves a gap in the stream.
+	lost atomic.Bool
 }
 
 var errDataLost = errors.New("the connection has lost something while its link was cut")
@@ -120,7 +123,8 @@ func (c *switchConn) markLost() {
 	}
 }
 
-// Write drops b while the outgoing direction is cut.
+// Write drops b while the outgoing direction is cut. If the connection has lost data and neither
+// direction is cut any more, Write closes it and fails.
 func (c *switchConn) Write(b []byte) (int, error) {
 	forward, back := c.sw.cutDirections(c.from, c.to)
 	if forward {
@@ -133,7 +137,8 @@ func (c *switchConn) Write(b []byte) (int, error) {
 	return c.Conn.Write(b)
 }
 
-// Read drops incoming data while the incoming direction is cut.
+// Read drops incoming data while the incoming direction is cut. If the connection has lost data and
+// neither direction is cut any more, Read closes it and fails.
 func (c *switchConn) Read(b []byte) (int, error) {
 	for {
 		n, err := c.Conn.Read(b)

@@ -19,7 +19,8 @@ import (
 // node is an endpoint that listens on a loopback socket.
 type node struct {
 	*transport.Endpoint
-	address  string
+	address string
+	// received has the messages that were posted to the node, as "<sender's Raft ID>: <message>".
 	received chan string
 	log      *logRecorder
 	stop     func()
@@ -49,8 +50,9 @@ func (l *logRecorder) waitFor(t *testing.T, want string) {
 	}
 }
 
-// startNode starts a node of the cluster "one" with the given Raft ID. tune, if not nil, adjusts
-// its options and identity.
+// startNode starts a node of the cluster "one" with the given Raft ID. Its tag is A for ID 1, B for
+// ID 2, and so on. addresses maps Raft IDs to the addresses that the node knows from the start.
+// tune, if not nil, adjusts its options and identity.
 func startNode(t *testing.T, id uint64, addresses map[uint64]string, tune func(*transport.Options, *transport.Identity)) *node {
 	t.Helper()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
@@ -84,7 +86,7 @@ func startNode(t *testing.T, id uint64, addresses map[uint64]string, tune func(*
 		_ = n.Serve(l) // returns when l is closed
 	}()
 	n.stop = sync.OnceFunc(func() {
-		_ = l.Close() // OnceFunc makes this the only call
+		_ = l.Close() // l is open, because stop runs only once
 		n.Close()
 		<-served
 	})
@@ -187,6 +189,9 @@ func TestDial_EchoesMessagesOfAnySize(t *testing.T) {
 }
 
 // Both the refused node and the log of the refusing node get the reason.
+//
+// Each case starts a node with the given Raft ID, which dials node 1. Only the case "the node that
+// is wanted" dials node 2 instead, whose address also leads to node 1.
 func TestDial_ReportsRefusalOnBothSides(t *testing.T) {
 	a := startNode(t, 1, nil, func(o *transport.Options, _ *transport.Identity) {
 		o.Settings, o.EqualAtJoin = map[string]string{"Cluster.ElectionTimeoutInMs": "300"}, []string{"Cluster.ElectionTimeoutInMs"}
@@ -273,7 +278,7 @@ func TestDial_IdleTimeoutClosesConnection(t *testing.T) {
 	}
 }
 
-// blackholeNetwork drops all incoming data once the channel is closed.
+// blackholeNetwork drops all incoming data once its channel silent is closed.
 type blackholeNetwork struct{ silent chan struct{} }
 
 func (n blackholeNetwork) Dial(ctx context.Context, address string) (net.Conn, error) {
@@ -300,6 +305,8 @@ func (c *blackholeConn) Read(b []byte) (int, error) {
 	}
 }
 
+// After Close, Post may still accept a message for node 1, whose lanes exist already. It must
+// reject one for node 3, which would need new lanes.
 func TestClose_EndsConnectionsAndRejectsCalls(t *testing.T) {
 	a := startNode(t, 1, nil, nil)
 	b := startNode(t, 2, map[uint64]string{1: a.address}, nil)

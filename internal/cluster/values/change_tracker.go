@@ -7,17 +7,18 @@ import "sync"
 // changes to the Recorders.
 type changeTracker struct {
 	mu       sync.Mutex // guards the fields below
-	baseline uint64     // the entries up to this index may have changed any database
-	// lastChange is the index of the last change, by database ID. The entries of deleted databases
-	// are never removed, since there are few.
+	baseline uint64     // the log entries up to this index may have changed any database
+	// lastChange maps a database ID to the log index of the last change to its compare-exchange
+	// values. Deleted databases are never removed from the map, since there are few.
 	lastChange map[string]uint64
 
-	lastRecorded uint64      // the last entry that was passed to record
+	lastRecorded uint64      // log index of the last change that was passed to sendToRecorders
 	recorders    []*Recorder // copied on write
 }
 
-// reset records that the entries up to index may have changed any database, as after installing a
-// snapshot.
+// reset records that the log entries up to index may have changed any database, as after installing
+// a snapshot. The Recorders have not seen those entries, so it makes them discard their changes up
+// to index.
 func (c *changeTracker) reset(index uint64) {
 	c.mu.Lock()
 	c.baseline = max(c.baseline, index)
@@ -28,7 +29,7 @@ func (c *changeTracker) reset(index uint64) {
 	}
 }
 
-// record passes a change of the database with the given ID to its recorders.
+// sendToRecorders passes a change of the database with the given ID to that database's Recorders.
 func (c *changeTracker) record(id string, change Change) {
 	c.mu.Lock()
 	c.lastRecorded = max(c.lastRecorded, change.Index)
@@ -41,7 +42,9 @@ func (c *changeTracker) record(id string, change Change) {
 	}
 }
 
-// markChanged records a change of a database. It is called before the change becomes visible.
+// markChanged notes, for Reader.LastChangeIndex, that the log entry at index changes a
+// compare-exchange value of the database with the given ID. It is called before the change becomes
+// visible.
 func (c *changeTracker) markChanged(id string, index uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -57,6 +60,7 @@ func (c *changeTracker) lastChanged(id string) uint64 {
 	return max(c.baseline, c.lastChange[id])
 }
 
-// LastChangeIndex returns the index of the entry that last changed a compare-exchange value of the database
-// with the given ID, or a later index. A view that is opened now may not include that entry yet.
+// LastChangeIndex returns the index of the entry that last changed a compare-exchange value of the
+// database with the given ID, or a later index. A view that is opened now may not include that
+// entry yet.
 func (r *Reader) LastChangeIndex(id string) uint64 { return r.tracker.lastChanged(id) }

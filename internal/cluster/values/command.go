@@ -15,7 +15,7 @@ import (
 // Command is a command that changes the values of one database, such as its compare-exchange values
 // and identities. The values are stored in the environment of the Raft log and not in the State, so
 // that millions of them need no memory. The result of a Command depends only on the command, the
-// stored values, and the database that has its name in the State.
+// stored values, and the state.Database that the command names.
 type Command interface {
 	state.Command
 	database() string
@@ -32,9 +32,10 @@ func DatabaseName(cmd Command) string { return cmd.database() }
 // Check rejects a command that is invalid in every State.
 func Check(cmd Command) error { return cmd.check() }
 
-// PutCompareExchange stores a value under a key. If Index is 0, the key must not exist; otherwise
-// the current value must have that index. If this condition is not met, nothing changes, and the
-// outcome is not Successful. Errors: *state.DatabaseMissingError, *state.InvalidCommandError,
+// PutCompareExchange stores a value under a key. The index of a value, which serves as its version,
+// is the log index of its last change. If Index is 0, the key must not exist; otherwise the current
+// value must have that index. If this condition is not met, nothing changes, and the outcome is not
+// Successful. Errors: *state.DatabaseMissingError, *state.InvalidCommandError,
 // *CompareExchangeKeyTooLongError, fault.TooLarge.
 type PutCompareExchange struct {
 	Name  string // database name

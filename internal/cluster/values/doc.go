@@ -1,16 +1,20 @@
-// Package values stores the cluster-wide data of databases: compare-exchange values, identities and
-// cluster-wide transactions.
+// Package values stores the cluster-wide data of databases:
+//   - compare-exchange values, which are key-value pairs that change only if the caller names their
+//     current version;
+//   - identities, which are counters from which document IDs are generated;
+//   - cluster-wide transactions, which write documents and compare-exchange values atomically.
 //
 // Start at Command (command.go) and at Writer.Apply (writer.go), which applies a command to the
 // Store, once per log entry. A Reader (view.go) reads the store concurrently.
 //
 // There can be many values, so they are stored in the storage environment of the Raft log, and are
-// not part of the State. A cluster-wide transaction (transaction.go) is one of the commands. Its
-// documents stay in the store until every replica of the database has applied them.
+// not part of the in-memory state.State. A cluster-wide transaction (transaction.go) is one of the
+// commands. Its documents stay in the store until every replica of the database has applied them.
 //
-// RestoreGuards (guard.go) writes the atomic guards of documents that no transaction in this
-// cluster's log has written. A Recorder (recorder.go) keeps recent changes in memory for a
-// continuous backup.
+// An atomic guard is a compare-exchange value that records which cluster-wide transaction last
+// wrote a document, so that conflicting transactions are detected. RestoreGuards (guard.go) writes
+// the guards of documents that no transaction in this cluster's log has written. A Recorder
+// (recorder.go) keeps recent changes in memory for a continuous backup.
 //
 // The data of an encrypted database is sealed (encrypted) before it enters the log, and opened
 // (decrypted) by its reader, so Writer.Apply needs no key; see sealing.go.

@@ -26,10 +26,13 @@ func valueTooLarge(key string, size int) error {
 // TransactionConflictError reports a cluster-wide transaction that had no effect, because a value
 // or document has changed since the caller read it.
 type TransactionConflictError struct {
-	// ID names the document whose guard conflicts. If it is empty, Key names the conflicting value.
-	ID               string `json:",omitempty"`
-	Key              string `json:",omitempty"`
-	Expected, Actual uint64 // the index that the caller saw, and the current one; 0 means that it does not exist
+	// ID names the document whose atomic guard (see GuardPrefix) conflicts. If it is empty, Key
+	// names the conflicting compare-exchange value.
+	ID  string `json:",omitempty"`
+	Key string `json:",omitempty"`
+	// Expected is the index of the guard or value that the caller saw, and Actual is its current
+	// index. An index of 0 means that the guard or value does not exist.
+	Expected, Actual uint64
 }
 
 func (e *TransactionConflictError) Kind() fault.Kind { return fault.Conflict }

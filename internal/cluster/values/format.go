@@ -25,10 +25,13 @@ import (
 //	3      8      when it expires: 100 ns steps since 1970; 0 when it does not
 //	4      …      the value, JSON: {"Object":…,"@metadata":{…}}
 const (
-	exchangeTable  = "compare-exchange"
-	exchangeKind   = 32 // document rows use the kinds 1 and 2
+	exchangeTable = "compare-exchange"
+	// the table.Schema.Kind in each row's header; differs from the kinds 1 and 2 of document rows
+	exchangeKind   = 32
 	exchangeFields = 5
 
+	// exchangeKeyField is the storage key (see valueKey), and exchangeNameField is the key as the
+	// client spelled it.
 	exchangeKeyField     = 0
 	exchangeNameField    = 1
 	exchangeIndexField   = 2
@@ -80,10 +83,12 @@ const (
 	ticksPerSecond = 10_000_000
 )
 
-// newExchangeTable returns the table of compare-exchange values. Each result has its own scratch
-// memory, so each writing goroutine needs its own.
+// newExchangeTable returns the table of compare-exchange values. A table.Table has scratch memory
+// for writes, so each writing goroutine needs its own.
 func newExchangeTable() *table.Table { return newNamedExchangeTable(exchangeTable) }
 
+// newNamedExchangeTable is like newExchangeTable, but stores the table under the given name.
+// StageChunk uses it for the staged copy of the table.
 func newNamedExchangeTable(name string) *table.Table {
 	return table.New(table.Schema{
 		Name: name, Kind: exchangeKind, Fields: exchangeFields,
@@ -150,8 +155,9 @@ func expiryKey(rowKey []byte, ticks uint64) []byte {
 
 // CompareExchange is one compare-exchange value.
 type CompareExchange struct {
-	Key     string // in the case in which it was first given
-	Index   uint64 // log index of the last change
+	Key   string // with the upper and lower case in which it was first given
+	Index uint64 // log index of the last change
+	// Expires is when the value expires; zero means never.
 	Expires time.Time
 	Value   []byte // a copy of the JSON: {"Object":…}, with "@metadata" if there is any
 }
@@ -173,8 +179,10 @@ func decodeExchange(r *table.Row) (CompareExchange, error) {
 
 // Identity is a cluster-wide counter for generating document IDs.
 type Identity struct {
-	Name string // in the case in which it was first given, including the final "|"
-	Last int64  // the latest value; 0 if no number was allocated
+	// Name includes the final "|". It has the upper and lower case in which it was first given,
+	// except in an encrypted database, where it is in lower case.
+	Name string
+	Last int64 // the latest value; 0 if no number was allocated
 }
 
 func decodeIdentity(value []byte) (Identity, error) {

@@ -7,7 +7,10 @@ import (
 	"testing"
 )
 
-// The tables in docs/format/cluster-values.md must match the ones in format.go word for word.
+// The tables in docs/format/cluster-values.md must match the ones in format.go word for word, apart
+// from quotes and JSON examples. The test finds the rows in the comments of format.go as
+// tab-indented lines with three columns. It also checks their number, so that it cannot pass by
+// finding none.
 func TestValuesFormat_AgreesWithTheDocument(t *testing.T) {
 	readFile := func(path string) string {
 		b, err := os.ReadFile(path)

@@ -11,7 +11,9 @@ import (
 // restoredGuardSuffix ends the value of a guard that RestoreGuards has written.
 const restoredGuardSuffix = `,"@metadata":{"Restored":true}}`
 
-// MissingGuard names a document that needs a guard although no transaction in this log wrote it.
+// MissingGuard names a document that needs an atomic guard (see GuardPrefix) although no
+// transaction in this cluster's log wrote it, for example because the document was restored from a
+// backup or imported.
 type MissingGuard struct {
 	ID string
 	// Index is the index of the outdated guard to replace, or 0 if the document has none.
@@ -55,6 +57,8 @@ func RestoreGuards(
 	return context.Cause(ctx)
 }
 
+// command returns the command that writes the guard. Its value is guardValue with metadata added,
+// by which IsRestoredGuard recognizes it.
 func (g MissingGuard) command(database string) PutCompareExchange {
 	value := append(bytes.TrimSuffix(guardValue(g.ID), []byte("}")), restoredGuardSuffix...)
 	return PutCompareExchange{Name: database, Key: GuardKey(g.ID), Index: g.Index, Value: value}

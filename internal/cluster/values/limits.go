@@ -13,11 +13,12 @@ const (
 	// are generated from it.
 	identityBytesMax = 512
 	// valueRequestsMax is how many results of requests are remembered. Each takes about 200 bytes
-	// on disk. The limit is higher than for other commands, because a contended lock can cause
-	// hundreds of requests in the seconds before a client retries.
+	// on disk. The limit is higher than for the commands of package state, because clients that
+	// contend for a compare-exchange value, as for a lock, can send hundreds of requests in the
+	// seconds before one of them retries.
 	valueRequestsMax = 16_384
-	// SealedNamesMax is how many names of an encrypted database one sorting pass returns. A pass
-	// holds up to twice that many in memory.
+	// SealedNamesMax is how many keys or identity names one pass of View.sortedNames returns, when
+	// it lists them for an encrypted database. A pass holds up to twice that many in memory.
 	SealedNamesMax = 16_384
 	// expireMax limits the values that one ExpireCompareExchange deletes, and so how long it delays
 	// other commands.

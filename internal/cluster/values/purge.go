@@ -9,9 +9,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// The values of a deleted database are unreachable, because no database has its ID any more. They
-// are purged in steps, each in its own transaction, while the Raft loop is idle. Purging a million
-// values in one transaction would delay every other command.
+// The values of a deleted database are unreachable, because no database has its ID any more. Such a
+// database is called dropped, and is listed in droppedTree until its values have been purged. They
+// are purged in steps, each in its own storage transaction, while the Raft loop is idle. Purging a
+// million values in one transaction would delay every other command.
 
 // MarkDropped schedules the values of the database with the given ID for purging, if it has any.
 // index is the log entry that removed the database.
@@ -67,7 +68,8 @@ func (s *Store) PurgeStep() error {
 	return nil
 }
 
-// purgeSome deletes up to budget rows of the first deleted database. It reports whether more may
+// purgeSome deletes up to budget rows of the first database in droppedTree, and removes the
+// database from that tree once it has no rows left. It reports whether rows of any database may
 // remain.
 func (w *Writer) purgeSome(budget int) (more bool, err error) {
 	view, ok := w.tx.Tree(droppedTree)
@@ -100,8 +102,8 @@ func (w *Writer) purgeSome(budget int) (more bool, err error) {
 	return true, w.delete(droppedTree, []byte(w.databaseID)) // the next step looks for another database
 }
 
-// purgeTree deletes up to budget keys of the current database from the named tree, and returns the
-// remaining budget.
+// purgeTree deletes up to budget keys of the database w.databaseID from the named tree, and returns
+// the remaining budget.
 func (w *Writer) purgeTree(name string, budget int) (int, error) {
 	view, ok := w.tx.Tree(name)
 	if !ok {

@@ -17,10 +17,12 @@ type Change struct {
 	Transaction *PendingTransaction `json:",omitempty"`
 }
 
-// CommitPoint places a Change among the commits of this node's replica.
+// CommitPoint records when this node applied a Change, and how far its replica of the database had
+// committed by then. The Raft log and the database's journal are numbered independently, so a
+// backup needs this to relate a Change to a point in the database's history.
 type CommitPoint struct {
 	Time time.Time
-	Tx   storage.TxID // the replica's last commit
+	Tx   storage.TxID // the last commit of the replica at that time
 }
 
 func (c *Change) isEmpty() bool {
@@ -45,8 +47,8 @@ func (c *Change) sizeBytes() int {
 	return n
 }
 
-// Recorder keeps the recent changes of one database in memory, for a continuous backup. The rows
-// hold only the newest value of each key, and a restore to a point in time needs the earlier ones.
+// Recorder keeps the recent changes of one database in memory, for a continuous backup. The Store
+// holds only the newest value of each key, and a restore to a point in time needs the earlier ones.
 //
 // A Recorder discards its oldest changes beyond recordedBytesMax, and all of them when the node
 // installs a Raft snapshot. View.Changes reports from which index it is complete. Its methods are
@@ -120,9 +122,10 @@ func (r *Recorder) add(c Change) {
 	}
 }
 
-// Changes returns the recorded changes that the view's snapshot contains, oldest first. The list
-// has every change of the database whose index is greater than after, up to the view's index. The
-// caller must not modify the changes.
+// Changes returns the changes that r has recorded and that the view's snapshot contains, oldest
+// first. The result after is the index from which the list is complete: the list has every change
+// of the database with a greater index, up to the view's index. The caller must not modify the
+// changes.
 func (v *View) Changes(r *Recorder) (after uint64, changes []Change, err error) {
 	index, err := v.Index()
 	if err != nil || r.databaseID != v.databaseID {

@@ -46,7 +46,8 @@ func (v *View) listSealed(prefix string) iter.Seq2[CompareExchange, error] {
 	}
 }
 
-// sealedIdentities implements Identities for an encrypted database.
+// listSealedIdentities implements Identities for an encrypted database. It yields the names
+// decrypted, and in lower case.
 func (v *View) sealedIdentities() iter.Seq2[Identity, error] {
 	sealedNames := func(yield func(string, error) bool) {
 		for identity, err := range v.storedIdentities() {
@@ -68,6 +69,8 @@ func (v *View) sealedIdentities() iter.Seq2[Identity, error] {
 	}
 }
 
+// getSealedIdentity returns the identity of an encrypted database that has the given plaintext
+// name. The identity must exist.
 func (v *View) sealedIdentity(name string) (Identity, error) {
 	s, err := v.sealer()
 	if err != nil {

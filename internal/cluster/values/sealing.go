@@ -15,14 +15,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// In the log and in the value store, the data of an encrypted database is sealed with keys that are
-// derived from the database's key. Cluster.Propose seals a command before it enters the log and
-// opens its result, and views open what they read. Everything in between sees only opaque strings,
-// so Writer.Apply needs no key.
+// In the log and in the value store, the data of an encrypted database is sealed (encrypted) with
+// keys that are derived from the database's key. Cluster.Propose seals a command before it enters
+// the log and opens (decrypts) its result, and views open what they read. Everything in between
+// sees only opaque strings, so Writer.Apply needs no key.
 //
-// A sealed name is a string of digits and lower-case letters. It is deterministic and independent
-// of the name's case, so that conditions on a key still match. The prefix of a guard stays in
-// plaintext. A sealed value is a JSON string.
+// A name is a compare-exchange key, the name of an identity, or a document ID. A sealed name is a
+// string of digits and lower-case letters. It is deterministic and independent of the name's case,
+// so that commands on the same key still find the same row. In the key of an atomic guard,
+// GuardPrefix stays in plaintext, so that Writer.Apply can derive that key from a sealed document
+// ID. A sealed value is a JSON string.
 
 // Encryption provides the keys and randomness for sealing. It may be zero if there are no encrypted
 // databases.
@@ -33,7 +35,8 @@ type Encryption struct {
 	Random io.Reader // must be cryptographically secure
 }
 
-// nameEncoding encodes sealed names. Its output does not change when it is converted to lower case.
+// nameEncoding encodes sealed names. It has no upper-case letters, because valueKey and GuardKey
+// convert every name to lower case.
 var nameEncoding = base32.NewEncoding("0123456789abcdefghijklmnopqrstuv").WithPadding(base32.NoPadding)
 
 // Sealer seals and opens the names and values of one encrypted database. It is not safe for
@@ -102,8 +105,11 @@ const (
 	roleDocument valueRole = "document "
 )
 
-// sealValue seals a value together with its name in the original case. sealedName is the sealed
-// form of that name; the value cannot be opened under any other name.
+// sealValue seals a value together with its name, so that the name's original case is not lost.
+// sealedName is the sealed form of that name; the value cannot be opened under any other name.
+//
+// The plaintext is the length of name as a uvarint, name, and value. The result is the ciphertext
+// in base64, as a JSON string.
 func (s *Sealer) sealValue(role valueRole, sealedName, name string, value []byte) (json.RawMessage, error) {
 	var nonce [crypt.ExternalNonceBytes]byte
 	if _, err := io.ReadFull(s.random, nonce[:]); err != nil {
@@ -142,8 +148,9 @@ type sealableCommand interface {
 	seal(s *Sealer) (Command, error)
 }
 
-// Seal returns cmd with its names and values sealed for d, which must be encrypted. The Sealer is
-// for opening the result, and is nil if there was nothing to seal.
+// Seal returns cmd with its names and values sealed for d, which must be encrypted. It also returns
+// a Sealer for OpenResult, which the caller must close. The Sealer is nil if there was nothing to
+// seal.
 func (e *Encryption) Seal(d *state.Database, cmd Command) (Command, *Sealer, error) {
 	sealable, ok := cmd.(sealableCommand)
 	if !ok {

@@ -11,10 +11,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// A node that needs compacted log entries receives the whole value store in chunks. The chunks are
-// staged next to its own data, in structures whose names have a prefix. The transaction that
-// installs the Raft snapshot swaps them in (Store.Install), so no reader ever sees a partial
-// snapshot.
+// A node that needs log entries that have already been compacted receives a snapshot instead, which
+// includes the whole value store in chunks. The store consists of structures: its trees and tables.
+// The receiver stages the chunks next to its own data, in structures whose names start with
+// stagingPrefix. The transaction that installs the Raft snapshot swaps them in (Store.Install), so
+// no reader ever sees a partial snapshot.
 //
 // A chunk is a sequence of records. A record is the number of its structure (1 byte), followed by
 // its fields, each preceded by its length as a uvarint. A record of a tree has two fields, the key
@@ -77,6 +78,8 @@ func (s *Snapshot) Chunks() iter.Seq2[[]byte, error] {
 	}
 }
 
+// records yields an encoded record for each entry of the trees, and then for each row of the
+// tables. Each record is valid until the next one.
 func (s *Snapshot) records() iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		var record []byte
@@ -167,6 +170,8 @@ func (s *Store) StageChunk(chunk []byte) error {
 	})
 }
 
+// putStaged stores the record of a tree, whose two fields are the key and the value, in the named
+// tree.
 func putStaged(tx *storage.WriteTx, name string, fields [][]byte) error {
 	tree, err := tx.WriteTree(name)
 	if err != nil {

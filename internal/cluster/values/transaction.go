@@ -9,9 +9,10 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// GuardPrefix starts the keys of atomic guards. An atomic guard is a compare-exchange value that
-// exists for each document that a cluster-wide transaction has written. Its index is the index of
-// the last such transaction.
+// GuardPrefix starts the keys of atomic guards. An atomic guard is a compare-exchange value that a
+// cluster-wide transaction writes for each document that it puts, and deletes with the document.
+// Its index is the log index of the last such transaction, so a later transaction can detect that
+// the document has changed since it was read.
 const GuardPrefix = "rvn-atomic/"
 
 // GuardKey returns the key of a document's guard.
@@ -23,10 +24,11 @@ func IsGuardKey(key string) bool {
 }
 
 // Transaction is a cluster-wide transaction. It atomically writes compare-exchange values and
-// documents of one database, provided that none of them has changed since the caller read it. The
-// documents are stored in a row, from which each replica applies them (see
-// Reader.PendingTransactions). Errors: *state.DatabaseMissingError, *state.InvalidCommandError,
-// *TransactionConflictError, *GuardWriteError, *CompareExchangeKeyTooLongError, fault.TooLarge.
+// documents of one database, provided that none of them has changed since the caller read it.
+// Applying the command does not write the documents to the database: it keeps them in the table of
+// transactions, from which each replica applies them (see Reader.PendingTransactions). Errors:
+// *state.DatabaseMissingError, *state.InvalidCommandError, *TransactionConflictError,
+// *GuardWriteError, *CompareExchangeKeyTooLongError, fault.TooLarge.
 type Transaction struct {
 	Name      string // database name
 	Exchanges []ExchangeWrite

@@ -41,7 +41,9 @@ func (c Transaction) apply(w *Writer, e state.Entry) (Outcome, error, error) {
 	return Outcome{Transaction: &TransactionOutcome{}}, nil, err
 }
 
-// findConflict returns the first value or guard that has changed since the caller read it, or nil.
+// findConflict returns a conflict for the first value or guard that has changed since the caller
+// read it, or nil. mutation.SkipGuard is a deliberate bug that only tests can enable; see package
+// mutation.
 func (c Transaction) findConflict(w *Writer) (*TransactionConflictError, error) {
 	for _, x := range c.Exchanges {
 		current, _, err := w.getExchange(x.Key)
@@ -61,7 +63,8 @@ func (c Transaction) findConflict(w *Writer) (*TransactionConflictError, error) 
 	return nil, nil
 }
 
-// guardWrite returns the write to the document's atomic guard that goes with d.
+// guardWrite returns the write to the document's atomic guard that goes with d: a put if d puts the
+// document, and a delete if d deletes it.
 func (d *DocumentWrite) guardWrite() ExchangeWrite {
 	x := ExchangeWrite{Key: GuardKey(d.ID)}
 	if d.Document != nil {
@@ -70,11 +73,13 @@ func (d *DocumentWrite) guardWrite() ExchangeWrite {
 	return x
 }
 
+// guardValue returns the value of the atomic guard of the document with the given ID.
 func guardValue(id string) []byte {
 	return append(append([]byte(`{"Object":{"Id":`), state.MustMarshal(id)...), "}}"...)
 }
 
-// applyExchangeWrite applies x, whose condition the caller has checked.
+// applyExchangeWrite applies x as part of the log entry at index. The caller has checked x.Index.
+// An existing key keeps its upper and lower case.
 func (w *Writer) applyExchangeWrite(x ExchangeWrite, index uint64) error {
 	current, exists, err := w.getExchange(x.Key)
 	switch {

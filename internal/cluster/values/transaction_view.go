@@ -46,7 +46,7 @@ func (v *View) Pending(after uint64) iter.Seq2[PendingTransaction, error] {
 }
 
 // HasRequestResult reports whether a result is stored for the Command with the given request ID. A
-// retry would return that result.
+// retry would return that result. It reports false if the store cannot be read.
 func (r *Reader) HasRequestResult(id string) (known bool) {
 	err := r.env.View(func(tx *storage.ReadTx) (err error) {
 		_, known, err = findRequest(tx, id)

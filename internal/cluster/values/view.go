@@ -44,7 +44,7 @@ func (r *Reader) View(d *state.Database, read func(*View) error) error {
 	return r.env.View(func(tx *storage.ReadTx) error {
 		v := &View{tx: tx, exchange: r.exchange, databaseID: d.ID, transactions: r.transactions}
 		if d.Encrypted {
-			var s *Sealer // created on first use, because counts and times need no key
+			var s *Sealer // created on first use, because methods such as Counts and FirstExpiry need no key
 			defer func() { s.Close() }()
 			v.sealer = func() (_ *Sealer, err error) {
 				if s == nil {
@@ -124,7 +124,8 @@ func (v *View) Identities() iter.Seq2[Identity, error] {
 	return v.storedIdentities()
 }
 
-// storedIdentities is like Identities, but yields the entries as they are stored, without opening them.
+// storedIdentities is like Identities, but yields the entries as they are stored, without opening
+// them.
 func (v *View) storedIdentities() iter.Seq2[Identity, error] {
 	return func(yield func(Identity, error) bool) {
 		view, ok := v.tx.Tree(identitiesTree)
@@ -192,8 +193,10 @@ func (r *Reader) Check() iter.Seq[error] {
 	}
 }
 
-// checkValues checks the counts and the expiration entries against the table, and the two request
-// trees against each other.
+// checkValues checks the counts and the entries of expiryTree against rows, which is the table of
+// compare-exchange values, and checks requestsTree and requestOrderTree against each other. A
+// dropped database may be partly purged, so its counts are not checked, and the total number of
+// expiration entries is checked only if there is no such database.
 func checkValues(tx storage.Tx, rows *table.Table) (problems []error) {
 	counts, expiries := map[string]valueCounts{}, uint64(0)
 	report := func(format string, args ...any) {

@@ -13,9 +13,9 @@ import (
 // Store holds the values of all databases. It is for the one goroutine that changes them; other
 // goroutines use a Reader.
 //
-// Each log entry is applied to the store exactly once. Every transaction also stores the index of
-// its last entry, so that a replay of the log after a restart skips the entries that are already
-// applied.
+// Each log entry is applied to the store exactly once. Every storage transaction also stores the
+// index of the last log entry that it applies, so that a replay of the log after a restart skips
+// the entries that are already applied.
 type Store struct {
 	env          *storage.Env
 	table        *table.Table // compare-exchange values
@@ -57,7 +57,9 @@ func (s *Store) Applied() uint64 { return s.applied }
 type Result struct {
 	Index uint64 // index of the command's log entry; for a retried request, of the first attempt
 	Outcome
-	Err error // why the command had no effect; nil if it succeeded
+	// Err is the reason why the command was rejected, or the conflict of a Transaction. It is nil
+	// for a put or delete whose expected index did not match; see ExchangeOutcome.Successful.
+	Err error
 }
 
 // Outcome is the outcome of a Command, in the form that is stored for retries.
@@ -87,7 +89,7 @@ type ExchangeOutcome struct {
 	Value json.RawMessage `json:"-"`
 }
 
-// Writer applies a batch of log entries to the store in one transaction.
+// Writer applies a batch of log entries to the store in one storage transaction.
 type Writer struct {
 	tx           *storage.WriteTx
 	table        *table.Table
@@ -95,7 +97,7 @@ type Writer struct {
 	applied      uint64
 	databaseID   string          // ID of the current entry's database
 	topology     *state.Topology // topology of that database
-	dropped      bool            // a database was marked as dropped
+	dropped      bool            // MarkDropped has scheduled a database for purging
 	tracker      *changeTracker
 	change       Change // the changes of the current entry so far
 }
@@ -140,7 +142,8 @@ func (w *Writer) Apply(s *state.State, cmd Command, e state.Entry) (Result, erro
 	switch {
 	case err != nil:
 	case e.SealedFor != "" && e.SealedFor != d.ID, e.SealedFor == "" && d.Encrypted:
-		// the name belonged to another database when the command was proposed
+		// The command was sealed for another database, or was not sealed although this database is
+		// encrypted. So the name belonged to another database when the command was proposed.
 		err = &state.DatabaseMissingError{Name: cmd.database()}
 	case e.SealedFor == "":
 		// Only a plaintext command can be validated here. A sealed one was validated by its
@@ -291,6 +294,8 @@ func failedExchange(current CompareExchange, exists bool, e state.Entry) Outcome
 	return Outcome{Exchange: out}
 }
 
+// putExchange stores c.Value and c.Expires under the key name, with the given index. It ignores the
+// other fields of c. If exists is true, old is the value that is being replaced.
 func (w *Writer) putExchange(name string, index uint64, c PutCompareExchange, old CompareExchange, exists bool) error {
 	key, ticks := valueKey(w.databaseID, name), expiryTicks(c.Expires)
 	if err := w.dropExpiry(key, old); err != nil {
@@ -314,8 +319,9 @@ func (w *Writer) putExchange(name string, index uint64, c PutCompareExchange, ol
 	})
 }
 
-// dropExpiry deletes the expiration entry of old, if it has one. Every change of a compare-exchange
-// value starts with this call, so it also records the change in the tracker.
+// prepareExchangeChange must precede every put or delete of a compare-exchange value. It marks the
+// database as changed in the tracker, and deletes the expiration entry of old, if it has one. key
+// is the storage key of the value.
 func (w *Writer) dropExpiry(key []byte, old CompareExchange) error {
 	w.tracker.markChanged(w.databaseID, w.applied)
 	if old.Expires.IsZero() {
@@ -375,8 +381,9 @@ func (ExpireCompareExchange) apply(w *Writer, e state.Entry) (Outcome, error, er
 }
 
 func (c NextIdentities) apply(w *Writer, _ state.Entry) (Outcome, error, error) {
-	// Check all identities first, so that the command is atomic. The margin is enough even if every
-	// request names the same identity with the largest count.
+	// Check all identities for overflow first, so that the command is atomic. Each must have room
+	// for the largest count (math.MaxInt32) once per request, which is enough even if all requests
+	// name the same identity.
 	for _, request := range c.Takes {
 		current, _, err := w.getIdentity(request.Identity)
 		if err != nil {

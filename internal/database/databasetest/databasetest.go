@@ -29,13 +29,14 @@ type DB struct {
 	scripts *script.Engine
 }
 
-// Open creates a database whose clock is set to now.
+// Open creates a database whose clock is set to now. The database does not flush in the background.
+// The caller must close it, usually with MustClose.
 func Open(t rapid.TB, now time.Time) *DB {
 	t.Helper()
 	return OpenWith(t, now, nil)
 }
 
-// OpenWith is like Open, with a script engine.
+// OpenWith is like Open, but the database runs scripts, such as patches, on the given engine.
 func OpenWith(t rapid.TB, now time.Time, scripts *script.Engine) *DB {
 	t.Helper()
 	d := &DB{t: t, disk: memfs.New(), scripts: scripts}

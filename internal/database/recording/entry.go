@@ -21,10 +21,10 @@ type Header struct {
 type Entry struct {
 	Kind      Kind
 	Committed bool
-	Fault     fault.Kind // the kind of its error, if it was not committed
-	Tx        uint64     // the transaction that it ran in; 0 if there was none
+	Fault     fault.Kind // the kind of the command's error, if it was not committed
+	Tx        uint64     // the ID of the transaction that the command ran in; 0 if there was none
 	At        time.Time  // when the command completed
-	Fields    [][]byte   // see Kind
+	Fields    [][]byte   // the command's arguments, as listed at the constants of type Kind
 }
 
 // AppendHeader appends the file header.

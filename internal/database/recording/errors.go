@@ -14,7 +14,8 @@ func (*DecodeError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *DecodeError) Error() string { return "recording: " + e.Reason }
 
-// NewerFormatError reports a recording in a newer format.
+// NewerFormatError reports a recording in a newer format. Found is the format version of the
+// recording, and Readable is the highest version that this build reads.
 type NewerFormatError struct{ Found, Readable uint16 }
 
 func (*NewerFormatError) Kind() fault.Kind { return fault.Invalid }

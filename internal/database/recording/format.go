@@ -6,7 +6,9 @@ const Version = 1
 // magic starts every file: "rookrecd", little-endian.
 const magic uint64 = 0x646365726b6f6f72
 
-// Offsets in the file header, followed by offsets in an entry. All numbers are little-endian.
+// The first group of constants holds the offsets in the file header, which is HeaderBytes long. The
+// second holds the offsets in the header of an entry, which is entryHeaderBytes long and is
+// followed by the body: the encoded fields. All numbers are little-endian.
 const (
 	magicOff         = 0  // u64
 	versionOff       = 8  // u16, then 6 zero bytes
@@ -18,9 +20,9 @@ const (
 	entrySizeOff     = 0  // u32, length of the body
 	kindOff          = 4  // u8, see Kind
 	outcomeOff       = 5  // u8, 0 if committed, else the fault.Kind of the error plus 1; then 2 zero bytes
-	txOff            = 8  // u64, the transaction
+	txOff            = 8  // u64, the transaction ID
 	completedAtOff   = 16 // i64, completion time in nanoseconds since 1970
-	entryHashOff     = 24 // u64, XXH3-64 of the bytes before it and the body
+	entryHashOff     = 24 // u64, XXH3-64 of the body, seeded with that hash of the bytes before this field
 	entryHeaderBytes = 32
 )
 
@@ -30,20 +32,29 @@ const DatabaseIDBytes = 22
 // Kind identifies the command in an entry. Its values are part of the format.
 type Kind uint8
 
-// The kinds, with their fields. Numbers are 8 bytes, big-endian.
+// The kinds of commands, each with the fields of its entries. Numbers in fields are 8 bytes,
+// big-endian. The values 8 and 9 are not used. docs/format/recording.md has the details.
 const (
-	Other        Kind = 0 // cannot be replayed; no fields
-	Put          Kind = 1 // requested ID, stored ID, precondition, separator, document as JSON text
+	Other Kind = 0 // cannot be replayed; no fields
+	// Put has the requested ID, the ID under which the document was stored (empty if the put was
+	// rejected), the precondition, the separator of ID parts, and the document as JSON text.
+	Put          Kind = 1
 	Delete       Kind = 2 // ID, precondition
 	DeletePrefix Kind = 3 // prefix
 	Batch        Kind = 4 // one field per command: its kind in one byte, then its fields
-	NextHiLo     Kind = 5 // tag, last size, last range at (nanoseconds since 1970, or empty), last max
-	ReturnHiLo   Kind = 6 // tag, last, end
+	// NextHiLo has the fields of docstore.HiLoRequest: the tag, the size of the client's previous
+	// range, the time of that range (nanoseconds since 1970, or empty), and the highest number
+	// used.
+	NextHiLo   Kind = 5
+	ReturnHiLo Kind = 6 // tag, last number used, end of the range
 	// Counters has the document ID, followed by one field per operation: its kind in one byte (0
 	// get, 1 increment, 2 put, 3 delete), the delta or value, and the name.
-	Counters     Kind = 7
-	ChangeSeries Kind = 10 // ID, name, deleted ranges (first and last time), appended entries, increments
-	CopySeries   Kind = 11 // ID, name, ID and name of the target, first and last time
+	Counters Kind = 7
+	// document ID, series name, deleted ranges (first and last time of each), appended entries,
+	// increments
+	ChangeSeries Kind = 10
+	CopySeries   Kind = 11 // document ID and series name of the source, the same of the target, first and last time
 
+	// kindEnd is one more than the highest kind.
 	kindEnd Kind = 12
 )

@@ -50,7 +50,8 @@ func (r *Reader) Next() (Entry, error) {
 }
 
 // fill reads until buf is size bytes long. It allocates as the data arrives, so that a forged
-// length cannot force a large allocation.
+// length cannot force a large allocation. If the input ends first, fill returns io.EOF if buf was
+// empty and nothing was read, and a *TruncatedError otherwise.
 func (r *Reader) fill(size int) error {
 	for len(r.buf) < size {
 		filled := len(r.buf)

@@ -25,6 +25,8 @@ func testHeader() recording.Header {
 	return recording.Header{DatabaseID: databaseID, Started: time.Unix(0, 1).UTC()}
 }
 
+// drawEntry draws an entry with random fields, and a kind from Other (0) to ReturnHiLo (6). An
+// entry that was not committed gets one of the ten error kinds.
 func drawEntry(t *rapid.T) recording.Entry {
 	e := recording.Entry{
 		Kind: recording.Kind(rapid.IntRange(0, 6).Draw(t, "kind")), Committed: rapid.Bool().Draw(t, "committed"),
@@ -40,8 +42,9 @@ func drawEntry(t *rapid.T) recording.Entry {
 	return e
 }
 
-// The reader returns the appended entries, no matter how the input is split into reads or where it
-// is truncated.
+// The reader returns the appended entries, no matter how the input is split into reads. The file is
+// cut at the random offset end. At the first entry that is not complete, Next must return io.EOF if
+// the cut is exactly at the start of that entry, and a *TruncatedError otherwise.
 func TestReader_RoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		file := recording.AppendHeader(nil, testHeader())
@@ -97,6 +100,7 @@ func TestReader_DetectsEveryFlippedBit(t *testing.T) {
 	}
 }
 
+// Byte 8 of a file is the low byte of its format version.
 func TestNewReader_RefusesALaterVersion(t *testing.T) {
 	file := recording.AppendHeader(nil, testHeader())
 	file[8] = 2
@@ -150,6 +154,9 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 	}
 }
 
+// FuzzReader checks that reading arbitrary input fails only with io.EOF or an error of kind
+// Invalid, and that the entries read take at most 1.5 times the input's size when they are encoded
+// again.
 func FuzzReader(f *testing.F) {
 	file := recording.AppendHeader(nil, testHeader())
 	f.Add(file)

@@ -12,8 +12,9 @@ import (
 )
 
 // Check verifies all attachments and contents, and yields an error for each inconsistency.
-// revisions yields the attachment lists of all revisions, which also hold references. The caller
-// must check that the documents exist and that their lists match the result of List.
+// revisionLists yields the attachment lists of all revisions, which also hold references. The
+// caller must check that the documents exist, and that the attachment list in each document's
+// metadata equals the result of Store.List.
 func (s *Store) Check(tx storage.Tx, revisions iter.Seq2[[]byte, error]) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{store: s, tx: tx, yield: yield, references: map[blob.Hash]int64{}}
@@ -44,6 +45,7 @@ func (c *checker) report(err error) {
 	}
 }
 
+// checkAttachments verifies each attachment row, and counts its reference in c.references.
 func (c *checker) checkAttachments() {
 	for row, err := range c.store.rows.Ascend(c.tx, "", nil) {
 		if err != nil || c.stopped {
@@ -72,6 +74,8 @@ func (c *checker) checkAttachment(row *table.Row, a *Attachment) error {
 	return err
 }
 
+// checkRevisions counts the references in the attachment lists of revisions in c.references, and
+// compares their total with the stored total.
 func (c *checker) checkRevisions(lists iter.Seq2[[]byte, error]) {
 	var found int64
 	for list, err := range lists {

@@ -6,8 +6,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// VectorMismatch returns the error for an attachment that does not have the expected change vector.
-// An empty vector means that the attachment does not exist.
+// VectorMismatch returns the error, of kind fault.Conflict, for an attachment that does not have
+// the expected change vector. An empty expected means that the attachment was required not to
+// exist, and an empty actual means that it does not exist.
 func VectorMismatch(document, name, expected, actual string) error {
 	found := "has change vector " + actual
 	if actual == "" {

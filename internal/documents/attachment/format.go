@@ -26,7 +26,8 @@ import (
 // revisions hold. A missing key means 0.
 const (
 	rowsTable = "attachments"
-	rowKind   = 6
+	// rowKind marks the rows of this table on disk; see table.Schema.Kind.
+	rowKind = 6
 
 	fieldDocument    = 0
 	fieldNameKey     = 1
@@ -53,7 +54,7 @@ func newRowsTable() *table.Table {
 }
 
 // CopyParts returns the tables and trees that storage.Copy needs to copy the store into another
-// environment. It does not include the contents.
+// environment. The contents are not included; blob.CopyParts lists their tables.
 func CopyParts() []storage.Part {
 	return []storage.Part{newRowsTable().Part(), storage.TreePart(stateTree)}
 }

@@ -56,7 +56,8 @@ func (s *Store) Rows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.rows.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
-// Count returns the number of attachments of all documents, without revisions. It reads one record.
+// Count returns the number of attachments of all documents, not counting the attachments of
+// revisions. The table stores its number of rows, so Count does not scan.
 func (s *Store) Count(tx storage.Tx) int64 { return int64(s.rows.Count(tx)) }
 
 // Stats holds the counts of a store.

@@ -22,8 +22,9 @@ func CheckNames(name, contentType string) error {
 	return checkString("content type", contentType, ContentTypeBytesMax)
 }
 
-// checkString validates a name or content type. field names it in the error. The error text has the
-// limit of 512 bytes built in, which is the value of both NameBytesMax and ContentTypeBytesMax.
+// checkString validates text, which is a name or a content type. label says which of the two it is,
+// for the error message. That message has the limit of 512 bytes built in, which is the value of
+// both NameBytesMax and ContentTypeBytesMax.
 func checkString(field, text string, bytesMax int) error {
 	const shownBytesMax = 64
 	switch {

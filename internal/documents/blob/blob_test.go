@@ -34,7 +34,8 @@ func randomContent(seed byte, length int) []byte {
 	return b
 }
 
-// modelTest pairs a store with a model of its expected contents.
+// modelTest pairs a store with a model of its expected contents: the bytes of each unfinished
+// upload, the blobs, and the numbers of the streams that have become garbage.
 type modelTest struct {
 	env     *storagetest.Env
 	store   *blob.Store
@@ -53,7 +54,8 @@ func (m *modelTest) update(t *rapid.T, fn func(tx *storage.WriteTx)) {
 	must(t, m.env.Update(func(tx *storage.WriteTx) error { fn(tx); return nil }))
 }
 
-// upload writes a content with one transaction per chunk, and does not finish the upload.
+// upload writes a content with one transaction per chunk, and does not finish the upload. There are
+// only two seeds and four lengths, so that uploads often have equal contents.
 func (m *modelTest) upload(t *rapid.T) {
 	length := rapid.SampledFrom([]int{0, 5000, blob.ChunkBytes, 2*blob.ChunkBytes + 7}).Draw(t, "length")
 	data := randomContent(rapid.ByteRange(0, 1).Draw(t, "seed"), length)
@@ -179,7 +181,9 @@ func (m *modelTest) clean(t *rapid.T) {
 				removed, more, limit)
 		}
 	})
-	if dropUploads { // some uploads may have been partly removed, so remove them all
+	// The limit may have left an upload partly removed, which the model cannot represent, so remove
+	// all uploads completely.
+	if dropUploads {
 		for n := range m.uploads {
 			delete(m.uploads, n)
 			m.garbage[n] = true
@@ -240,8 +244,8 @@ func (m *modelTest) checkModel(t *rapid.T) {
 	}))
 }
 
-// The upload and finish actions are listed twice, so that they are drawn more often than the
-// others.
+// Random sequences of operations leave the store consistent and equal to the model. The upload and
+// finish actions are listed twice, so that they are drawn more often than the others.
 func TestStore_MatchesModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {

@@ -13,8 +13,8 @@ import (
 )
 
 // Check reads every blob and yields an error for each inconsistency: a content that does not match
-// its hash, an orphaned chunk, or a stream that is both a blob and unreferenced. The owners of the
-// references must check the reference counts.
+// its hash, a chunk that belongs to no stream, or a stream that is both a blob and unreferenced. It
+// cannot verify the reference counts, because only the caller knows what holds the references.
 func (s *Store) Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		for _, t := range [...]*table.Table{s.blobs, s.chunks} {
@@ -70,8 +70,9 @@ func (s *Store) checkContent(tx storage.Tx, b Blob) error {
 	return nil
 }
 
-// checkUnreferenced verifies the unreferenced streams and adds their numbers to known. It returns
-// false if yield has stopped the iteration.
+// checkUnreferenced verifies the unreferenced streams and adds their numbers to streams, which
+// holds the stream numbers of all blobs on entry. It returns false if yield has stopped the
+// iteration.
 func (s *Store) checkUnreferenced(tx storage.Tx, known map[Number]bool, yield func(error) bool) bool {
 	tree, ok := tx.Tree(unreferencedTree)
 	if !ok {
@@ -97,7 +98,7 @@ func (s *Store) checkUnreferenced(tx storage.Tx, known map[Number]bool, yield fu
 	return true
 }
 
-// checkChunks reports chunks whose stream number is not in known. A valid key has 12 bytes: the
+// checkChunks reports chunks whose stream number is not in streams. A valid key has 12 bytes: the
 // stream number and the chunk index.
 func (s *Store) checkChunks(tx storage.Tx, known map[Number]bool, yield func(error) bool) {
 	for row, err := range s.chunks.Ascend(tx, "", nil) {

@@ -32,8 +32,11 @@ func chunkKey(n uint64, index uint32) []byte {
 }
 
 // Check detects corruption written directly to the tables. Each case damages a blob of two chunks
-// with stream number 1. Its readable argument says if the blob can still be read without an error,
-// since a read does not verify the hash.
+// with stream number 1. The second argument of wantDetected is true if the blob can still be read
+// without an error, which is possible because a read does not verify the hash.
+//
+// The tree "blob-loose" lists the unreferenced streams, in state 0 (upload) or 1 (garbage). The
+// fields of a blob row are the hash, the stream number, the length and the reference count.
 func TestCheck_DetectsCorruption(t *testing.T) {
 	data := randomContent(1, blob.ChunkBytes+10)
 	h := blob.Hash(sha256.Sum256(data))

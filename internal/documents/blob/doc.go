@@ -1,4 +1,5 @@
-// Package blob is a content-addressed, reference-counted store for byte streams of any length.
+// Package blob is a content-addressed, reference-counted store for byte streams of any length. The
+// bytes of a complete stream are called its content.
 //
 // Start at Store.Finish (write.go) and Store.Open (read.go).
 //
@@ -14,8 +15,9 @@
 //
 // A stream that is not a blob is unreferenced: it is either an upload in progress or garbage. An
 // upload that has lost its writer, for example in a crash, is garbage too. UnreferencedStreams
-// lists both kinds. The owner of the store must track which uploads are still active and which
-// unreferenced contents still have readers.
+// lists both kinds, and Clean removes either. The caller must therefore track which uploads are
+// still active and which garbage streams are still being read with Store.Chunk, and must not clean
+// those.
 //
 // The package knows nothing about documents, names or content types. Every method runs in the
 // transaction that it is given. Any number of goroutines may read, but only one at a time may

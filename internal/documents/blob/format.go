@@ -28,6 +28,7 @@ const (
 	stateTree        = "blob-state"
 	nextNumberKey    = "next"
 
+	// blobKind marks the rows of the blobs table on disk; see table.Schema.Kind.
 	blobKind = 5
 
 	fieldHash       = 0
@@ -60,8 +61,11 @@ func newBlobsTable() *table.Table {
 	})
 }
 
+// numberIndex is the name of the index of the blobs table by stream number.
 const numberIndex = "number"
 
+// newChunksTable returns the table of chunks. Its primary index, "place", orders them by stream
+// number and then by chunk index.
 func newChunksTable() *table.Table {
 	return table.New(table.Schema{
 		Name: chunksTable, Kind: blobrow.ChunkKind, Fields: blobrow.ChunkFields,

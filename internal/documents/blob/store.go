@@ -17,7 +17,8 @@ type Store struct {
 // New returns a store.
 func New() *Store { return &Store{blobs: newBlobsTable(), chunks: newChunksTable()} }
 
-// Number identifies a stream. The chunks of the stream are stored under it.
+// Number identifies a stream. The chunks of the stream are stored under it. Numbers start at 1, so
+// callers can use 0 for "no stream".
 type Number uint64
 
 func (n Number) key() []byte { return binary.BigEndian.AppendUint64(nil, uint64(n)) }
@@ -26,7 +27,8 @@ func (n Number) chunkKey(index int) []byte {
 	return blobrow.AppendChunkKey(nil, uint64(n), uint32(index))
 }
 
-// Blob describes one stored content.
+// Blob describes one stored content. Length is its size in bytes, References is its reference
+// count, and Number is the stream that holds its chunks.
 type Blob struct {
 	Hash       Hash
 	Length     int64

@@ -32,8 +32,8 @@ func decodeRemoteRow(rowKind string, data []byte, validate func(*row.Row) string
 	return r, nil
 }
 
-// getUnconflicted is like Get, but treats a document in conflict as missing. It is for applying
-// changes from other replicas.
+// getUnconflicted is like Get, but treats a document in conflict as missing instead of returning an
+// error. Changes from other replicas must be applied even to a document in conflict.
 func (s *Store) getUnconflicted(tx storage.Tx, id string) (docstore.Document, bool, error) {
 	doc, ok, err := s.Get(tx, id)
 	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
@@ -59,8 +59,11 @@ func (s *Store) SyncExtensionLists(tx *storage.WriteTx, id string) error {
 	return err
 }
 
-// adoptSeriesNames adopts the casing that another replica uses for the names of a document's time
-// series, including series whose rows have not arrived yet. names is a JSON array.
+// adoptSeriesNames records the casing that another replica uses for the names of a document's time
+// series, including series whose rows have not arrived yet. Those rows carry the names only in
+// lower case. If replicas disagree, the casing that sorts first wins; see
+// seriesstore.Store.MergeName. names is a JSON array. It does nothing if the document is missing or
+// in conflict.
 func (s *Store) adoptSeriesNames(tx *storage.WriteTx, id string, names []byte) error {
 	if len(names) == 0 {
 		return nil

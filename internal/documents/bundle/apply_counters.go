@@ -7,9 +7,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// ApplyCounters merges a counter group from another replica, and reports whether anything changed.
-// data is the complete stored row, as the change feed yields it. The document may be missing or in
-// conflict; the counters become visible as soon as it exists.
+// ApplyCounters merges a counter group (a row with counters of one document) from another replica,
+// and reports whether anything changed. data is the complete stored row, as the change feed yields
+// it. If a counter is created, deleted or changes the casing of its name, the document's counter
+// list is updated. The document may be missing or in conflict; the counters become visible as soon
+// as it exists.
 //
 // If data is not a valid group row, the error is of kind fault.Corrupt or is a *row.CorruptError.
 // After any other error, the caller must roll back tx.

@@ -5,7 +5,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// applyExtensionRow merges a counter group, a time series segment or a deleted range.
+// applyExtensionRow merges a counter group, a time series segment or a deleted range from another
+// replica. The item of a segment carries the name of its series in the field Collection; see Item.
 func (s *Store) applyExtensionRow(tx *storage.WriteTx, item *Item) (err error) {
 	switch item.Kind {
 	case Counters:
@@ -21,7 +22,9 @@ func (s *Store) applyExtensionRow(tx *storage.WriteTx, item *Item) (err error) {
 	return err
 }
 
-// adoptSeriesName adopts the casing that another replica uses for the name of one time series.
+// adoptSeriesName is like adoptSeriesNames for one time series, but also records the name if the
+// document is missing or in conflict. If the local series is renamed, it updates the document's
+// list.
 func (s *Store) adoptSeriesName(tx *storage.WriteTx, id, name string) error {
 	if err := timeseries.CheckWritable(name); err != nil {
 		return InvalidItem("its time series: %v", err)

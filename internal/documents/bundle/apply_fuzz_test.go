@@ -16,8 +16,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// wantRejectedOrConsistent applies an arbitrary row from a peer. The row must either be rejected as
-// corrupt or leave the store consistent. The transaction is rolled back.
+// wantRejectedOrConsistent calls apply, which applies an arbitrary row from another replica. The
+// row must either be rejected as corrupt or leave the store consistent. The transaction is rolled
+// back.
 func wantRejectedOrConsistent(t *testing.T, r *replica, apply func(tx *storage.WriteTx) (bool, error)) {
 	t.Helper()
 	errRollback := errors.New("over")
@@ -52,6 +53,8 @@ func (r *replica) rows(t testing.TB, kinds ...bundle.Kind) iter.Seq[row.Row] {
 	}
 }
 
+// FuzzApplyCounters applies counter groups built from arbitrary fields, with the etag (field 2)
+// fixed at 1. The seeds are the fields of a real counter group.
 func FuzzApplyCounters(f *testing.F) {
 	source := newReplica(f, "A", "0123456789012345678901")
 	source.put(f, "d")
@@ -68,6 +71,8 @@ func FuzzApplyCounters(f *testing.F) {
 	})
 }
 
+// FuzzApplySeries applies time series segments and deleted ranges built from five arbitrary row
+// fields. The seeds are the fields of real rows.
 func FuzzApplySeries(f *testing.F) {
 	source := newReplica(f, "A", "0123456789012345678901")
 	source.put(f, "d")
@@ -96,6 +101,8 @@ func FuzzApplySeries(f *testing.F) {
 	})
 }
 
+// The inputs are no data, data that is not a row, a row of another table, and a counter row without
+// fields that is followed by an extra byte.
 func TestApply_RejectsInvalidRows(t *testing.T) {
 	r := newReplica(t, "A", "0123456789012345678901")
 	for _, data := range [][]byte{nil, []byte("x"), row.Append(nil, 1, []byte("d\x00")), append(row.Append(nil, countrow.Kind), 0)} {

@@ -29,9 +29,9 @@ type AttachResult struct {
 // PutAttachment attaches a content to a document, replacing any attachment with the same name. The
 // attachment gets the next etag, and the document gets the one after it.
 //
-// These errors are returned before anything is written: those of attachment.CheckNames,
-// *docstore.MissingDocumentError, attachment.VectorMismatch and *blob.UploadError. After any other
-// error, the caller must roll back tx.
+// These errors are returned before anything is written: the errors of attachment.CheckNames, a
+// *docstore.MissingDocumentError, an error of kind fault.Conflict if the attachment does not match
+// in.Expected, and a *blob.UploadError. After any other error, the caller must roll back tx.
 func (s *Store) PutAttachment(tx *storage.WriteTx, in PutAttachment) (AttachResult, error) {
 	if err := attachment.CheckNames(in.Name, in.ContentType); err != nil {
 		return AttachResult{}, err
@@ -76,9 +76,10 @@ type AttachmentTransfer struct {
 
 // CopyAttachment copies an attachment to another document, or to another name in the same document.
 //
-// These errors are returned before anything is written: those of attachment.CheckNames,
-// *docstore.MissingDocumentError, *attachment.MissingError and attachment.VectorMismatch. After any
-// other error, the caller must roll back tx.
+// These errors are returned before anything is written: the errors of attachment.CheckNames, a
+// *docstore.MissingDocumentError, an *attachment.MissingError, and an error of kind fault.Conflict
+// if the source does not match in.Expected or the destination exists. After any other error, the
+// caller must roll back tx.
 func (s *Store) CopyAttachment(tx *storage.WriteTx, in AttachmentTransfer) (AttachResult, error) {
 	a, toID, err := s.prepareTransfer(tx, in)
 	if err == nil {
@@ -145,8 +146,11 @@ func (s *Store) prepareTransfer(tx *storage.WriteTx, in AttachmentTransfer) (a A
 }
 
 // attach stores a and updates the document's attachment list. The caller must have taken a
-// reference to the content. Etags are assigned in this order: the attachment, its document, the
-// document's revision, and the attachments of that revision.
+// reference to the content.
+//
+// If the current version of the document must be kept as a revision, attach saves it first, while
+// the contents of its attachments are still referenced. Etags are then assigned in this order: the
+// attachment, its document, the document's new revision, and the attachments of that revision.
 func (s *Store) attach(tx *storage.WriteTx, documentID string, a Attachment) (AttachResult, error) {
 	if err := s.EnsureRevision(tx, documentID, false); err != nil {
 		return AttachResult{}, err
@@ -239,11 +243,12 @@ func (s *Store) AttachmentStats(tx storage.Tx) (attachment.Stats, error) {
 	return s.attachments.Stats(tx)
 }
 
-// foldID returns the lower-case ID by which the extension stores identify a document. Counter names
-// are compared in the same form.
+// foldID returns the lower-case ID by which the extension stores identify a document. The package
+// also uses it to fold the names of attachments, counters, time series and collections.
 func foldID(id string) []byte { return docrow.AppendFolded(nil, id) }
 
 // SameID reports whether two IDs identify the same document.
 func (s *Store) SameID(a, b string) bool { return equalFolded(a, b) }
 
+// equalFolded reports whether two IDs or names are equal apart from their casing.
 func equalFolded(a, b string) bool { return string(foldID(a)) == string(foldID(b)) }

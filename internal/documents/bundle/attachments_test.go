@@ -19,7 +19,8 @@ import (
 
 const databaseID = "2ZYfAzcv8Ee+U/12oFmTJQ"
 
-// fixture is an in-memory store with revisions enabled.
+// fixture is an in-memory store with revisions enabled. Its consistency is checked when the test
+// ends.
 type fixture struct {
 	t     *testing.T
 	env   *storage.Env
@@ -150,7 +151,8 @@ func TestAttachments_RefuseBeforeWriting(t *testing.T) {
 }
 
 // IDs and attachment names are case-insensitive, and a revision keeps its attachments after the
-// document is deleted.
+// document is deleted. The lookups that must find nothing use a wrong name, a wrong document, and
+// the revision from before the attachment.
 func TestRevisionAttachment(t *testing.T) {
 	f := newFixture(t)
 	f.putDocument("users/1")

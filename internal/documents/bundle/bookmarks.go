@@ -13,7 +13,8 @@ import (
 // tombstones from being purged, and losing it only costs time.
 const bookmarksTree = "bookmarks"
 
-// BookmarkKey identifies the owner of a bookmark.
+// BookmarkKey identifies a bookmark. It is a hash that the task chooses, and is opaque to this
+// package.
 type BookmarkKey [16]byte
 
 // Bookmark returns the etag of a bookmark, or 0 if there is none.

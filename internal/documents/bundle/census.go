@@ -8,8 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Census is one page of the list of documents that another replica has. It covers the IDs after
-// After, up to and including Upto. Replicas exchange it as JSON.
+// Census is one page of the list of documents that another replica has. A replica that was
+// disconnected for so long that the others purged tombstones without it uses a census to find the
+// deletes that it has missed. The page covers the IDs after the field After, up to and including
+// Upto. Replicas exchange it as JSON.
 type Census struct {
 	After, Upto string   // lower-case IDs; an empty Upto means no upper bound
 	IDs         []string // sorted
@@ -17,8 +19,13 @@ type Census struct {
 }
 
 // ApplyCensus deletes the documents that were deleted elsewhere while this replica was
-// disconnected, and returns their number. These are the documents whose writes are all settled, but
-// which the other replica does not have, or has created again since the delete.
+// disconnected, and returns their number. If the writes of a document are all settled, the other
+// replica once had it. So the document was deleted if that replica now lacks it, or has an
+// unrelated new document under its ID.
+//
+// The real tombstone has been purged, so ApplyCensus applies a substitute. Its change vector
+// includes the document's and settled, and its time is one tick after the document's, so that it
+// supersedes the document.
 func (s *Store) ApplyCensus(tx *storage.WriteTx, c *Census, settled changevector.Vector) (int, error) {
 	outdated, err := s.FindOutdated(tx, c.After, c.Upto, c.IDs, c.Vectors, settled)
 	if err != nil || mutation.Is(mutation.ReturnDeleted) {
@@ -34,7 +41,8 @@ func (s *Store) ApplyCensus(tx *storage.WriteTx, c *Census, settled changevector
 		}
 		if d.Recreated {
 			// The other replica has created the document again, and may still have some of the
-			// counters. A Probe finds the deleted ones.
+			// counters, so they cannot all be dropped. The counters that were deleted are found
+			// separately; see Probe.
 			continue
 		}
 		if err := s.dropSettledCounters(tx, foldID(d.ID), settled); err != nil {

@@ -28,8 +28,9 @@ func parseVector(t rapid.TB, text string) changevector.Vector {
 	return v
 }
 
-// The model tracks the change vectors of each document: one normally, and several during a
-// conflict.
+// Random puts, deletes and versions from another replica must create and resolve conflicts as a
+// model predicts. The model tracks the change vectors of each document: one normally, and several
+// during a conflict.
 func TestAddConflict_MatchesModel(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
@@ -154,8 +155,9 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 	})
 }
 
-// wantConflictSeenAsChange checks that a reader that saw no document detects the conflict as a
-// change.
+// wantConflictSeenAsChange checks that a document in conflict does not pass for a missing one. Both
+// checks that validate an earlier read must report a change: Matches with docstore.Missing, and
+// PrefixChanged. versions holds the change vectors of the conflicting versions.
 func wantConflictSeenAsChange(t rapid.TB, store *bundle.Store, tx *storage.ReadTx, id string, versions []string) {
 	t.Helper()
 	var all changevector.Vector
@@ -170,8 +172,8 @@ func wantConflictSeenAsChange(t rapid.TB, store *bundle.Store, tx *storage.ReadT
 	}
 }
 
-// A put that resolves a conflict keeps the versions as revisions, unless the conflict policy is
-// disabled.
+// A put that resolves a conflict keeps the conflicting versions as revisions, unless the revision
+// policy for conflicts is disabled.
 func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 	for _, disabled := range []bool{false, true} {
 		m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
@@ -220,7 +222,8 @@ func TestPut_KeepsVersionsOfConflicts(t *testing.T) {
 	}
 }
 
-// The extension lists survive when the version that carried them is replaced by a newer one.
+// A document in conflict keeps its extension lists when the local version, which had the counter,
+// is superseded by another conflicting version.
 func TestAddConflict_KeepsExtensionLists(t *testing.T) {
 	m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0), withRevisions: true}
 	m.open(t)
@@ -259,8 +262,9 @@ func TestAddConflict_KeepsExtensionLists(t *testing.T) {
 }
 
 // Repeated imports put a document into conflict again after each resolution, and its change vector
-// does not grow each time. In each round, "" is a deleted version. Only the versions at indexes 1,
-// 3 and 4 are written: the first delete finds no document, and the others are repeats.
+// does not grow each time: it keeps one entry for each of the three conflicting versions. In each
+// round, "" is a deleted version. Only the versions at indexes 1, 3 and 4 are written: the first
+// delete finds no document, and the others are repeats.
 func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
 	m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
 	m.open(t)
@@ -310,7 +314,8 @@ func TestRestoreVersion_PutsDocumentsIntoConflict(t *testing.T) {
 	}
 }
 
-// Documents in conflict appear in ID order, each as the version that carries its extension lists.
+// ByID yields documents in conflict in ID order among the others. Each appears as its main version,
+// here the local one, which the casing of the ID shows.
 func TestByID_IncludesDocumentsInConflict(t *testing.T) {
 	m := &counterModel{disk: memfs.New(memfs.WithoutCrashes()), now: time.Unix(1e9, 0)}
 	m.open(t)

@@ -20,8 +20,8 @@ const (
 	consumerBytes   = 9
 )
 
-// Consumer is a registered reader of the change feed. Tombstones and other deletion markers are
-// kept until it has read past them.
+// Consumer is a registered reader of the change feed. Deletion markers (tombstones, deleted ranges
+// of time series and records of removed revisions) are kept until it has read past them.
 type Consumer struct {
 	Name     string
 	Position int64 // the etag up to which it has processed all changes

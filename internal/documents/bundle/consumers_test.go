@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Reading detects malformed consumer records. Check also detects impossible positions.
+// Reading detects malformed consumer records. Check also detects impossible positions. A record is
+// the version byte, 1, followed by the position.
 func TestConsumers_DetectsCorruption(t *testing.T) {
 	position := func(n uint64) []byte { return binary.BigEndian.AppendUint64([]byte{1}, n) }
 	for name, c := range map[string]struct {

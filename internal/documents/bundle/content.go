@@ -10,7 +10,7 @@ import (
 const ChunkBytes = blob.ChunkBytes
 
 // Content is a fully read stream that is ready to be attached. All of it except Rest may have been
-// written in advance, in earlier transactions.
+// written in advance, in earlier transactions. Hash and Length describe the whole stream.
 type Content struct {
 	Number blob.Number // the upload with the chunks written in advance; 0 if there are none
 	Chunks int         // the number of chunks written in advance
@@ -65,7 +65,8 @@ func (s *Store) storeContent(tx *storage.WriteTx, c Content) error {
 func (s *Store) Blobs() *blob.Store { return s.blobs }
 
 // TakeReleased reports whether a write since the last call may have left garbage for
-// blob.Store.Clean. Only the writer may call it.
+// blob.Store.Clean, for example by releasing the last reference to a content. It resets that flag.
+// Only the writer may call it.
 func (s *Store) TakeReleased() bool {
 	released := s.mayHaveGarbage
 	s.mayHaveGarbage = false

@@ -20,8 +20,9 @@ type CountersResult struct {
 	Outcomes     []counter.Outcome // one for each operation
 }
 
-// ChangeCounters applies ops, in order, to the counters of one document. If the set of counter
-// names changes, it then writes the document once.
+// ChangeCounters applies ops, in order, to the counters of one document. If the list of counter
+// names changes, it then writes the document once. The list changes when a counter is created or
+// deleted, and when a merge changes the casing of a name.
 //
 // It returns a *docstore.MissingDocumentError if the document does not exist, and the errors of
 // counter.Store.Do. If an operation is refused after an earlier one has written, the caller must
@@ -62,7 +63,7 @@ func (s *Store) ChangeCounters(tx *storage.WriteTx, id string, ops []counter.Op)
 }
 
 // updateCounterList writes the document with its current counter names, unless its list already
-// matches. before is passed to UpdateExtensionsFrom.
+// matches. before is the result of extensionSnapshot from before the counters were changed.
 func (s *Store) updateCounterList(tx *storage.WriteTx, id string, key []byte, before *docstore.Extensions) (docstore.Document, error) {
 	names, err := s.counterNames(tx, key)
 	if err != nil {
@@ -136,7 +137,8 @@ func (s *Store) CountersSince(tx storage.Tx, after int64) iter.Seq2[counter.Chan
 	return s.counters.Since(tx, after)
 }
 
-// CounterGroups returns the number of counter rows. A document with few counters needs one row.
+// CounterGroups returns the number of counter groups, which are the rows that hold counters. A
+// document with few counters has one group.
 func (s *Store) CounterGroups(tx storage.Tx) int64 { return s.counters.Groups(tx) }
 
 // counterNames returns the names of a document's counters as a JSON array, or nil if it has none.

@@ -24,7 +24,7 @@ import (
 )
 
 // counterModel pairs a store with its expected contents: the counters of each document, and of each
-// of its revisions, oldest first.
+// of its revisions, oldest first. The tests in conflicts_test.go use only its store.
 type counterModel struct {
 	disk          *memfs.FS
 	env           *storage.Env
@@ -67,7 +67,8 @@ func (m *counterModel) view(t rapid.TB, fn func(tx *storage.ReadTx)) {
 	}
 }
 
-// addRevision adds the revision that a write of the document creates to the model.
+// addRevision updates the model after a write of the document, which creates a revision if
+// revisions are enabled.
 func (m *counterModel) addRevision(id string) {
 	if m.withRevisions {
 		m.revisions[id] = append(m.revisions[id], maps.Clone(m.documents[id]))
@@ -260,7 +261,7 @@ func unmarshalJSON(t *rapid.T, text []byte, dst any) {
 }
 
 // TestCounters_MatchModel compares documents, counters and revisions with a model, across deletes
-// and restarts.
+// and restarts. The change action is listed twice, so that it is drawn more often.
 func TestCounters_MatchModel(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {

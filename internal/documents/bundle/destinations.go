@@ -6,8 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// destinationsTree has one record for each database outside the group that receives changes. The
-// format is described in docs/format/external-replication.md.
+// destinationsTree has one record for each database outside the group that receives changes. Keys
+// and records are opaque to this package; docs/format/external-replication.md describes them.
 const destinationsTree = "destinations"
 
 // Destinations yields the destination records, which point into pages of tx. The sequence ends at

@@ -13,8 +13,8 @@ import (
 
 // The methods in this file read changes of the kinds Counters, TimeSeries and DeletedRanges.
 
-// Owner returns the document ID and the name of the time series, both in lower case. series is
-// empty for counters.
+// DocumentAndSeries returns the document ID and the name of the time series that the change belongs
+// to, both in lower case. series is empty for counters.
 func (c *Change) Owner() (id, series string) {
 	if c.Kind == Counters {
 		return string(bytes.TrimSuffix(c.Row.Field(countrow.FieldDocument), []byte{0})), ""
@@ -35,14 +35,15 @@ func (c *Change) Span() (from, to timeseries.Instant, err error) {
 	return segment.Start(), segment.End(), nil
 }
 
-// ChangedCounters yields the counters in a changed group, including deleted ones. The sequence
-// ends at the first error.
+// ChangedCounters yields all counters in the counter group that c holds, including deleted and
+// unchanged ones. The sequence ends at the first error.
 func (s *Store) ChangedCounters(c *Change) iter.Seq2[counter.Counter, error] {
 	return s.counters.CountersInRow(&c.Row)
 }
 
-// StoredSeries is like Series, but does not require the document to exist. A document in conflict
-// keeps its time series.
+// StoredSeries returns a view of a time series and its name in the stored casing, and reports
+// whether the series exists. Unlike Series, it does not require the document to exist, so it also
+// finds the series of a document in conflict.
 func (s *Store) StoredSeries(tx storage.Tx, id, name string) (view timeseries.View, storedName string, ok bool, err error) {
 	key := foldID(id)
 	r, ok, err := s.series.Record(tx, key, name)

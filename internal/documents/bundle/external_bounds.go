@@ -19,19 +19,29 @@ type writeBounds struct {
 	known       changevector.Vector // the writes that this replica has, as returned by changevector.Vector.Version
 	ownID       string
 	ownLastEtag int64 // no write of this replica, not even a lost write, has a higher etag
-	// peers holds the IDs of the other replicas of this group; see ExternalBatch.Peers.
+	// peers holds the IDs of the replicas of this group whose writes are checked, or is nil; see
+	// ExternalBatch.Peers.
 	peers []string
 }
 
 // isAhead reports whether e names a write beyond the bounds, that is, a write of this group that
-// this replica does not have.
+// this replica does not have. e is an entry of a version, in which every replica has the tag
+// changevector.ForeignTag.
+//   - A holder entry names no write.
+//   - A write of this replica is always checked.
+//   - A write of another replica is checked only if that replica is in peers. It is ahead if its
+//     etag exceeds the highest known etag of any of that replica's epochs.
+//   - Any other entry names a cluster-wide transaction. It is checked only if peers is set and
+//     known has an entry with the same tag and ID.
 func (b *writeBounds) isAhead(e changevector.Entry) bool {
 	limit := b.known.Etag(e.Tag, e.DatabaseID)
 	switch e.Tag {
 	case changevector.HolderTag:
 		return false
 	case changevector.ForeignTag:
-		// A write from an earlier epoch may have been lost here, and it cannot hide a later write.
+		// A write of the current epoch must be known. A write of an earlier epoch need not be: this
+		// replica may have lost it, and accepting it is harmless, because no new write uses the ID
+		// of that epoch.
 		if changevector.SameReplica(e.DatabaseID, b.ownID) {
 			return e.Etag > b.ownLastEtag || e.DatabaseID == b.ownID && e.Etag > limit
 		}
@@ -42,7 +52,8 @@ func (b *writeBounds) isAhead(e changevector.Entry) bool {
 	}
 }
 
-// trim returns v with each entry lowered to the bounds.
+// trim returns v with each entry that is ahead lowered to its known etag, or removed if no write
+// with its tag and ID is known.
 func (b *writeBounds) trim(v changevector.Vector) (trimmed changevector.Vector) {
 	for _, e := range v {
 		if b.isAhead(e) {
@@ -57,8 +68,8 @@ func (b *writeBounds) trim(v changevector.Vector) (trimmed changevector.Vector) 
 
 // applyWriteBounds returns the items of batch that may be stored. If an item names a write beyond
 // the bounds, it returns an *AheadError, unless batch.TrimUnknown allows it to trim the item's
-// change vectors. If the write that was trimmed off arrives later after all, it conflicts with the
-// item, and loses because it is older.
+// change vectors. An item with no write left after trimming is dropped. If the write that was
+// trimmed off arrives later after all, it conflicts with the item, and loses because it is older.
 func (s *Store) applyWriteBounds(tx storage.Tx, batch *ExternalBatch) ([]ValidatedItem, error) {
 	known, err := s.KnownVector(tx)
 	if err != nil || mutation.Is(mutation.TrustForeign) {

@@ -17,15 +17,17 @@ import (
 // ExternalBatch is a batch of changes from a database outside the group.
 type ExternalBatch struct {
 	Items []ValidatedItem
-	// Peers lists the IDs of other replicas in this group. The batch must not name a write by one
-	// of them, or a cluster-wide transaction, that this replica does not know. Writes by this
-	// replica are always checked in the same way.
+	// Peers lists the IDs of the replicas in this group. It is set for a sender that is not fully
+	// trusted, and is nil otherwise. If it is set, the batch must not name a write by one of these
+	// replicas, or a cluster-wide transaction, that this replica does not know. Writes by this
+	// replica are checked in that way even if Peers is nil.
 	Peers []string
-	// TrimUnknown makes Receive remove the unknown writes described at Peers from the change
-	// vectors, instead of failing with an *AheadError.
+	// TrimUnknown makes Receive remove such unknown writes from the change vectors, instead of
+	// failing with an *AheadError. The caller sets it after it has waited in vain for the writes to
+	// arrive.
 	TrimUnknown bool
-	// DeliveredEtag is the etag up to which the sender has received this replica's changes, if it
-	// receives any.
+	// DeliveredEtag applies if replication also runs in the opposite direction. It is the etag up
+	// to which the sender has received this replica's changes; see docstore.Sender.
 	DeliveredEtag int64
 }
 
@@ -69,13 +71,15 @@ func (s *Store) Receive(tx *storage.WriteTx, batch *ExternalBatch) error {
 }
 
 // receiveItem stores one item of an external batch. startEtag is the store's last etag before the
-// batch.
+// batch. A HiLo document is not stored as it is: it only raises the maximum in the local HiLo
+// document.
 func (s *Store) receiveItem(tx *storage.WriteTx, validated *ValidatedItem, startEtag int64) error {
 	if docstore.IsHiLo(validated.DocumentID) {
 		return s.HiLo().Raise(tx, validated.ID, validated.Data)
 	}
-	// The item completes a tentative delete of the sender. If the document exists here, that delete
-	// has lost, so the item is ignored.
+	// The item deletes extensions to complete a tentative delete of the document in the sender's
+	// group. If the document exists here, that delete has lost to a concurrent write, so the item
+	// is ignored.
 	if validated.isCleanup {
 		if exists, err := s.Exists(tx, foldID(validated.DocumentID)); err != nil || exists {
 			return err
@@ -105,7 +109,9 @@ func (s *Store) receiveItem(tx *storage.WriteTx, validated *ValidatedItem, start
 			return e.Tag == changevector.HolderTag && !slices.Contains(validated.vector, e)
 		}
 		// Mark the revision as late if other replicas may know every write in its vector and still
-		// lack it; see Change.IsLate.
+		// lack it; see Change.IsLate. That is the case if it has taken the vector of a version that
+		// was stored before this batch, or a vector with holder entries that the item itself did
+		// not have.
 		if vector.Etag(changevector.ReceivedTag, writerID) <= startEtag || slices.ContainsFunc(vector, isOtherHolder) {
 			_, lists, _ := docrow.DecodeFlags(item.Row)
 			item.Row = docrow.AppendFlags(nil, item.Flags|docrow.Late, lists)

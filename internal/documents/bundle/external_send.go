@@ -23,8 +23,8 @@ import (
 // External is the set of kinds that are replicated to other groups.
 const External = Replicated &^ (1 << Receipts)
 
-// rowDocumentID returns the ID of the document that a row belongs to. The casing depends on the
-// kind.
+// rowDocumentID returns the ID of the document that a row belongs to. Counter and time series rows
+// have the ID only in lower case; other rows have it in its stored casing.
 func rowDocumentID(kind Kind, r *row.Row) string {
 	switch kind {
 	case Counters:
@@ -37,8 +37,8 @@ func rowDocumentID(kind Kind, r *row.Row) string {
 	}
 }
 
-// Ticks returns the time of the change. ok is false for counters and time series, whose rows store
-// no time.
+// Ticks returns the time of the change, in units of 100 ns since 1970. ok is false for counters and
+// time series, whose rows store no time.
 func (c *Change) Ticks() (ticks int64, ok bool) {
 	if c.Kind.isExtensionRow() {
 		return 0, false
@@ -58,7 +58,9 @@ func (c *Change) IsDelete() bool {
 	}
 }
 
-// StaysInCluster reports whether the change was produced by a task or an index of this cluster.
+// StaysInCluster reports whether the change must not be sent to other groups, because it is the
+// output of an index or belongs to a collection in which this cluster's tasks keep their state (see
+// docstore.IsBookkeeping).
 func (c *Change) StaysInCluster() bool {
 	if c.Kind.isExtensionRow() {
 		return false
@@ -123,9 +125,12 @@ func replaceRowVector(kind Kind, r *row.Row, vector string) []byte {
 	return row.Append(nil, r.Kind(), fields...)
 }
 
-// MakeExternalItem is like MakeItem for a database outside the group. from and to are the holder
-// IDs of the sending and the receiving group. ok is false if the change must stay in this cluster,
-// or if the other group already has it.
+// MakeExternalItem is like MakeItem for a database outside the group. from and to are the IDs that
+// holder entries use for the sending and the receiving group. The item's change vector consists of
+// the change's version and its holders, including from.
+//
+// ok is false if the other group already has the change, or if the change must stay in this
+// cluster: see StaysInCluster. For the ID of a HiLo document, only the document itself is sent.
 func (s *Store) MakeExternalItem(tx storage.Tx, c Change, from, to string) (item Item, ok bool, err error) {
 	stored, err := changevector.Parse(string(c.VectorText()))
 	if err != nil {

@@ -27,7 +27,9 @@ type ValidatedItem struct {
 	vector changevector.Vector // the item's version and the groups that hold it
 	writes changevector.Vector // every write that any change vector in the item names
 
-	isCleanup bool // the item completes a tentative delete in the sender's group
+	// the item deletes extensions to complete a tentative delete in the sender's group; see
+	// markCleanup
+	isCleanup bool
 }
 
 // externalFlags are the flags that another group may set.
@@ -38,8 +40,9 @@ const externalFlags = docrow.HasRevisions | docrow.Revision | docrow.DeleteRevis
 var ticksMax = docrow.TimeToTicks(time.Date(9000, time.January, 1, 0, 0, 0, 0, time.UTC))
 
 // Validate checks an untrusted item from outside the group, as far as that is possible without the
-// database. If ignoreDeletes is true, it strips everything that would delete data. ok is false if
-// nothing should be stored.
+// database, and returns it in normalized form. If ignoreDeletes is true, it strips everything that
+// would delete data, and the metadata @expires and @refresh. ok is false if nothing should be
+// stored.
 func Validate(item Item, ignoreDeletes bool) (vi ValidatedItem, ok bool, err error) {
 	vi = ValidatedItem{Item: item, DocumentID: item.ID}
 	vi.isCleanup = item.Flags&docrow.Cleanup != 0
@@ -74,8 +77,9 @@ func (vi *ValidatedItem) parseVector(text string) (changevector.Vector, error) {
 	return v, nil
 }
 
-// normalizeVector reduces vi.vector to its version and the holders whose fingerprint matches this
-// exact state.
+// normalizeVector reduces vi.vector to its version, plus the holder entries whose fingerprint
+// matches this item; other holder entries refer to other versions. r is the item's row if it is a
+// counter or time series row, and nil otherwise.
 func (vi *ValidatedItem) normalizeVector(r *row.Row) error {
 	version := vi.vector.Version()
 	if len(version) == 0 {
@@ -85,16 +89,19 @@ func (vi *ValidatedItem) normalizeVector(r *row.Row) error {
 	return nil
 }
 
-// DropOtherHolders removes all holder entries except the sender's. A sender could otherwise keep a
-// change from reaching other groups by naming them as holders.
+// DropOtherHolders removes all holder entries except the one whose ID is sender, the ID of the
+// sending group. A sender could otherwise keep a change from reaching other groups by naming them
+// as holders.
 func (vi *ValidatedItem) DropOtherHolders(sender string) {
 	vi.vector = slices.DeleteFunc(vi.vector, func(e changevector.Entry) bool { return e.Tag == changevector.HolderTag && e.DatabaseID != sender })
 }
 
-// validateDocument validates an item of any kind other than a counter or time series row. Its
-// parameter and results are those of Validate.
+// validateDocument validates an item of any kind other than a counter or time series row, and
+// clears the flags that another group may not set. Its parameter and results are those of Validate.
 func (vi *ValidatedItem) validateDocument(ignoreDeletes bool) (ok bool, err error) {
-	if vi.Kind == Conflicts { // this database decides for itself whether the version conflicts
+	// Treat a conflicting version as a plain document or tombstone, because this database decides
+	// for itself whether the version conflicts.
+	if vi.Kind == Conflicts {
 		vi.sender.InConflict = true
 		if vi.Kind, vi.Flags = Documents, vi.Flags&^docrow.Conflicted; vi.Data == nil {
 			vi.Kind = Tombstones
@@ -133,7 +140,8 @@ func (vi *ValidatedItem) validateDocument(ignoreDeletes bool) (ok bool, err erro
 	return !ignoreDeletes || vi.Kind != Revisions || vi.Flags&docrow.DeleteRevision == 0, err
 }
 
-// validateOrigin checks that the origin is an earlier write of the same document.
+// validateOrigin checks that the item's change vector includes the writes of its origin, and that
+// its kind can have that origin. It reduces the origin's change vector to its version.
 func (vi *ValidatedItem) validateOrigin() error {
 	if vi.Origin.IsZero() {
 		return nil
@@ -175,7 +183,10 @@ func (vi *ValidatedItem) validateAttachments() error {
 	return nil
 }
 
-// validateRow checks Item.Row, whose content depends on the kind.
+// validateRow checks Item.Row, whose content depends on the kind. For a revision, it also clears
+// the flags that another group may not set. For a removed revision, it converts the scope of the
+// removal to its external form. That scope starts with the change vector of the removed revision,
+// which ends at a zero byte and must not be empty.
 func (vi *ValidatedItem) validateRow() (err error) {
 	switch vi.Kind {
 	case Documents:
@@ -245,8 +256,9 @@ func (vi *ValidatedItem) validateExtensionRow(ignoreDeletes bool) (ok bool, err 
 	return vi.validateCounters(&r, ignoreDeletes)
 }
 
-// validateCounters adds the writes in a counter group to vi.writes. If ignoreDeletes is true, it
-// removes the deleted counters from the group.
+// validateCounters adds the writes in a counter group to vi.writes. Each part of a counter names
+// one write: the last addition of its replica. If ignoreDeletes is true, validateCounters removes
+// the deleted counters from the group.
 func (vi *ValidatedItem) validateCounters(r *row.Row, ignoreDeletes bool) (ok bool, err error) {
 	var group, live countrow.Group
 	group.Decode(r.Field(countrow.FieldCounters), "") // countrow.Problem has validated the group
@@ -256,7 +268,8 @@ func (vi *ValidatedItem) validateCounters(r *row.Row, ignoreDeletes bool) (ok bo
 		parts, _ := group.DecodeParts(e.Parts)
 		for _, p := range parts {
 			tag, id, _ := strings.Cut(p.Copy, "-")
-			// A part whose ID does not parse belongs to no replica, for example after an import.
+			// Part.Copy has the form "tag-ID". If it does not make a valid change vector entry, the
+			// part belongs to no replica, for example after an import.
 			if v, err := changevector.Parse(fmt.Sprintf("%s:%d-%s", tag, p.Last, id)); err == nil {
 				vi.writes = changevector.Merge(vi.writes, v.Version())
 			}

@@ -108,7 +108,8 @@ func (s *Store) Feed(tx storage.Tx, after int64, kinds Kinds) iter.Seq2[Change, 
 	}
 }
 
-// feedMerger merges the rows of several tables by etag.
+// feedMerger merges the rows of several tables by etag. Only the first count elements of sources
+// are in use.
 type feedMerger struct {
 	sources [kindCount]feedSource
 	count   int
@@ -138,8 +139,8 @@ func (m *feedMerger) open(s *Store, tx storage.Tx, after int64, kinds Kinds) (er
 }
 
 // next returns the source whose next row has the lowest etag. limit is the lowest etag among the
-// other sources, so the rows of that source up to limit come next in the feed. next returns nil
-// when all sources are exhausted.
+// other sources, so the rows of lowest up to limit come next in the feed. next returns nil when all
+// sources are exhausted.
 func (m *feedMerger) next() (lowest *feedSource, limit uint64) {
 	lowestEtag := uint64(math.MaxUint64)
 	limit = lowestEtag

@@ -13,9 +13,10 @@ import (
 )
 
 // BenchmarkFeed reads 4,096 document changes. The cost must not depend on the size of other tables,
-// whether their rows precede the documents or are interleaved with them and not requested.
-// "kinds=all/others=mixed" measures reading two interleaved tables, which yields twice as many
-// changes.
+// here the table of counters. With "others=100000", that many documents with counters precede the
+// changes that are read. With "others=mixed", each document that is read has a counter, so the rows
+// of the two tables are interleaved. "kinds=all/others=mixed" reads both tables, and so yields
+// twice as many changes.
 func BenchmarkFeed(b *testing.B) {
 	const documents = 4096
 	for _, c := range []struct {

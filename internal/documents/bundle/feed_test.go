@@ -24,9 +24,11 @@ import (
 // feedReader reads the change feed in batches while writes of all kinds go to the store, and tracks
 // what it has read.
 type feedReader struct {
-	env       *storage.Env
-	store     *bundle.Store
-	incoming  int                   // the number of versions received from another replica
+	env   *storage.Env
+	store *bundle.Store
+	// the number of versions that addConflict has made, which is the etag in the last one's change
+	// vector
+	incoming  int
 	position  int64                 // the etag of the last change read
 	read      map[int64]bundle.Kind // all changes read, by etag
 	documents map[string]bool       // the documents that exist according to the feed, by lower-case ID
@@ -55,7 +57,7 @@ func (f *feedReader) put(t *rapid.T) {
 	must(t, err)
 	f.update(t, func(tx *storage.WriteTx) error {
 		id := feedIDs.Draw(t, "id")
-		// a document cannot change its collection
+		// A put cannot change the collection of a document, so delete the document first.
 		if _, _, err := f.store.Delete(tx, id, docstore.Any()); err != nil {
 			return err
 		}
@@ -87,7 +89,7 @@ func (f *feedReader) addConflict(t *rapid.T) {
 func (f *feedReader) changeCounter(t *rapid.T) {
 	f.updateRandomDocument(t, func(tx *storage.WriteTx, id string) error {
 		op := drawOp(t)
-		// long names force groups to split
+		// Long names force counter groups to split.
 		op.Name = rapid.SampledFrom([]string{"a", "b", "c", "d", "e", "f", "g"}).Draw(t, "letter") + strings.Repeat("x", 500)
 		_, err := f.store.ChangeCounters(tx, id, []counter.Op{op})
 		return err
@@ -110,7 +112,7 @@ func (f *feedReader) changeSeries(t *rapid.T) {
 	f.updateRandomDocument(t, func(tx *storage.WriteTx, id string) error {
 		in := bundle.SeriesChange{ID: id, Name: "HR", Appends: []timeseries.Entry{{At: minutes.Draw(t, "at"), Values: []float64{1}}}}
 		if rapid.Bool().Draw(t, "deletes") {
-			// InstantMin deletes the whole series
+			// A range from InstantMin deletes the whole series.
 			from := rapid.OneOf(rapid.Just(timeseries.InstantMin), minutes).Draw(t, "from")
 			in.Deletes = []bundle.SeriesRange{{From: from, To: timeseries.InstantMax}}
 		}
@@ -171,7 +173,7 @@ func (f *feedReader) track(c *bundle.Change) {
 }
 
 // liveRows returns the kind of every stored row by etag, using the read methods of the individual
-// tables.
+// tables. Attachments have no such method, so it looks up every ID and name that the actions use.
 func liveRows(t *rapid.T, store *bundle.Store, tx *storage.ReadTx) map[int64]bundle.Kind {
 	all := map[int64]bundle.Kind{}
 	add := func(kind bundle.Kind, etag int64, err error) {
@@ -202,6 +204,7 @@ func liveRows(t *rapid.T, store *bundle.Store, tx *storage.ReadTx) map[int64]bun
 	return all
 }
 
+// eachEtag calls add for each of rows, with kind and the row's etag.
 func eachEtag[T any](add func(bundle.Kind, int64, error), kind bundle.Kind, rows iter.Seq2[T, error], etag func(T) int64) {
 	for row, err := range rows {
 		add(kind, etag(row), err)

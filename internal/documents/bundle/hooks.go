@@ -8,10 +8,11 @@ import (
 
 // The document store calls these hooks in the middle of its writes; see docstore.ExtensionStore.
 
-// OnDocumentDeleted deletes the extensions of a deleted document. Counters and time series get
-// replicated deletes of their own; if stamps is nil, they are left unchanged. Concurrent changes
-// that the delete has not seen remain stored but hidden, and reappear if the document is created
-// again.
+// OnDocumentDeleted deletes the extensions of a deleted document, whose extension lists were e.
+// Counters and time series get replicated deletes of their own, with etags from stamps. stamps is
+// nil if the document was deleted on another replica; counters and time series are then left
+// unchanged, because that replica sends their deletes. Concurrent changes that the delete has not
+// seen remain stored but hidden, and reappear if the document is created again.
 func (s *Store) OnDocumentDeleted(tx *storage.WriteTx, key []byte, e docstore.Extensions, stamps docstore.Stamper) error {
 	if e.Attachments != nil {
 		s.mayHaveGarbage = true
@@ -33,11 +34,14 @@ func (s *Store) OnDocumentDeleted(tx *storage.WriteTx, key []byte, e docstore.Ex
 	if has, err := s.counters.Has(tx, key); err != nil || !has {
 		return err
 	}
-	// Delete the counters even if e lists none, because the document may be in conflict.
+	// Delete the counters even if e lists none, because the lists of a document in conflict do not
+	// include counters that arrived during the conflict.
 	return s.counters.DeleteAll(tx, key, stamps.NextStamp)
 }
 
-// OnDocumentRecreated deletes the hidden attachments of a deleted document.
+// OnDocumentRecreated deletes any attachments stored under key. Those of a deleted document are
+// hidden, and must not reappear when it is created again. This package also calls it when it purges
+// a tombstone or restores one from a backup.
 func (s *Store) OnDocumentRecreated(tx *storage.WriteTx, key []byte) error {
 	if s.attachments.Count(tx) == 0 {
 		return nil
@@ -65,9 +69,10 @@ func (s *Store) ExistingExtensions(tx storage.Tx, key []byte) (e docstore.Extens
 	return e, err
 }
 
-// OnRevisionAdded retains the contents in the attachment list for a new revision. It replaces the
-// other lists with snapshots of the counter values and the time series. It also returns the number
-// of etags that the revision's attachments take, which is one each.
+// OnRevisionAdded returns the lists to store in a new revision of a document whose lists are e. It
+// takes a reference to each content in the attachment list. It replaces the list of counters with
+// their current values, and the list of time series with their summaries (see seriesSnapshot). It
+// also returns the number of etags that the revision's attachments take, which is one each.
 func (s *Store) OnRevisionAdded(tx *storage.WriteTx, key []byte, e docstore.Extensions) (docstore.Extensions, int64, error) {
 	var etags int64
 	var err error
@@ -92,8 +97,10 @@ func (s *Store) OnRevisionRemoved(tx *storage.WriteTx, e docstore.Extensions) er
 	return s.attachments.ReleaseForRevision(tx, e.Attachments)
 }
 
-// extensionSnapshot returns the current snapshots of a document's counters and time series, if its
-// next write must first save the current version as a revision. Otherwise it returns nil.
+// extensionSnapshot returns the current counter values and time series summaries of a document, if
+// its next write must first save the current version as a revision. Otherwise it returns nil. A
+// caller takes this snapshot before it changes counters or time series, and passes it to
+// UpdateExtensionsFrom afterwards, so that the revision shows the earlier state.
 func (s *Store) extensionSnapshot(tx storage.Tx, d *docstore.Document) (*docstore.Extensions, error) {
 	unsaved, err := s.NeedsRevision(tx, d)
 	if err != nil || !unsaved {

@@ -14,7 +14,7 @@ import (
 // AppendCounters appends counters of a document in the client JSON format, separated by commas. If
 // names is empty, it appends all counters. Otherwise it appends each named counter once, or null if
 // it does not exist. The output uses the casing in names, because clients look up the names that
-// they requested. full is passed to AppendCounter.
+// they requested. If full is true, each counter includes the value of each replica.
 func (s *Store) AppendCounters(dst []byte, tx storage.Tx, id string, names []string, full bool) ([]byte, error) {
 	start := len(dst)
 	withSeparator := func() []byte {
@@ -62,7 +62,7 @@ func AppendCounter(dst []byte, id string, c *counter.Counter, full bool) []byte 
 	dst = strconv.AppendInt(append(dst, `,"Etag":`...), c.Etag, 10)
 	dst = jsondoc.AppendString(append(dst, `,"ChangeVector":`...), c.ChangeVector)
 	if !full {
-		// clients read this property without checking that it exists
+		// CounterValues must be present, because clients read it without checking that it exists.
 		return append(dst, `,"CounterValues":null}`...)
 	}
 	dst = append(dst, `,"CounterValues":{`...)

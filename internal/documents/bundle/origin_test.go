@@ -29,7 +29,7 @@ const (
 type userWrite struct {
 	at        time.Time
 	deleted   bool
-	ancestors map[int]bool // the user writes that its replica had seen
+	ancestors map[int]bool // the user writes that the writing replica had seen, by index
 }
 
 // history is the set of writes that a replica has seen, or that a message carries. writes holds the
@@ -56,8 +56,10 @@ type modelMessage struct {
 // originModel predicts a document from the users' puts and deletes alone. No other write may affect
 // the body, except that an expiration deletes the exact version that it saw.
 type originModel struct {
-	t             *testing.T
-	rng           *rand.Rand
+	t   *testing.T
+	rng *rand.Rand
+	// keepConflicts makes the replicas keep concurrent versions as a conflict instead of choosing a
+	// winner.
 	keepConflicts bool
 	userDeletes   bool // users delete and recreate the document; otherwise no extension may be lost
 	replicas      []*modelReplica
@@ -66,6 +68,10 @@ type originModel struct {
 	extensions    int // how often a counter, a time series entry and an attachment were added
 }
 
+// Replicas make user writes, and derived writes such as refreshes and changes of extensions, and
+// exchange them in random order. Only the user writes may decide which body wins; see "origin" in
+// ARCHITECTURE.md. The two lowest bits of the seed select originModel.keepConflicts and
+// originModel.userDeletes.
 func TestApply_OnlyUserWritesDecideTheBody(t *testing.T) {
 	seeds := uint64(120)
 	if testing.Short() {
@@ -107,7 +113,7 @@ func attachContent(tx *storage.WriteTx, store *bundle.Store, id, name string) er
 }
 
 // bodies returns, for each version of the document on r, the index of the user write that is its
-// body. A delete is -1. The result is sorted.
+// body. A delete or a missing document is -1. The result is sorted.
 func (m *originModel) bodies(r *modelReplica) (bodies []int) {
 	r.view(m.t, func(tx *storage.ReadTx) {
 		add := func(data jsondoc.Doc) {
@@ -166,6 +172,8 @@ func (m *originModel) step() {
 	m.check(r)
 }
 
+// put makes a user's put on r. The body has @refresh, so that writeDerived can refresh the
+// document.
 func (m *originModel) put(r *modelReplica) {
 	text := fmt.Sprintf(`{"write":%d,"@metadata":{"@refresh":"2000-01-01"}}`, len(m.writes))
 	data, err := jsondoc.Parse([]byte(text))
@@ -177,6 +185,8 @@ func (m *originModel) put(r *modelReplica) {
 	})
 }
 
+// record adds w to the model as a user write of r that descends from all user writes that r has
+// seen.
 func (m *originModel) record(r *modelReplica, w userWrite) {
 	w.ancestors = maps.Clone(r.writes)
 	r.writes[len(m.writes)] = true
@@ -212,8 +222,10 @@ func (m *originModel) deliver(r *modelReplica, message modelMessage) (changed bo
 	return r.apply(m.t, message.items...)
 }
 
-// check compares the replica with the user writes that it has seen and that no later write has
-// replaced.
+// check compares the document on r with the current user writes: the ones that r has seen and that
+// no other such write descends from. If conflicts are kept, the versions on r must be exactly those
+// writes. Otherwise r must have one version, that of the latest write. A write that is a delete or
+// has expired is expected as -1.
 func (m *originModel) check(r *modelReplica) {
 	m.t.Helper()
 	current := maps.Clone(r.writes)
@@ -257,7 +269,8 @@ func dedupeDeletes(sorted []int) []int {
 	return sorted
 }
 
-// converge delivers all messages, and checks that the replicas are equal and have all extensions.
+// converge brings all replicas up to date, and resolves a remaining conflict with a put. It then
+// checks that the replicas are equal and have all extensions.
 func (m *originModel) converge() {
 	m.exchange()
 	if first := m.replicas[0]; len(m.bodies(first)) > 1 {
@@ -274,6 +287,7 @@ func (m *originModel) converge() {
 	}
 }
 
+// exchange sends all changes of each replica to all others until no replica changes.
 func (m *originModel) exchange() {
 	for round, changed := 0, true; changed; round++ {
 		if round == 10 {

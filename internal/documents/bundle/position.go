@@ -7,8 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// positionsTree maps the ID of each other replica to this replica's position in its change feed:
-// two etags of 8 bytes, Own and then Relayed.
+// positionsTree maps the ID of each other replica to this replica's position in that replica's
+// change feed: two etags of 8 bytes, Position.Own and then Position.Relayed. Positions in the feeds
+// of databases outside the group are stored here too, under keys that package replication derives.
 const positionsTree = "replication"
 
 // Position is how far one replica has received the change feed of another. Both values are etags of
@@ -18,7 +19,8 @@ type Position struct {
 	Relayed int64 // for writes that the sender relays from other replicas
 }
 
-// ReplicaPosition returns this replica's position in the change feed of another replica.
+// ReplicaPosition returns this replica's position in the change feed of another replica, or the
+// zero Position if none is stored.
 func (s *Store) ReplicaPosition(tx storage.Tx, replica string) (p Position, err error) {
 	tree, ok := tx.Tree(positionsTree)
 	if !ok {

@@ -10,8 +10,9 @@ import (
 )
 
 // Probe asks another replica whether it still has certain counter parts or time series entries. A
-// replica that returns after a disconnection uses it to find deletes that it has missed. A probe
-// contains only settled parts, which the other replica must have had. Any part that it lacks now
+// counter part is one replica's contribution to a counter (counter.Part). A replica that returns
+// after a disconnection uses a probe to find deletes that it has missed. A probe contains only
+// settled parts and entries, which the other replica must have had. Any of them that it lacks now
 // was therefore deleted.
 //
 // Counters need a probe because the record that a document's counters were deleted is purged with
@@ -26,9 +27,9 @@ type Probe struct {
 	Segments []seriesstore.SegmentProbe `json:",omitempty"`
 }
 
-// NextCounterProbe reads up to groupsMax counter groups, starting at the key from, and returns
-// their settled parts, which may be none. It also returns the key to continue at, or nil at the
-// end.
+// NextCounterProbe reads up to groupsMax counter groups and returns their settled parts, which may
+// be none. It also returns the row key to pass as from in the next call, or nil at the end. A nil
+// from starts at the first group.
 func (s *Store) NextCounterProbe(
 	tx storage.Tx, from []byte, groupsMax int, settled changevector.Vector,
 ) (Probe, []byte, error) {
@@ -102,6 +103,8 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, missing Probe) error {
 	return nil
 }
 
+// removeMissingEntries deletes the entries of one probed segment that the other replica lacks. It
+// updates the document's list if the series is then empty, and records a change event.
 func (s *Store) removeMissingEntries(tx *storage.WriteTx, probe seriesstore.SegmentProbe) error {
 	segment, err := openProbeSegment(probe)
 	if err != nil {

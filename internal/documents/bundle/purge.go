@@ -69,8 +69,8 @@ func (s *Store) PurgeTombstones(tx *storage.WriteTx, limits PurgeLimits, batchMa
 	return counts, err
 }
 
-// OnTombstonePurged removes the hidden attachments of a deleted document, and the records of its
-// deleted counters and time series.
+// OnTombstonePurged removes what is left of a deleted document: its hidden attachments, its deleted
+// counters, and the names that were recorded for time series whose segments never arrived.
 func (s *Store) OnTombstonePurged(tx *storage.WriteTx, key []byte) error {
 	if err := errors.Join(s.OnDocumentRecreated(tx, key), s.counters.PurgeDeleted(tx, key)); err != nil {
 		return err

@@ -8,8 +8,9 @@ import (
 // Receipts returns the store for the receipts of retryable writes.
 func (s *Store) Receipts() *receipt.Store { return s.receipts }
 
-// PutReceipt records the response to a write that has just run in tx. The receipt's position comes
-// after all changes of that write.
+// PutReceipt records the response to a write that has just run in tx. The receipt gets the next
+// etag, and its Position is the change vector of that etag, so a replica that has reached the
+// position has all changes of the write.
 func (s *Store) PutReceipt(tx *storage.WriteTx, id receipt.ID, response []byte) (receipt.Receipt, error) {
 	etag, vector, err := s.AllocateEtag(tx)
 	if err != nil {
@@ -20,7 +21,7 @@ func (s *Store) PutReceipt(tx *storage.WriteTx, id receipt.ID, response []byte) 
 }
 
 // applyReceipt stores a receipt from another replica, unless this replica already has it or a later
-// one from the same writer.
+// one from the same client (receipt.ID.Writer).
 func (s *Store) applyReceipt(tx *storage.WriteTx, item *Item) error {
 	r, ok := receipt.Decode(item.ID, item.ChangeVector, item.Row)
 	if !ok {

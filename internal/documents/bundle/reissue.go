@@ -10,10 +10,13 @@ import (
 // reissueRowsMax limits the rows that Fork holds in memory at once.
 const reissueRowsMax = 1024
 
-// Fork repairs a replica that has reused the etags after end. It ends the current epoch at end and
-// starts next. It then reissues the documents, tombstones, counters and time series written since
-// end as writes of the new epoch, so that other replicas accept them as new. After an error, the
-// caller must roll back tx.
+// Fork repairs a replica that was rolled back, and has since given new writes the etags of writes
+// that it lost. Other replicas would skip the new writes as already known. end is the last write of
+// the current epoch that stays valid, and next is the epoch to start.
+//
+// Fork ends the current epoch at that write and starts the next one. It then reissues the
+// documents, tombstones, counters and time series written after that write as writes of the new
+// epoch, so that other replicas accept them as new. After an error, the caller must roll back tx.
 func (s *Store) Fork(tx *storage.WriteTx, end changevector.Entry, next docstore.Epoch) error {
 	last, err := s.LastEtag(tx)
 	if err != nil {
@@ -37,8 +40,8 @@ func (s *Store) Fork(tx *storage.WriteTx, end changevector.Entry, next docstore.
 }
 
 // nextReissueBatch returns the next rows with etags in (after, last] whose change vectors contain a
-// write after end. It also returns the etag up to which it has read. The items for documents and
-// tombstones have only Kind and ID set.
+// write of the ended epoch with an etag above end.Etag. It also returns the etag up to which it has
+// read. The items for documents and tombstones have only Kind and ID set.
 func (s *Store) nextReissueBatch(tx storage.Tx, end changevector.Entry, after, last int64) ([]Item, int64, error) {
 	var items []Item
 	for c, err := range s.Feed(tx, after, NewKinds(Documents, Tombstones, Counters, TimeSeries, DeletedRanges)) {

@@ -43,7 +43,7 @@ func enableRevisions(replicas []*replica) {
 	}
 }
 
-// removeRevisions removes up to limit revisions of a document.
+// removeRevisions removes up to limit revisions of a document, whatever their age.
 func (r *replica) removeRevisions(t rapid.TB, id string, limit int) {
 	t.Helper()
 	r.update(t, func(tx *storage.WriteTx) error {
@@ -127,8 +127,9 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 	})
 }
 
-// A removed revision stays removed on every replica. Its removal record is purged once it is
-// settled.
+// A removed revision stays removed on every replica, even if older items are delivered again. The
+// record of a removal is purged only once it is settled: the first purge at the end removes
+// nothing, and the second, after AdvanceSettled, removes the records for documents "a" and "b".
 func TestReplicas_RemovedRevisionsStayRemoved(t *testing.T) {
 	replicas := newReplicas(t)
 	enableRevisions(replicas)

@@ -49,6 +49,8 @@ func (r *replica) series(t rapid.TB, id string) map[string][]timeseries.Entry {
 	return all
 }
 
+// drawSeriesChange draws a delete, appends to the series HeartRate, or increments of the series
+// INC:Steps. There are only six timestamps, so that changes often overlap.
 func drawSeriesChange(t *rapid.T, id string) bundle.SeriesChange {
 	change := bundle.SeriesChange{ID: id, Name: rapid.SampledFrom([]string{"HeartRate", "INC:Steps"}).Draw(t, "series")}
 	at := rapid.Custom(func(t *rapid.T) timeseries.Instant {
@@ -73,6 +75,8 @@ func drawSeriesChange(t *rapid.T, id string) bundle.SeriesChange {
 	return change
 }
 
+// Replicas end up with the same time series, regardless of reordering and repeats. The final puts
+// recreate deleted documents, so that hidden series are compared too.
 func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 	documents := []string{"users/1", "users/2"}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -107,7 +111,9 @@ func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 				}
 			},
 			"purge": func(t *rapid.T) {
-				converge(t, replicas) // every replica has seen the deletes, but only one purges them now
+				// Let every replica see the deletes first. Then only one replica purges its
+				// deletion markers.
+				converge(t, replicas)
 				drawReplica(t).purge(t)
 				inFlight = nil
 			},
@@ -130,7 +136,7 @@ func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 	})
 }
 
-// purge removes the deletion markers.
+// purge removes up to 100 deletion markers of each kind, as if all consumers had read them.
 func (r *replica) purge(t rapid.TB) {
 	t.Helper()
 	r.update(t, func(tx *storage.WriteTx) error {
@@ -251,8 +257,8 @@ func TestReplicas_WriteIntoPurgedRange(t *testing.T) {
 	}
 }
 
-// Earlier releases stored increments by node tag alone. Those entries still count, and are summed
-// with new ones.
+// Earlier releases tagged increments with the node tag alone, as in "TC:INC-A", without the
+// database ID. Those entries still count, and are summed with new ones.
 func TestIncrement_AddsToLegacyEntries(t *testing.T) {
 	const id = "users/1"
 	r := newReplica(t, "A", "0123456789012345678901")
@@ -295,7 +301,9 @@ func TestApply_AdoptsCasingOfSeriesNames(t *testing.T) {
 }
 
 // In a group, deletion markers are kept until every replica has them, even if this replica no
-// longer needs them.
+// longer needs them. The test counts the deleted range and the counter group that the delete of the
+// document leaves. Nothing is settled here, so both are purged only after the replica has left the
+// group.
 func TestPurgeTombstones_KeepsUnsettledMarkers(t *testing.T) {
 	const id = "users/1"
 	r := newReplica(t, "A", "0123456789012345678901")
@@ -328,7 +336,7 @@ func (r *replica) setGrouped(grouped bool) {
 }
 
 // Extensions that arrive while a document is in conflict become visible once the conflict is
-// resolved.
+// resolved. Only the rows are applied, so the series gets its name in lower case.
 func TestApply_KeepsExtensionsOfDocumentInConflict(t *testing.T) {
 	const id = "users/1"
 	a, b := newReplica(t, "A", "0123456789012345678901"), newReplica(t, "B", "0123456789012345678901")

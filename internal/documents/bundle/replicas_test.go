@@ -19,12 +19,16 @@ import (
 // replica is one replica of a database. Tests replicate its changes by passing the items of its
 // feed to other replicas.
 type replica struct {
-	env     *storage.Env
-	store   *bundle.Store
+	env   *storage.Env
+	store *bundle.Store
+	// grouped is the value last passed to setGrouped: whether the store assumes that other replicas
+	// exist.
 	grouped bool
 }
 
-// newReplicas returns three replicas, two of which have the same node tag.
+// newReplicas returns three replicas. The first shares its node tag with the second and its
+// database ID with the third, so only the pair identifies a replica. They use one clock, which
+// advances by a second on each reading.
 func newReplicas(t testing.TB) []*replica {
 	t.Helper()
 	now := time.Unix(1e9, 0)
@@ -168,6 +172,7 @@ func (r *replica) apply(t rapid.TB, items ...encodedItem) (changed bool) {
 	return changed
 }
 
+// check fails the test if the store is inconsistent.
 func (r *replica) check(t rapid.TB) {
 	t.Helper()
 	r.view(t, func(tx *storage.ReadTx) {
@@ -195,7 +200,8 @@ func converge(t rapid.TB, replicas []*replica) {
 	t.Fatal("the replicas do not converge")
 }
 
-// extensionLists returns a document's lists of counters and time series.
+// extensionLists returns a document's list of counters followed by its list of time series, both as
+// JSON text.
 func (r *replica) extensionLists(t rapid.TB, id string) (lists string) {
 	t.Helper()
 	r.view(t, func(tx *storage.ReadTx) {
@@ -208,6 +214,8 @@ func (r *replica) extensionLists(t rapid.TB, id string) (lists string) {
 	return lists
 }
 
+// Replicas end up with the same counters and counter lists, regardless of reordering and repeats.
+// The final puts recreate deleted documents, so that hidden counters are compared too.
 func TestReplicas_AgreeOnCounters(t *testing.T) {
 	documents := []string{"users/1", "users/2"}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -255,8 +263,8 @@ func TestReplicas_AgreeOnCounters(t *testing.T) {
 	})
 }
 
-// A delete removes the increments that it has seen on every replica, even if the document is
-// recreated. Concurrent increments survive.
+// Deleting a document removes, on every replica, the increments that the deleting replica had seen,
+// even if the document is recreated. Concurrent increments survive.
 func TestReplicas_DeleteRemovesObservedCounters(t *testing.T) {
 	replicas := newReplicas(t)
 	a, b := replicas[0], replicas[1]
@@ -289,7 +297,8 @@ func TestReplicas_DeleteRemovesObservedCounters(t *testing.T) {
 }
 
 // A merge is not a write: the counter group's change vector is the merge of both vectors, and the
-// document keeps the vector of its last write.
+// document keeps the vector of its last write. Only a later local write adds an entry for the
+// receiving replica.
 func TestApplyCounters_AddsNoVectorEntry(t *testing.T) {
 	replicas := newReplicas(t)
 	a, b := replicas[0], replicas[2]

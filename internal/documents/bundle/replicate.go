@@ -29,7 +29,7 @@ type Item struct {
 	Kind         Kind
 	ID           string
 	ChangeVector string
-	Ticks        int64 // the time of the last change
+	Ticks        int64 // the time of the last change, in units of 100 ns since 1970
 	Origin       docstore.Origin
 	Flags        docstore.Flags
 	Collection   string
@@ -38,11 +38,12 @@ type Item struct {
 	// Row holds data that depends on the kind. For a document it is the JSON array of its time
 	// series names, because their rows store the names only in lower case. For a revision it is the
 	// flags field of the stored row, which includes the extension lists. For a removed revision it
-	// is the scope of the removal, and for a receipt its outcome.
+	// is docstore.RemovedRevision.Scope, and for a receipt it is the write's number and response.
 	Row []byte
 
 	external bool // the item comes from outside the group; see Receive
-	sender   docstore.Sender
+	// sender describes the group that an external item comes from. It is not encoded.
+	sender docstore.Sender
 }
 
 // DropOrigin converts the item for a database that stores no origins. The time by which the item
@@ -58,7 +59,8 @@ func (item *Item) DropOrigin() {
 const Replicated = AllKinds &^ (1 << Attachments)
 
 // MakeItem converts a change into the item that other replicas receive. ok is false for changes
-// that are not sent, because each replica produces them itself. The item does not point into pages.
+// that are not sent: attachments, which are part of their document's item, and the output documents
+// of indexes, which each replica produces itself. The item does not point into pages.
 func (s *Store) MakeItem(tx storage.Tx, c Change) (item Item, ok bool, err error) {
 	item.Kind = c.Kind
 	switch c.Kind {
@@ -243,9 +245,10 @@ func (s *Store) ReleaseContents(tx *storage.WriteTx, retained []Attachment) erro
 	return s.releaseAll(tx, retained)
 }
 
-// Apply stores an item from another replica, unless this replica already has it. The caller must
-// have stored the attachment contents with RetainContents. Attachments whose content is unavailable
-// are omitted, since that means that the document has changed again on the sender.
+// Apply stores an item from another replica, unless this replica already has it. settled is the
+// vector of settled writes; see docstore.Store.Apply. The caller must have stored the attachment
+// contents with RetainContents. Attachments whose content is unavailable are omitted, since that
+// means that the document has changed again on the sender.
 func (s *Store) Apply(tx *storage.WriteTx, item *Item, settled changevector.Vector) error {
 	switch item.Kind {
 	case Documents, Tombstones, Conflicts:
@@ -278,8 +281,9 @@ func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevec
 		Origin: item.Origin,
 	}
 	if in.InConflict = item.Kind == Conflicts; in.InConflict {
-		// If there is no concurrent local version, this version becomes the document until the next
-		// one arrives.
+		// If there is no concurrent local version, this version is stored as the document until
+		// another of the sender's conflicting versions arrives, so it must not have the flag
+		// Conflicted.
 		in.Flags &^= docstore.Conflicted
 	}
 	local := attachmentSet{}
@@ -306,8 +310,9 @@ func (s *Store) applyDocument(tx *storage.WriteTx, item *Item, settled changevec
 }
 
 // applyWithAttachments applies a version of a document when that version or the local one has
-// attachments. It retains the contents of both until it is done, because the losing version may be
-// kept as a revision.
+// attachments. It holds a temporary reference to each content of both versions until it is done,
+// because the losing version may be kept as a revision. It takes one more reference for each
+// attachment of the result, which the stored attachment then owns.
 func (s *Store) applyWithAttachments(
 	tx *storage.WriteTx, item *Item, in docstore.Incoming, settled changevector.Vector, local attachmentSet, plan docstore.ApplyPlan,
 ) (err error) {
@@ -332,8 +337,8 @@ func (s *Store) applyWithAttachments(
 	if err := s.retainEach(tx, merged); err != nil {
 		return err
 	}
-	// Turning a tombstone into a conflicting version drops its attachments, so they are stored
-	// afterwards.
+	// Turning a tombstone into a conflicting version drops the stored attachments. If a conflict is
+	// added, the merged attachments are therefore stored only after Apply.
 	if plan.AddsConflict {
 		in.MergedAttachments = attachment.AppendList(nil, merged)
 	} else if !plan.Deleted {
@@ -364,6 +369,8 @@ func (s *Store) retainEach(tx *storage.WriteTx, list []Attachment) error {
 	return nil
 }
 
+// applyRevision stores a revision from another replica. If the revision is new here, it also marks
+// the document as having revisions.
 func (s *Store) applyRevision(tx *storage.WriteTx, item *Item) error {
 	_, lists, ok := docrow.DecodeFlags(item.Row)
 	if !ok || item.Data == nil {

@@ -19,12 +19,14 @@ type RestoredDocument struct {
 	Put             docstore.Put
 	Attachments     []Attachment // the complete set of attachments that the document has afterwards
 	SkipAttachments bool         // ignore Attachments, and keep the stored ones
-	Contents        ContentLookup
+	// Contents finds the attachment contents that are not stored yet. It may be nil.
+	Contents ContentLookup
 }
 
 // Restore stores a document from another database or a dump, replacing any existing one. It writes
 // nothing if the stored document is already identical. Attachments whose content is unavailable are
-// omitted and returned in missing.
+// omitted and returned in missing. If the ID is empty, the document is not validated in advance,
+// because Put generates the ID.
 //
 // It returns the errors of docstore.Store.Put and attachment.CheckNames. After any error, the
 // caller must roll back tx.
@@ -102,8 +104,8 @@ func (s *Store) retainAvailable(tx *storage.WriteTx, list []Attachment, contents
 	return found, missing, nil
 }
 
-// retain takes a reference to a content that is either stored or uploaded. It returns false if the
-// content is neither.
+// retain takes a reference to a content that is either stored or uploaded. An upload, which
+// contents finds, is finished and becomes a blob. retain returns false if the content is neither.
 func (s *Store) retain(tx *storage.WriteTx, h blob.Hash, contents ContentLookup) (blob.Blob, bool, error) {
 	if _, exists, err := s.blobs.Get(tx, h); err != nil || exists {
 		if err != nil {
@@ -165,8 +167,9 @@ func (s *Store) replaceAttachments(tx *storage.WriteTx, key []byte, list []Attac
 	return s.putAttachments(tx, key, list, false)
 }
 
-// putAttachments implements replaceAttachments. If keepVectors is true, the attachments keep the
-// change vectors that they have on another replica.
+// putAttachments is like replaceAttachments. Each attachment gets a new etag. If keepVectors is
+// true, it keeps the change vector that it has in list, as replication requires; otherwise it gets
+// the vector of a new local write.
 func (s *Store) putAttachments(tx *storage.WriteTx, key []byte, list []Attachment, keepVectors bool) ([]byte, error) {
 	s.mayHaveGarbage = true
 	if err := s.attachments.DeleteAll(tx, key); err != nil {
@@ -209,8 +212,8 @@ func (s *Store) RestoreRevision(
 }
 
 // RestoreSeries writes entries in the form in which another database stores them. They replace
-// existing entries with the same timestamp. In an incremental series, they replace only older
-// entries from the same replica.
+// existing entries with the same timestamp. An incremental series has separate entries for each
+// replica, so there they replace only older entries from the same replica.
 func (s *Store) RestoreSeries(tx *storage.WriteTx, id, name string, entries []timeseries.Entry) error {
 	w, err := s.startSeries(tx, id, name)
 	if err != nil {

@@ -53,6 +53,8 @@ func (s *Store) matchesRevision(tx storage.Tx, doc, revision *docstore.Document)
 }
 
 // writeReverted writes the extensions of a revision, and then the document with the matching lists.
+// If the document was deleted tentatively, it completes that delete before it reverts the counters,
+// so that the old counters and time series are removed first.
 func (s *Store) writeReverted(tx *storage.WriteTx, revision *docstore.Document) error {
 	key := foldID(revision.ID)
 	if err := s.revertAttachments(tx, key, revision.Extensions.Attachments); err != nil {
@@ -128,7 +130,8 @@ func (s *Store) revertAttachments(tx *storage.WriteTx, key, list []byte) error {
 	return nil
 }
 
-// revertCounters makes the document's counters match a revision's snapshot.
+// revertCounters makes the document's counters match snapshot, the JSON object of names and totals
+// that a revision stores.
 func (s *Store) revertCounters(tx *storage.WriteTx, key, snapshot []byte) ([]counter.Outcome, error) {
 	want := map[string]bool{}
 	var ops []counter.Op
@@ -161,9 +164,9 @@ func (s *Store) revertCounters(tx *storage.WriteTx, key, snapshot []byte) ([]cou
 	return outcomes, nil
 }
 
-// RevertTo reverts a document that has revisions to its state at the given time. It deletes a
-// document that was created later. It returns false if the document has not changed since then, or
-// if it has no revisions.
+// RevertTo reverts a document that has revisions to its state at the given time. If the document
+// was created after that time, RevertTo deletes it. It returns false if the document has not
+// changed since then, or if it has no revisions.
 func (s *Store) RevertTo(tx *storage.WriteTx, id string, at time.Time) (bool, error) {
 	doc, exists, err := s.Get(tx, id)
 	if err != nil || exists && !doc.LastModified.After(at) {

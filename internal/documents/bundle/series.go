@@ -15,11 +15,12 @@ type SeriesRange struct{ From, To timeseries.Instant }
 // SeriesChange describes a change to one time series of a document. The deletes are applied first,
 // and then the appends or increments.
 type SeriesChange struct {
-	ID         string // the document ID
-	Name       string
-	Deletes    []SeriesRange
-	Appends    []timeseries.Entry
-	Increments []timeseries.Entry // for an incremental series
+	ID      string // the document ID
+	Name    string
+	Deletes []SeriesRange
+	Appends []timeseries.Entry
+	// values to add to the entries of an incremental series, whose name starts with "INC:"
+	Increments []timeseries.Entry
 }
 
 // SeriesResult is the result of a change to a time series.
@@ -109,7 +110,7 @@ type seriesWrite struct {
 	store    *Store
 	tx       *storage.WriteTx
 	document docstore.Document
-	snapshot *docstore.Extensions // passed to UpdateExtensionsFrom; see Store.extensionSnapshot
+	snapshot *docstore.Extensions // the result of Store.extensionSnapshot before the change
 	seriesID seriesstore.SeriesID
 	existed  bool // the series existed before the change
 	// exists reports whether the series exists after the steps so far.
@@ -131,6 +132,8 @@ func (s *Store) startSeries(tx *storage.WriteTx, id, name string) (*seriesWrite,
 	return s.newSeriesWrite(tx, doc, name)
 }
 
+// newSeriesWrite starts a change to the named series of doc. If the series exists, the change uses
+// the stored casing of its name.
 func (s *Store) newSeriesWrite(tx *storage.WriteTx, doc docstore.Document, name string) (*seriesWrite, error) {
 	w := &seriesWrite{store: s, tx: tx, document: doc}
 	w.seriesID = seriesstore.SeriesID{Document: foldID(doc.ID), Collection: string(foldID(doc.Collection)), Name: name}
@@ -183,7 +186,8 @@ func (w *seriesWrite) increment(entries []timeseries.Entry) {
 	}
 }
 
-// merge writes entries of an incremental series in their stored form, as a copy or a restore does.
+// merge merges entries into an incremental series. The entries are in their stored form, with
+// separate values for each replica, as a copy or a restore supplies them.
 func (w *seriesWrite) merge(entries []timeseries.Entry) {
 	if w.err == nil && len(entries) > 0 {
 		out, err := w.store.series.Restore(w.tx, w.seriesID, entries)
@@ -191,7 +195,8 @@ func (w *seriesWrite) merge(entries []timeseries.Entry) {
 	}
 }
 
-// record records the outcome of one step, and emits its change event.
+// finishStep updates w with the result of one step. If the step changed the series, it records a
+// change event of the given type for the range r.
 func (w *seriesWrite) record(out seriesstore.WriteResult, err error, event changes.EventType, r SeriesRange) {
 	if w.err = err; err != nil || !out.Changed {
 		return

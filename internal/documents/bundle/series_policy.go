@@ -11,9 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// DueSeries yields the time series, of all documents, for which the policies in config have work
-// due at the time now. If last is not nil, it starts after that series. The sequence ends at the
-// first error.
+// DueSeries yields the time series, of all documents, that the policies in config require to be
+// rolled up or trimmed at the time now. To resume an earlier iteration, the caller passes the last
+// series that it saw as last; nil starts at the beginning. The sequence ends at the first error.
 func (s *Store) DueSeries(
 	tx storage.Tx, config *timeseries.Configuration, now timeseries.Instant, last *seriesstore.Record,
 ) iter.Seq2[seriesstore.Record, error] {
@@ -28,10 +28,11 @@ func (s *Store) DueSeries(
 	}
 }
 
-// ApplySeriesPolicies rolls up a time series, then its rollup series, and so on, and removes the
-// entries that are past their retention. It does at most one transaction's worth of work, and
-// reports whether more remains. A series that no longer exists needs no work. The series of a
-// document in conflict are skipped until the conflict is resolved.
+// ApplySeriesPolicies rolls up a time series, that is, aggregates its entries into a coarser rollup
+// series. It does the same for that rollup series, and so on, and removes the entries that are past
+// their retention. It does at most one transaction's worth of work, and reports whether more
+// remains. A series that no longer exists needs no work. The series of a document in conflict are
+// skipped until the conflict is resolved.
 func (s *Store) ApplySeriesPolicies(
 	tx *storage.WriteTx, id, name string, config *timeseries.Configuration, now timeseries.Instant,
 ) (more bool, err error) {
@@ -42,9 +43,9 @@ func (s *Store) ApplySeriesPolicies(
 	if err != nil {
 		return false, err
 	}
-	// The document was deleted. That delete removed its series, but left the empty records of
-	// series that had been deleted earlier, so drop those now. Series that still have entries are
-	// hidden, and are left unchanged.
+	// The document was deleted, which removed its series. But a series that was deleted earlier
+	// keeps a seriesstore.Record with no entries until its rollups are updated, so drop those
+	// records now. Series that still have entries are hidden, and are left unchanged.
 	if !ok {
 		return false, s.series.DropEmptyRecords(tx, foldID(id))
 	}

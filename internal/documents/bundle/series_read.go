@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Series returns a view of a raw or rollup time series, and its record. It returns false if the
-// series or the document does not exist.
+// Series returns a view of a time series, which may be a rollup series, and its record: a summary
+// with its name, number of entries and time range. It returns false if the series or the document
+// does not exist.
 func (s *Store) Series(tx storage.Tx, id, name string) (timeseries.View, seriesstore.Record, bool, error) {
 	key := foldID(id)
 	r, ok, err := s.series.Record(tx, key, name)
@@ -24,8 +25,8 @@ func (s *Store) Series(tx storage.Tx, id, name string) (timeseries.View, seriess
 	return s.series.View(tx, key, name), r, true, nil
 }
 
-// SeriesRecords yields the records of a document's time series, sorted by name. It yields nothing if the
-// document does not exist. The sequence ends at the first error.
+// SeriesRecords yields the records of a document's time series, sorted by name. It yields nothing
+// if the document does not exist. The sequence ends at the first error.
 func (s *Store) SeriesRecords(tx storage.Tx, id string) iter.Seq2[seriesstore.Record, error] {
 	key := foldID(id)
 	return ifDocumentExists(s, tx, key, s.series.Records(tx, key))
@@ -70,8 +71,8 @@ func (s *Store) DeletedRanges(tx storage.Tx, etag int64) iter.Seq2[seriesstore.D
 // SeriesStats returns the totals of all time series.
 func (s *Store) SeriesStats(tx storage.Tx) seriesstore.Stats { return s.series.Stats(tx) }
 
-// seriesSnapshot returns the summary of a document's time series that a revision stores: the number
-// of entries and the first and last timestamp of each.
+// seriesSnapshot returns the summary of a document's time series that a revision stores: a JSON
+// object with the number of entries and the first and last timestamp of each series, by name.
 func (s *Store) seriesSnapshot(tx storage.Tx, document []byte) ([]byte, error) {
 	list := []byte{}
 	for r, err := range s.series.Records(tx, document) {

@@ -28,8 +28,8 @@ func must(t rapid.TB, err error) {
 	}
 }
 
-// newStore returns a store with revisions enabled, whose clock advances by one second on each
-// reading.
+// newStore returns a store that keeps five revisions of each document, and whose clock advances by
+// one second on each reading.
 func newStore(t rapid.TB) *bundle.Store {
 	now := time.Unix(1_700_000_000, 0)
 	store := bundle.New(bundle.Options{
@@ -95,13 +95,16 @@ func (m *seriesModel) restart(t *rapid.T) {
 	m.env, m.store = openEnv(t, m.disk), newStore(t)
 }
 
-// minutes generates timestamps that often collide, and that span more time than one segment can
-// hold.
+// minutes generates timestamps in the first 41 minutes of four periods that are 30 days apart. They
+// often collide, and span more time than one segment can hold.
 var minutes = rapid.Custom(func(t *rapid.T) timeseries.Instant {
 	month := rapid.IntRange(0, 3).Draw(t, "month")
 	return timeseries.Instant(month*30*24*60+rapid.IntRange(0, 40).Draw(t, "minute")) * 60_000
 })
 
+// change applies random deletes, and appends or increments, to one series. It checks that the
+// document is written only if the series is created or removed. Readers see the sums of an
+// incremental series with the tag "TC:INC".
 func (m *seriesModel) change(t *rapid.T) {
 	id, name := rapid.SampledFrom(documentIDs).Draw(t, "id"), rapid.SampledFrom(seriesNames).Draw(t, "name")
 	in := bundle.SeriesChange{ID: strings.ToUpper(id), Name: name}
@@ -184,6 +187,7 @@ func (m *seriesModel) checkRevision(t *rapid.T, id, vector string) {
 	}))
 }
 
+// sortedNames returns seriesNames in the order in which the store lists them: by lower-case name.
 func sortedNames() []string {
 	return slices.SortedFunc(slices.Values(seriesNames), func(a, b string) int {
 		return strings.Compare(strings.ToLower(a), strings.ToLower(b))
@@ -209,6 +213,8 @@ func (m *seriesModel) trim(t *rapid.T) {
 	maps.DeleteFunc(series, func(at timeseries.Instant, _ timeseries.Entry) bool { return at >= r.From && at <= r.To })
 }
 
+// copy copies the entries from a random time on, from the series HR of one document to the series
+// hr2 of the same or another document.
 func (m *seriesModel) copy(t *rapid.T) {
 	from, to := rapid.SampledFrom(documentIDs).Draw(t, "from"), rapid.SampledFrom(documentIDs).Draw(t, "to")
 	if m.documents[from] == nil || m.documents[to] == nil {
@@ -229,7 +235,8 @@ func (m *seriesModel) copy(t *rapid.T) {
 	}
 }
 
-// check compares the store with the model, using every way to read it.
+// check compares the entries, the record and the document's list of each series with the model, and
+// checks the store's consistency.
 func (m *seriesModel) check(t *rapid.T) {
 	must(t, m.env.View(func(tx *storage.ReadTx) error {
 		for _, id := range documentIDs {

@@ -47,8 +47,9 @@ func New(o Options) *Store {
 	return s
 }
 
-// writerName returns the tag and ID under which this replica adds to counters and incremental time
-// series. Only the writer may call it.
+// writerName returns the name under which this replica's additions to counters and incremental time
+// series are stored: the node tag, a hyphen, and the ID of the current epoch. The name changes when
+// an epoch begins. Only the goroutine that runs the write transaction may call it.
 func (s *Store) writerName() string {
 	if id := s.WriterID(); !strings.HasSuffix(s.cachedWriterName, id) {
 		tag, _ := s.LastWriter()

@@ -11,7 +11,9 @@ func (s *Store) AttachmentList(tx storage.Tx, key []byte) ([]byte, error) {
 	return s.attachments.List(tx, key)
 }
 
-// Remains reports the state of the counters and time series of a tentatively deleted document.
+// Remains inspects the counters and time series that are stored for a tentatively deleted document.
+// The result is Unsettled if isSettled rejects any of their rows. Otherwise it is DeletePending if
+// a live counter or a time series is left to delete.
 func (s *Store) Remains(tx storage.Tx, key []byte, isSettled docstore.RowFilter) (r docstore.Remains, err error) {
 	for c, err := range s.counters.AllWithDeleted(tx, key) {
 		if err != nil {
@@ -38,8 +40,10 @@ func (s *Store) Remains(tx storage.Tx, key []byte, isSettled docstore.RowFilter)
 }
 
 // markCleanup sets docrow.Cleanup on an item for another cluster if the item completes a tentative
-// delete. This group cannot know whether the delete has lost in the other cluster, so the receiver
-// decides whether to apply the item.
+// delete. Such an item is a deleted range, a removed revision, or a counter group without live
+// counters, and was written after the tombstone of the tentative delete. This group cannot know
+// whether the delete has lost in the other cluster, so the receiver decides whether to apply the
+// item.
 func (s *Store) markCleanup(tx storage.Tx, c *Change, item *Item) error {
 	if c.Kind != Counters && c.Kind != DeletedRanges && c.Kind != RemovedRevisions {
 		return nil

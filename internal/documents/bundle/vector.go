@@ -16,8 +16,9 @@ func (c *Change) IsLate() bool {
 			docrow.HasAnyFlag(c.Row.Field(docrow.FieldFlags), docrow.Late)
 }
 
-// BeginsCommand reports whether everything written before the change belongs to other commands. It
-// may return false negatives.
+// BeginsCommand reports whether everything written before the change belongs to other commands.
+// Replication uses such boundaries to apply all writes of a command atomically. Only some rows are
+// marked, so a false result does not prove that the change continues a command.
 func (c *Change) BeginsCommand() bool {
 	switch c.Kind {
 	case Documents, Tombstones, Revisions, Conflicts, RemovedRevisions:

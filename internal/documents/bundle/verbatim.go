@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// This file has the operations that logical backups and their restores need.
+// This file has the operations that logical backups and their restores need. A logical backup holds
+// documents and extensions read from the change feed, not the pages of the data file.
 
 // PutVerbatim stores a document exactly as a backup has it; see docstore.Store.PutVerbatim.
 // Afterwards the document has the attachments in its list, and any stored counters or time series
@@ -47,7 +48,7 @@ func (s *Store) PutVerbatim(tx *storage.WriteTx, d docstore.Document, contents C
 }
 
 // PutTombstoneVerbatim stores a tombstone exactly as a backup has it. It removes the document's
-// extensions, but not its revisions.
+// attachments (through OnDocumentRecreated), counters and time series, but not its revisions.
 func (s *Store) PutTombstoneVerbatim(tx *storage.WriteTx, t *docstore.Tombstone) error {
 	if err := s.OnDocumentRecreated(tx, foldID(t.ID)); err != nil {
 		return err
@@ -116,7 +117,8 @@ func (s *Store) EnforcePolicy(tx *storage.WriteTx, id string, e docstore.Enforce
 }
 
 // removeAndRecord calls remove. If a logical backup is registered as a consumer, each removed
-// revision leaves a removal record.
+// revision leaves a docstore.RemovedRevision in the change feed, from which the next backup learns
+// of the removal. Otherwise such records are written only if the database has other replicas.
 func (s *Store) removeAndRecord(tx *storage.WriteTx, remove func() (int, error)) (n int, err error) {
 	tree, ok := tx.Tree(consumersTree)
 	if !ok {

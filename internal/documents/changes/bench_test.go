@@ -8,7 +8,7 @@ import (
 )
 
 // BenchmarkPublish publishes one document change to subscriptions that each watch a different
-// document.
+// document. None of them matches the change, so nothing is queued.
 func BenchmarkPublish(b *testing.B) {
 	for _, watchers := range []int{0, 1, 100} {
 		b.Run(fmt.Sprintf("watchers=%d", watchers), func(b *testing.B) {

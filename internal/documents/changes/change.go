@@ -75,9 +75,9 @@ type Index struct {
 	Name string
 }
 
-// Operation reports that an operation started or ended. It carries no status: the subscriber looks
-// up the current one when it notifies its client, so that frequent progress updates do not fill the
-// queue.
+// Operation reports that a long-running operation, such as an import, started or ended. It carries
+// no status: the subscriber looks up the current status when it notifies its client. Progress
+// updates are therefore not published as changes, and cannot fill the queue.
 type Operation struct{ ID int64 }
 
 // CacheInvalidation reports that responses cached by a client may be stale. One event covers all
@@ -88,8 +88,9 @@ type CacheInvalidation struct{}
 // matched against the old set of watches, and later changes against the new set.
 type Confirmation struct{ CommandID int64 }
 
-// subject identifies what a change is about, for matching against watches. Its names are in lower
-// case.
+// subject identifies what a change is about, for matching against watches. document is a document
+// ID, and name is the name of a counter, time series or index, or an operation ID in decimal. All
+// strings are in lower case, and are empty if the family does not use them.
 type subject struct {
 	family               family
 	document, collection string

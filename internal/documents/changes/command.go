@@ -13,15 +13,16 @@ type Command struct {
 	Watch Watch
 }
 
-// paramShape describes the parameters that a client command requires.
+// paramShape describes the parameters that a client command requires. A client sends either one
+// string in the JSON property Param, or a list of strings in Params.
 type paramShape uint8
 
 const (
 	noParam               paramShape = iota // no parameter; a client may send an empty Param
-	nameParam                               // Param is Watch.Name
-	documentParam                           // Param is Watch.DocumentID
-	documentAndNameParams                   // Params are Watch.DocumentID and Watch.Name
-	numberParam                             // Param is an operation ID
+	nameParam                               // Param becomes Watch.Name
+	documentParam                           // Param becomes Watch.DocumentID
+	documentAndNameParams                   // the two Params become Watch.DocumentID and Watch.Name
+	numberParam                             // Param is an operation ID, which becomes Watch.Name
 )
 
 // lookupCommand returns the watch kind and the parameter shape of a client command. The caller

@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/changes"
 )
 
+// Each command starts a watch, and the same command with the prefix "un" ends it.
 func TestParseCommand(t *testing.T) {
 	check := func(command, param string, params []string, want changes.Watch) {
 		t.Helper()
@@ -39,6 +40,8 @@ func TestParseCommand(t *testing.T) {
 	check("watch-aggressive-caching", "", nil, changes.Watch{Kind: changes.CachedResponses})
 }
 
+// Unknown commands, and missing, malformed or overlong parameters, are rejected. The empty command
+// is not: it ends the topology watch.
 func TestParseCommand_RejectsInvalidCommands(t *testing.T) {
 	wantError := func(command, param string, params []string, wantText string) {
 		t.Helper()
@@ -62,7 +65,7 @@ func TestParseCommand_RejectsInvalidCommands(t *testing.T) {
 }
 
 // A subscription can have 4096 watches. A duplicate watch does not count toward that limit, and
-// ending a watch frees its slot.
+// ending a watch frees its slot. Watch n is for the document whose ID consists of n letters.
 func TestSubscription_LimitsWatches(t *testing.T) {
 	s := changes.NewSubscription()
 	watch := func(n int, end bool) error {

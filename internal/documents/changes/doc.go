@@ -1,5 +1,10 @@
 // Package changes notifies clients of changes in a database. It implements the publish-subscribe
-// core of the Changes API.
+// core of the Changes API, through which a connected client receives events as they happen.
+//
+// A Subscription belongs to one client connection, and holds its watches. A watch is a filter that
+// selects changes, such as those of one document or one collection. A Hub passes each change to the
+// subscriptions that have joined it. These types are unrelated to the subscription tasks of package
+// subscription, and to the hubs of replication.
 //
 // Start at Hub.Publish (hub.go), which distributes changes, and Subscription.Take
 // (subscription.go), which returns them to one subscriber. The kinds of changes are in change.go,

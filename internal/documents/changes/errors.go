@@ -23,7 +23,7 @@ func (e *TooManyWatchesError) Error() string {
 }
 
 // OverflowError reports that a subscription lost changes because it was not drained fast enough.
-// The subscriber must reload the data that it watches.
+// The subscriber must reload the data that it watches. Bytes is the limit that the queue exceeded.
 type OverflowError struct{ Bytes int }
 
 func (*OverflowError) Kind() fault.Kind { return fault.TooLarge }

@@ -88,9 +88,13 @@ func matches(w changes.Watch, c changes.Change) bool {
 }
 
 var (
+	// nameGen draws names that differ only in casing or are prefixes of each other. "7" and "8" are
+	// the IDs of the operations that drawChange uses.
 	nameGen = rapid.SampledFrom([]string{"a", "A", "ab", "aB", "abc", "b", "B/1", "b/", "Ä", "ä", "ää", "7", "8"})
 	// kindsByFamily lists the watch kinds of each family of changes: documents, counters, time
 	// series, indexes and operations. drawChange numbers the families in the same order.
+	// DocumentsWithPrefix is listed twice, so that it is drawn more often. CachedResponses and
+	// Topology belong to no family, and are listed here so that they are drawn at all.
 	kindsByFamily = [][]changes.WatchKind{
 		{
 			changes.AllDocuments, changes.SingleDocument, changes.DocumentsWithPrefix, changes.DocumentsWithPrefix,
@@ -230,7 +234,8 @@ func TestHub_MatchesNaiveSubscription(t *testing.T) {
 	})
 }
 
-// An overflow is always reported, and nothing is delivered after it.
+// A subscription whose queue overflows reports that on every Take, and delivers nothing more. Other
+// subscriptions are not affected.
 func TestSubscription_OverflowIsReportedAndFinal(t *testing.T) {
 	var hub changes.Hub
 	s, other := changes.NewSubscription(), changes.NewSubscription()
@@ -289,6 +294,8 @@ func TestHub_ConcurrentUse(t *testing.T) {
 	}
 }
 
+// must marks the test as failed if err is not nil. It does not stop the test, so any goroutine may
+// call it.
 func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {

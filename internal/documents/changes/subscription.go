@@ -10,12 +10,13 @@ import (
 type Subscription struct {
 	ready chan struct{} // capacity 1, so that signals coalesce
 
-	mu                 sync.Mutex // guards the fields below; held only for lookups and appends
-	watches            watchSet
-	queue              []Change
-	queueBytes         int // the size of queue
+	mu         sync.Mutex // guards the fields below; held only for lookups and appends
+	watches    watchSet
+	queue      []Change
+	queueBytes int // the sum of Change.sizeBytes over queue
+	// overflowed is set once changes have been dropped, and is never cleared.
 	overflowed         bool
-	invalidationQueued bool // a CacheInvalidation is queued after the last Confirmation
+	invalidationQueued bool // queue has a CacheInvalidation with no Confirmation after it
 }
 
 // NewSubscription returns a subscription without watches. It receives changes from the hubs that it

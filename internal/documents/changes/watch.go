@@ -5,7 +5,8 @@ import "slices"
 // Watch selects the changes that a client wants to receive. Its names are case-insensitive.
 type Watch struct {
 	Kind WatchKind
-	// a document ID, ID prefix, collection, index, operation ID, counter or time series; "" for all
+	// Name is, depending on Kind, a document ID, an ID prefix, an operation ID, or the name of a
+	// collection, index, counter or time series. It is empty for kinds that need no name.
 	Name       string
 	DocumentID string // restricts a counter or time series watch to one document
 }
@@ -31,7 +32,7 @@ const (
 	NamedTimeSeries
 	TimeSeriesOfDocument
 	NamedTimeSeriesOfDocument
-	Topology        // the nodes that hold the database; reported separately from changes
+	Topology        // the nodes that hold the database; accepted, but no Change matches it
 	CachedResponses // anything that may change a response; reported as CacheInvalidation
 
 	watchKindCount = int(CachedResponses) + 1

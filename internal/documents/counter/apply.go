@@ -18,12 +18,14 @@ type entry struct {
 	parts Parts
 }
 
-// Apply merges a group row from another replica, which must have passed countrow.Problem. The local
-// groups may be split at other names, so each counter is merged into the group that covers it.
-// Apply returns the outcomes of the counters that changed, and whether it wrote anything.
+// Apply merges a group row from another replica. The caller must have validated the row with
+// countrow.Problem. The two replicas may divide a document's counters into groups differently, so
+// each counter is merged into the local group that covers its name. Apply returns the outcomes of
+// the counters that changed, and whether it wrote anything.
 //
-// Each group that Apply writes gets a new etag and the merge of both change vectors. No entry is
-// added for this replica, so that all replicas converge. Apply uses only the etag from stamp.
+// Each group that Apply writes gets a new etag and the merge of both change vectors. The vector
+// gets no entry for this replica, so that all replicas converge. Apply uses only the etag from
+// stamp.
 func (s *Store) Apply(tx *storage.WriteTx, r *table.Row, stamp Stamp) (outcomes []Outcome, written bool, err error) {
 	document, vector := bytes.Clone(r.Field(countrow.FieldDocument)), bytes.Clone(r.Field(countrow.FieldVector))
 	list, err := s.decodeEntries(r)
@@ -61,8 +63,9 @@ type groupMerge struct {
 	outcomes []Outcome
 }
 
-// load loads the group that covers the first counter in list, and returns how many counters in list
-// it covers.
+// load loads the group that covers the first counter in list, and returns how many counters at the
+// start of list that group covers. If the document has no group yet, that is all of them. document
+// is the lower-case ID followed by a zero byte, and list is sorted by key.
 func (m *groupMerge) load(document []byte, list []entry) (int, error) {
 	w := &m.write
 	w.document = document
@@ -89,16 +92,17 @@ func (m *groupMerge) load(document []byte, list []entry) (int, error) {
 	return len(list), nil
 }
 
-// merge merges list into the group, and writes the group if it changed.
+// merge merges the counters in list, and vector, the change vector of their row, into the group. It
+// writes the group if it changed.
 func (m *groupMerge) merge(list []entry, vector []byte) (written bool, err error) {
 	w := &m.write
 	if w.version.vector, err = changevector.AppendMerged(nil, w.old.vector, vector); err != nil {
 		return false, err
 	}
 	merged, changed := m.mergeEntries(list)
-	// A row from another database group has a new change vector each time it arrives. Writing the
-	// counter group only to store that vector would make the row bounce back and forth between the
-	// two databases.
+	// A row from another database group gets a new changevector.ReceivedTag entry each time it
+	// arrives. Writing the counter group only to store that entry would make the row bounce back
+	// and forth between the two databases.
 	if !changed && (bytes.Equal(w.version.vector, w.old.vector) || changevector.IsReceived(vector)) {
 		return false, nil
 	}
@@ -151,7 +155,8 @@ func (m *groupMerge) addOutcome(before, after entry) {
 	}
 }
 
-// put stores entries as one group, or as several if they are too large for one.
+// put stores entries as one group, or as several if they are too large for one. firstName is the
+// lowest name that they cover. Each group gets its own etag.
 func (m *groupMerge) put(first, entries []byte) error {
 	g := countrow.Group{Entries: entries}
 	if len(entries) > groupBytesMax {
@@ -238,7 +243,7 @@ func (s *Store) Has(tx storage.Tx, document []byte) (bool, error) {
 	if s.groups.Count(tx) == 0 {
 		return false, nil
 	}
-	var key []byte // the first group starts at the empty name
+	var key []byte // A document's first group starts at the empty name, so its key is just the ID and a zero byte.
 	if _, isWriter := tx.(*storage.WriteTx); isWriter {
 		s.scratch.document = append(append(s.scratch.document[:0], document...), 0)
 		key = s.scratch.document

@@ -38,8 +38,9 @@ func (s *Store) Check(tx storage.Tx, lastEtag int64) iter.Seq[error] {
 	}
 }
 
-// checkGroup validates a group. last is the lower-case name of the counter before the group. It
-// returns the last name in the group, and a description of the problem or "".
+// checkGroup validates a group. previousName is the lower-case name of the last counter in the
+// document's previous group, or nil for its first group. checkGroup returns the last name in this
+// group, and a description of the problem or "".
 func (s *Store) checkGroup(row *table.Row, last []byte, lastEtag int64) ([]byte, string) {
 	if len(row.Field(countrow.FieldEtag)) != 8 {
 		return last, "a group without an etag"

@@ -148,7 +148,9 @@ func TestMerge_SaturatesOnOverflow(t *testing.T) {
 	b.close(t)
 }
 
-// Invalid names and invalid parts are rejected before anything is written.
+// Invalid names and invalid parts are rejected before anything is written. The names are empty, not
+// UTF-8, and too long. The merges have no parts, a part whose First is after its Last, a delete
+// after the last addition, and parts that are not sorted.
 func TestDo_RejectsInvalidOps(t *testing.T) {
 	r := newReplica(t, "A-x")
 	wantRejected := func(op counter.Op) {

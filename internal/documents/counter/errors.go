@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// OverflowError reports an increment that would overflow 64 bits. Nothing was written.
+// OverflowError reports an increment that would overflow 64 bits. Value is the current total of the
+// counter, and Delta is the rejected increment. Nothing was written.
 type OverflowError struct {
 	Name         string
 	Value, Delta int64

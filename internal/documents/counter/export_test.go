@@ -5,7 +5,8 @@ import "github.com/rookerydb/rookery/internal/documents/counter/countrow"
 // MergeParts merges two versions of a counter.
 func MergeParts(a, b Parts) Parts { return a.Merge(b) }
 
-// ReencodeGroup decodes a stored group and encodes it again.
+// ReencodeGroup decodes the last field of a group row and encodes it again. It also computes each
+// total, so that fuzzing covers Parts.Total. ok is false if the field is invalid.
 func ReencodeGroup(field []byte) (encoded []byte, ok bool) {
 	var g countrow.Group
 	if !g.Decode(field, "") {

@@ -13,9 +13,9 @@ import (
 )
 
 // modelCounter is a naive model of one replica's counter: every addition that the replica has seen,
-// and whether a delete has removed it.
+// and whether a delete has removed it. Both maps are keyed by the sequence number of the addition.
 type modelCounter struct {
-	added   map[int]int64 // by the sequence number of the addition
+	added   map[int]int64 // the delta of each addition
 	removed map[int]bool
 }
 
@@ -31,7 +31,8 @@ func (c modelCounter) total() (sum int64) {
 }
 
 // Three replicas exchange their counters in any order and any number of times. They must match
-// models that remember every addition.
+// models that remember every addition. At the end, the test checks the laws of merging on states
+// that occurred during the run.
 func TestMerge_CountsEachAdditionOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		const document, name = "users/1", "likes"

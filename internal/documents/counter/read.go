@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// Get returns a counter of the document with the given lower-case ID. The name is case-insensitive.
-// The result does not point into pages.
+// Get returns a live counter of the document with the given lower-case ID, and reports whether
+// there is one. The name is case-insensitive. The result does not point into pages.
 func (s *Store) Get(tx storage.Tx, document []byte, name string) (Counter, bool, error) {
 	var w groupWrite
 	if err := w.load(s, tx, document, name); err != nil || !w.parts.Live() {
@@ -103,8 +103,9 @@ func (s *Store) Documents(tx storage.Tx) iter.Seq2[string, error] {
 // Groups returns the number of groups, without a scan. A document with few counters has one group.
 func (s *Store) Groups(tx storage.Tx) int64 { return int64(s.groups.Count(tx)) }
 
-// findGroup returns the group that covers a lower-case name: the document's last group whose first
-// name is not greater than name. document is the lower-case ID followed by a zero byte.
+// findGroup returns the group that covers a lower-case name: the document's last group whose lowest
+// covered name (countrow.FieldFirst) is not greater than name. document is the lower-case ID
+// followed by a zero byte.
 func (s *Store) findGroup(tx storage.Tx, document, name []byte) (table.Row, bool, error) {
 	var buf [256]byte // longer keys are allocated on the heap
 	for row, err := range s.groups.Descend(tx, "", append(append(buf[:0], document...), name...)) {

@@ -46,12 +46,15 @@ func (r *replica) check(t rapid.TB) {
 	})
 }
 
+// stamp is the counter.Stamp of the replica. It makes up a change vector from the replica's ID and
+// the next etag.
 func (r *replica) stamp() (int64, []byte, error) {
 	r.lastEtag++
 	return r.lastEtag, fmt.Appendf(nil, "%s:%d", r.id, r.lastEtag), nil
 }
 
-// do runs op in its own transaction, which is rolled back if op is rejected.
+// do runs op in its own transaction, which is rolled back if op is rejected. It fails the test if a
+// rejected op has written anything.
 func (r *replica) do(t rapid.TB, document string, op counter.Op) (out counter.Outcome, err error) {
 	t.Helper()
 	rejectedCleanly := false

@@ -9,7 +9,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// PartRef identifies one replica's contribution to a counter. Replicas exchange it as JSON.
+// PartRef identifies one replica's contribution to a counter. Replicas exchange it as JSON, to find
+// deletes that one of them has missed: that replica lists its parts with SettledParts, another
+// replica looks them up with HasPart, and the first removes the missing ones with RemovePart. See
+// bundle.Probe.
 type PartRef struct {
 	Document []byte // lower-case ID
 	Name     string
@@ -38,8 +41,9 @@ func (s *Store) SettledParts(
 		if err != nil {
 			return nil, nil, err
 		}
-		// If the group's vector is settled, so is every part in it. That test is the only one that
-		// can succeed for parts that were imported or received from other databases.
+		// If the group's vector is settled, so is every part in it. Parts that were imported or
+		// received from other databases can count as settled only in this way, because settled has
+		// no entries for their replicas.
 		order := changevector.Compare(vector.Local(), settled)
 		allSettled := order == changevector.Before || order == changevector.Equal
 		id := bytes.Clone(bytes.TrimSuffix(document, []byte{0}))
@@ -62,8 +66,8 @@ func isSettled(p countrow.Part, settled changevector.Vector) bool {
 	})
 }
 
-// HasPart reports whether the counter in ref has a part of the same replica as ref.Part, even an
-// older, newer or deleted one.
+// HasPart reports whether the counter that ref names has any part with the replica ID
+// ref.Part.Copy. That part may be older or newer than ref.Part, or deleted.
 func (s *Store) HasPart(tx storage.Tx, ref PartRef) (bool, error) {
 	var w groupWrite
 	err := w.load(s, tx, ref.Document, ref.Name)

@@ -17,8 +17,9 @@ import (
 
 // Store stores the counters of one database.
 type Store struct {
+	// replicaID is the ID that was passed to New. Decoding reuses this string for equal IDs.
 	replicaID string
-	writerID  func() string // see SetWriter
+	writerID  func() string // returns the ID under which additions are recorded; see SetWriter
 	groups    *table.Table
 	scratch   groupWrite // reused by the single writer
 }
@@ -37,7 +38,8 @@ func (s *Store) SetWriter(id func() string) { s.writerID = id }
 // OpKind is the kind of an operation on a counter.
 type OpKind uint8
 
-// The kinds of operations. Their values are stored in recordings.
+// The kinds of operations. Their values must not change, because package database stores them in
+// recordings of commands.
 const (
 	Get       OpKind = iota
 	Increment        // add Value, creating the counter if necessary
@@ -133,7 +135,9 @@ func truncateName(name string) string {
 }
 
 // groupWrite holds one counter and its group while they are read or changed. It copies everything
-// that it reads from pages, because the first write to the transaction invalidates them.
+// that it reads from pages, because the first write to the transaction invalidates them. group
+// holds the encoded counters of the group, position is the place of this counter among them, and
+// parts is its decoded state.
 type groupWrite struct {
 	document  []byte  // the lower-case ID, followed by a zero byte
 	key       []byte  // the lower-case counter name
@@ -154,6 +158,7 @@ type version struct {
 	vector []byte
 }
 
+// reset prepares w for another counter. It keeps the buffers unless they have grown too large.
 func (w *groupWrite) reset() {
 	w.document, w.key, w.firstName, w.field = w.document[:0], w.key[:0], w.firstName[:0], w.field[:0]
 	w.group.Entries = w.group.Entries[:0]
@@ -227,6 +232,9 @@ func (w *groupWrite) stamp(stamp Stamp) error {
 	return err
 }
 
+// apply applies op to the loaded counter, in memory. An addition is recorded under replicaID with
+// the etag of w.version, so the caller must call stamp first. A Put is a delete followed by an
+// addition.
 func (w *groupWrite) apply(replicaID string, op Op) {
 	if op.Kind != Merge && !w.parts.Live() {
 		w.name = op.Name // a recreated counter does not inherit the casing of the deleted one
@@ -252,7 +260,7 @@ func (w *groupWrite) counter() Counter {
 }
 
 // put stores the group, splitting it in two if it has become too large. The half without the
-// changed counter keeps the old etag.
+// changed counter keeps the old etag. A new group has only one counter, and is never split.
 func (w *groupWrite) put(s *Store, tx *storage.WriteTx) error {
 	w.group.Put(w.position, w.name, w.parts)
 	middle := 0
@@ -269,14 +277,16 @@ func (w *groupWrite) put(s *Store, tx *storage.WriteTx) error {
 	if bytes.Compare(w.key, upperFirstName) >= 0 {
 		lowerVersion, upperVersion = w.old, w.version
 	}
-	// Write the lower half first: it replaces the existing row, which frees that row's etag for the
-	// upper half.
+	// No two rows may have the same etag. Write the lower half first: it replaces the existing row,
+	// which frees that row's etag for the upper half.
 	if err := w.putGroup(s, tx, w.firstName, lowerVersion, lower); err != nil {
 		return err
 	}
 	return w.putGroup(s, tx, upperFirstName, upperVersion, upper)
 }
 
+// putGroup writes one group row of w.document, with the given lowest name, version and encoded
+// counters. The counters refer to the replicas in w.group.Replicas.
 func (w *groupWrite) putGroup(s *Store, tx *storage.WriteTx, firstName []byte, v version, entries []byte) error {
 	w.field = countrow.AppendGroup(w.field[:0], &countrow.Group{Replicas: w.group.Replicas, Entries: entries})
 	var etag [8]byte

@@ -73,8 +73,8 @@ func (s *Store) Apply(tx *storage.WriteTx, in Incoming, settled changevector.Vec
 	case decision.addsConflict:
 		return w.applyAsConflict(in)
 	case decision.result == ApplyStored:
-		// Store the merged vector. If the versions were received separately, other replicas may
-		// have only one of them, and isMerged records that they may not reproduce this merge.
+		// Store the merged vector. If two replicas each received a version from another group (see
+		// changevector.CompareStates), other replicas may never make this merge.
 		if decision.vector != nil {
 			vector, w.isMerged = decision.vector, !in.External
 		}
@@ -119,8 +119,8 @@ func (s *Store) PlanApply(tx *storage.WriteTx, in Incoming, settled changevector
 	}, w.finish()
 }
 
-// startApply validates in and loads the stored document. If foldedVersions is true, in has been
-// replaced by the result of foldVersions.
+// startApply validates in and loads the stored document. If mergedVersions is true, *in has been
+// replaced by the result of mergeSupersededVersions.
 func (s *Store) startApply(tx *storage.WriteTx, in *Incoming) (w *write, vector changevector.Vector, foldedVersions bool) {
 	w, vector = s.readIncoming(tx, in)
 	if *in, foldedVersions = w.foldVersions(*in, vector); foldedVersions {
@@ -161,7 +161,7 @@ type applyDecision struct {
 	sameContent   bool
 	local, remote rank
 	localVector   changevector.Vector
-	vector        changevector.Vector // the merged change vector
+	vector        changevector.Vector // the merged change vector; sometimes set for ApplyStored too
 }
 
 // decide compares the incoming version with the local state and decides what to do. It writes
@@ -181,7 +181,7 @@ func (w *write) decide(in Incoming, vector, settled changevector.Vector) (decisi
 	}
 	order, receivedSeparately := changevector.CompareStates(vector, decision.localVector)
 	if in.External && changevector.CompareVersions(vector, decision.localVector) == changevector.Equal {
-		order = changevector.After // the conflicting versions were merged elsewhere
+		order = changevector.After // same writes as the local conflict, which another group has resolved
 	}
 	if order == changevector.After && (receivedSeparately || in.External) {
 		storeIncoming.vector = mergeStates(vector, decision.localVector)
@@ -241,7 +241,7 @@ func (w *write) rankVersions(in Incoming, vector changevector.Vector, decision a
 	return decision
 }
 
-// Contains reports whether known includes every change of this group that is in v.
+// Contains reports whether known includes every entry of v that counts this group's changes.
 func Contains(known, v changevector.Vector) bool {
 	order := changevector.Compare(v.Local(), known)
 	return order == changevector.Before || order == changevector.Equal
@@ -303,7 +303,7 @@ func (w *write) merge(in Incoming, decision *applyDecision) {
 	w.vector = decision.vector.AppendText(w.vector[:0])
 	ticks, origin := mergeRanks(&decision.local, &decision.remote)
 	w.at, w.origin = ticksToTime(ticks), origin
-	// An obsolete loser has no body that a user could miss, but a delete may hide its attachments.
+	// An obsolete loser (see origin.go) is saved only if a delete wins and hides its attachments.
 	saveRemote := in.Data != nil && (!decision.remote.obsolete || decision.deleted && in.Attachments != nil)
 	saveLocal := w.exists && !decision.local.isIndexOutput && (!decision.local.obsolete || decision.deleted && w.extensions.Attachments != nil)
 	switch {
@@ -347,9 +347,9 @@ func hiLoMaxIssued(id string, body jsondoc.Doc) int64 {
 	return n
 }
 
-// saveLoser saves a losing version as a revision, unless that revision exists. Of the extensions,
-// the revision keeps only the attachments: they are the same on every replica, whereas counters and
-// time series merge without loss.
+// saveLoser saves one side of a merge, usually the loser, as a revision, unless that revision
+// exists or was removed. The revision keeps only the attachments, which are the same on every
+// replica. Counters and time series need no saving, because they merge without loss.
 func (w *write) saveLoser(
 	vector string, ticks int64, flags Flags, extensions Extensions, body jsondoc.Doc, collectionKey, collection []byte,
 ) {
@@ -440,8 +440,8 @@ func (w *write) applyTombstone(collection string) {
 	w.updateCounts()
 }
 
-// keepLocal rewrites the local version under the merged change vector. sameContent reports whether
-// the incoming version is identical except for its extensions.
+// keepLocal stores the local document or tombstone again, under the change vector that is set in w.
+// sameContent is true if the incoming version is identical except for its extensions.
 func (w *write) keepLocal(in Incoming, sameContent bool) {
 	if w.wasDeleted {
 		w.applyTombstone(string(bytes.TrimSuffix(w.oldCollectionKey, []byte{0})))

@@ -199,6 +199,11 @@ func wantStillDeleted(t *testing.T, r *replica, deleteVectors map[string][]chang
 // Replicas that write independently converge, even if changes arrive late, partially, repeatedly
 // and through other replicas. A document whose last version was deleted does not return, even after
 // the tombstones are purged.
+//
+// Each step draws a number below 16, and does one thing: put (0, 1), delete (2 to 5), purge
+// tombstones (6, 14), sometimes lose the batches in flight on a link (7), send a batch (8 to 10),
+// or deliver one (the rest). At the end, all links deliver their batches, and six rounds of
+// complete batches let every write and every merge reach every replica.
 func TestApply_ReplicasConverge(t *testing.T) {
 	seeds := 60
 	if testing.Short() {

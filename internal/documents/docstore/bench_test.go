@@ -42,8 +42,8 @@ const (
 	benchBatch     = 64
 )
 
-// benchPut measures puts, 64 per transaction. It excludes the commits, which the storage benchmarks
-// measure.
+// benchPut measures puts, 64 per transaction. put returns the input of the ith one. The time
+// excludes the commits, which the storage benchmarks measure, and a flush after every 64 commits.
 func benchPut(b *testing.B, f *fixture, put func(i int) docstore.Put) {
 	b.Helper()
 	b.ReportAllocs()
@@ -78,6 +78,10 @@ func benchPut(b *testing.B, f *fixture, put func(i int) docstore.Put) {
 	}
 }
 
+// BenchmarkPut measures puts of new documents and of replacements. Replacements visit the IDs in a
+// scattered order, by multiplying with the prime 7919. In the case "metadata=sent back", the input
+// has the server's metadata, as when a client stores a document that it has read, so Put must strip
+// it.
 func BenchmarkPut(b *testing.B) {
 	const serverMetadata = `,"@id":"users/1","@change-vector":"A:1-2ZYfAzcv8Ee+U/12oFmTJQ","@last-modified":"2030-01-02T03:04:05.1234567Z"`
 	ids := make([]string, benchDocuments)
@@ -115,6 +119,7 @@ func BenchmarkPut(b *testing.B) {
 	})
 }
 
+// BenchmarkGet measures lookups by ID. Multiplying with the prime 7919 scatters their order.
 func BenchmarkGet(b *testing.B) {
 	f := newFixture(b)
 	defer f.MustClose(b)

@@ -60,7 +60,7 @@ func (s *Store) ChangeVectors(tx storage.Tx, ids []string) ([]string, error) {
 // OutdatedDocument is a local document that was deleted on another replica.
 type OutdatedDocument struct {
 	ID, Collection string
-	LastModified   time.Time // the time of the body; a later rollup or refresh does not count
+	LastModified   time.Time // the time of the version's Origin; later writes by the server do not count
 	Vector         changevector.Vector
 	Recreated      bool // the other replica has a new document with this ID
 }
@@ -111,9 +111,9 @@ func (s *Store) FindOutdated(
 }
 
 // isRecreated reports whether remote is the change vector of a new document, given that the other
-// replica once had the version local. Every later version of the same document would descend from
-// local. A version that this replica already knows does not count, because it would not be sent
-// again.
+// replica once had the version local: a later version of the same document would descend from
+// local. It reports false if known, this replica's known vector, includes remote, because the other
+// replica would then not send its document to replace the deleted local one.
 func isRecreated(local changevector.Vector, remote string, known changevector.Vector) bool {
 	vector, err := changevector.Parse(remote)
 	if err != nil || Contains(known, vector) {

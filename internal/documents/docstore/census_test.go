@@ -11,8 +11,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// In a census, a replica deletes its documents that are missing from another replica's result of
-// IDs. That result must therefore include documents in conflict, at every page size.
+// In a census (see census.go), a replica deletes its documents that are missing from the list that
+// Store.IDs returns on another replica. That list must therefore include documents in conflict, at
+// every page size. Of the 12 documents here, 1 to 3 and 5 to 7 are in conflict, so that pages mix
+// both kinds.
 func TestIDs_ListsDocumentsInConflict(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
@@ -54,7 +56,8 @@ func TestIDs_ListsDocumentsInConflict(t *testing.T) {
 
 // Each replica's index writes its own output, so another replica may lack an output document or
 // have a concurrent version of it. A census must not delete such a document, because the index
-// would not write it again until its reduce group changes.
+// would not write it again until the documents that it was computed from change. The ordinary
+// document orders/1, which the other replica also lacks, is outdated.
 func TestFindOutdated_SkipsIndexOutput(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()

@@ -14,8 +14,10 @@ import (
 
 // After random writes, PrefixChanged and CollectionChanged report true exactly if one of the writes
 // since the etag was to the prefix or collection. A document's collection is the first letter of
-// its ID. Matches accepts a document's earlier state unless the document was written since; a
-// document that was missing and is missing again still matches.
+// its ID. putOrDelete returns the ID that it wrote, or "" if there was nothing to delete.
+//
+// The test also checks Store.Matches: a precondition taken at that etag still holds if the document
+// was not written since, or if it was missing then and is missing again.
 func TestChangeFeed_ReportsWritesSinceEtag(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFixture(t)

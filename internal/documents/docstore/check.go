@@ -39,7 +39,7 @@ type checker struct {
 	stopped        bool
 	state          state
 	counted        map[string]counts // by lower-case collection name
-	dictionaryUses map[uint32]uint64 // the number of bodies that use each compression dictionary
+	dictionaryUses map[uint32]uint64 // the number of bodies per compression dictionary ID; 0 is no dictionary
 	plain          []byte            // a buffer for one decompressed body
 }
 

@@ -14,7 +14,7 @@ import (
 )
 
 // documentsTable and tombstonesTable define the store's tables as docs/format/document.md describes
-// them.
+// them. The numbers are the row kind and the number of fields; userRowFields lists the fields.
 func documentsTable() *table.Table  { return newRowTable("documents", 1, 9) }
 func tombstonesTable() *table.Table { return newRowTable("tombstones", 2, 8) }
 
@@ -83,6 +83,8 @@ func wantValue(t testing.TB, tx storage.Tx, name, key, want string) {
 	}
 }
 
+// Each case has a name, a text that one of the errors from Store.Check must contain, and a function
+// that corrupts the store in a transaction that is then rolled back.
 func TestCheck_DetectsCorruption(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
@@ -167,7 +169,9 @@ func treePut(name, key, value string) func(tx *storage.WriteTx) error {
 	}
 }
 
-// Every operation reports corrupt data with an error of kind Corrupt.
+// Every operation reports corrupt data with an error of kind Corrupt. A "short row" has an empty
+// time field. "Without rows" means that the table's rows are dropped, while its indexes still refer
+// to them.
 func TestStore_ReportsCorruption(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()

@@ -21,7 +21,7 @@ import (
 // causes no conflict when they replicate it.
 type ClusterTx struct {
 	Index int64     // the transaction's index in the Raft log
-	ID    string    // the database ID of cluster-wide transactions in change vectors: 22 characters of base64
+	ID    string    // the database ID (22 characters of base64) in the vector entries; all transactions share it
 	Nth   int       // the document's zero-based position in the transaction, below ClusterTxWritesMax
 	At    time.Time // when the transaction was proposed
 
@@ -39,8 +39,8 @@ const (
 	OrderTag     = changevector.TransactionTag
 )
 
-// ClusterTxsUpTo returns the change vector that covers the cluster-wide transactions with the given
-// ID up to and including index.
+// ClusterTxsUpTo returns the change vector that covers a database's cluster-wide transactions up to
+// and including index. id is their ClusterTx.ID.
 func ClusterTxsUpTo(id string, index int64) changevector.Vector {
 	return changevector.Vector{}.With(ClusterTxTag, index, id).With(OrderTag, lastOrderEtag(index), id)
 }
@@ -127,9 +127,9 @@ func (w *write) saveOverwrittenVersion() {
 	}
 }
 
-// LastClusterTx returns the index of the last cluster-wide transaction with the given ID that the
-// store has applied, or 0 if there is none. A store whose files came from another database has
-// transactions with another ID, whose indexes are meaningless here.
+// LastClusterTx returns the index of the last cluster-wide transaction that the store has applied.
+// It returns 0 if there is none, or if its ClusterTx.ID is not id: the files then came from another
+// database, whose indexes are meaningless here.
 func (s *Store) LastClusterTx(tx storage.Tx, id string) (int64, error) {
 	tree, ok := tx.Tree(storeTree)
 	if !ok {
@@ -159,9 +159,9 @@ func (s *Store) SetLastClusterTx(tx *storage.WriteTx, clusterTx ClusterTx) error
 
 func lastClusterTxKey() []byte { return []byte("decision") }
 
-// CheckPut validates a document and its complete ID without consulting the store, for callers that
-// must know before the write. It returns an *InvalidIDError or an *InvalidDocumentError if every
-// store would reject the document.
+// CheckPut validates a document and its complete ID without consulting the store, for example
+// before a cluster-wide transaction is proposed. It returns an *InvalidIDError or an
+// *InvalidDocumentError if every store would reject the document.
 func CheckPut(id string, data jsondoc.Doc) error {
 	if err := checkID(id); err != nil {
 		return err

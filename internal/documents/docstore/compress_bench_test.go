@@ -18,7 +18,8 @@ func newArticle(b *testing.B, random *rand.Rand, textBytes int) jsondoc.Doc {
 	b.Helper()
 	var text strings.Builder
 	for text.Len() < textBytes {
-		// n is a word's rank by Zipf's law, up to 10,000; the next loop spells it in base 21
+		// n is a word's rank by Zipf's law, up to 10,000. The next loop multiplies it by a prime,
+		// so that even common words have several letters, and spells the result in base 21.
 		n := int(1 / (random.Float64() + 1e-4))
 		for n = n*7919 + 1; n > 0; n /= 21 {
 			text.WriteByte("etaoinshrdlcumwfgypbv"[n%21])
@@ -28,9 +29,10 @@ func newArticle(b *testing.B, random *rand.Rand, textBytes int) jsondoc.Doc {
 	return mustParse(b, fmt.Sprintf(`{"Title":"Article","Author":"users/1-A","Text":%q,"@metadata":{"@collection":"Articles"}}`, text.String()))
 }
 
-// BenchmarkCompression measures puts and gets of the same documents with and without dictionaries,
-// and of texts that are long enough to be compressed automatically. The metric row-B is the size of
-// one row in the table.
+// BenchmarkCompression measures puts and gets of the same orders with and without dictionaries (the
+// boolean of each case). It also measures texts without dictionaries: those of 4 and 32 KiB are
+// long enough to be compressed automatically, and those of 1 KiB are not. The metric row-B is the
+// average size of a row in the table.
 func BenchmarkCompression(b *testing.B) {
 	generator := compressiontest.NewOrders(1)
 	random := rand.New(rand.NewPCG(1, 2))

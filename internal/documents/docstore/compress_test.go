@@ -159,7 +159,7 @@ func TestSetCompressionPolicy_AppliesToLaterWrites(t *testing.T) {
 type orderStore struct {
 	*fixture
 	*compressiontest.Orders
-	texts map[string]string // by ID
+	texts map[string]string // the JSON text of every order, by ID
 }
 
 // write puts n orders, 64 per transaction.
@@ -207,7 +207,8 @@ func (o *orderStore) train() {
 	o.t.Fatal("no new dictionary was trained for the changed data")
 }
 
-// dictionaries returns the IDs of the stored dictionaries.
+// dictionaries returns the IDs of the stored dictionaries. They are the keys of the tree in which
+// package compression counts the uses of each dictionary.
 func (o *orderStore) dictionaries() (ids []uint64) {
 	o.MustView(o.t, func(tx storage.Tx) {
 		tree, _ := tx.FixedTree("compression.values")
@@ -219,9 +220,9 @@ func (o *orderStore) dictionaries() (ids []uint64) {
 	return ids
 }
 
-// When the documents change, the ratio falls and a new dictionary restores it. All earlier
-// documents remain readable. The old dictionary is removed once no document needs it, and not
-// before.
+// When the documents change, the compression ratio falls and a new dictionary restores it. All
+// earlier documents remain readable. The old dictionary is removed once no document needs it, and
+// not before. Setting Era makes the generator use other field names and words.
 func TestCompression_RetrainsWhenDataDrifts(t *testing.T) {
 	o := &orderStore{fixture: newFixture(t), Orders: compressiontest.NewOrders(1), texts: map[string]string{}}
 	defer o.checkAndClose()

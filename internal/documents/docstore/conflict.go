@@ -97,7 +97,7 @@ type versionRelation struct {
 	conflicts     bool
 	superseded    [][]byte // the etags of the stored versions that the new one replaces
 	flags         Flags    // the flags that the new version inherits from the replaced ones
-	inheritsLists bool     // a replaced version carried the document's extension lists
+	inheritsLists bool     // a replaced version carried the document's extension lists, which the new one inherits
 }
 
 // compareVersions compares a change vector with the local document, tombstone or conflicting
@@ -146,7 +146,8 @@ type versionRow struct {
 	origin     Origin
 }
 
-// moveToConflicts turns the local document or tombstone into a conflicting version.
+// moveToConflicts turns the local document or tombstone into a conflicting version. It records two
+// departures (see departures.go): from the collection, and from all documents, whose key is {0}.
 func (w *write) moveToConflicts() {
 	if w.err != nil || !w.exists && !w.wasDeleted {
 		return
@@ -247,8 +248,8 @@ func (w *write) loadVersions() error {
 	return nil
 }
 
-// resolveConflict removes the conflicting versions that the write replaces. It saves each as a
-// revision, unless the conflict policy is disabled.
+// resolveConflict removes the conflicting versions that the write replaces. It saves each that is
+// not a delete as a revision, unless conflict revisions are disabled or the write is verbatim.
 func (w *write) resolveConflict() {
 	if w.err != nil || !w.conflicted {
 		return
@@ -278,7 +279,7 @@ func (w *write) resolveConflict() {
 		}
 		w.dropVersion(etagKey(nil, found.Etag))
 		if key := collectionKey(found.Collection); !bytes.Equal(key, w.finalCollectionKey()) {
-			// Until the resolution, the document could still have returned to that collection.
+			// Only now is it certain that the document has left this version's collection.
 			w.recordDeparture(key, w.documentEtag)
 		}
 	}

@@ -15,9 +15,10 @@ type candidate struct {
 
 func (c *candidate) rank() rank { return newRank(&c.Incoming, collectionKey(c.Collection)) }
 
-// foldVersions merges in with each conflicting version that it supersedes, or that supersedes it,
-// so that no script or user is offered an obsolete body. The result contains the merged versions
-// and therefore replaces them. It reports whether any version was merged.
+// mergeSupersededVersions merges the incoming version with each stored conflicting version that it
+// supersedes or that supersedes it (see rank.supersedes), so that no script or user is offered an
+// obsolete body. The result's change vector includes the vectors of the merged versions, so storing
+// the result replaces them. The bool reports whether any version was merged.
 func (w *write) foldVersions(in Incoming, vector changevector.Vector) (Incoming, bool) {
 	if w.err != nil || !w.conflicted {
 		return in, false
@@ -53,13 +54,14 @@ func (w *write) candidates() (list []candidate) {
 		if !v.Deleted {
 			c.Data = bytes.Clone(v.Data)
 		}
-		c.vector, _ = changevector.Parse(v.ChangeVector) // loadVersions has parsed it
+		c.vector, _ = changevector.Parse(v.ChangeVector) // loadVersions has already checked that it parses
 		list = append(list, c)
 	}
 	return list
 }
 
-// fold merges other into c if they are concurrent and one supersedes the other.
+// mergeIfSuperseded merges other into c, and reports true, if they are concurrent and either one
+// supersedes the other. c then has the body of the superseding version.
 func (c *candidate) fold(s *Store, other *candidate) bool {
 	if order, _ := changevector.CompareStates(c.vector, other.vector); order != changevector.Conflict {
 		return false

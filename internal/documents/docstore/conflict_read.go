@@ -18,8 +18,8 @@ func (s *Store) VersionsSince(tx storage.Tx, etag int64) iter.Seq2[Version, erro
 	return s.decodeVersions(tx, s.conflicts.Ascend(tx, etagIndex, etagKey(nil, etag+1)))
 }
 
-// InConflict yields the versions of each document in conflict, in ID order, starting after the
-// given ID. The versions point into pages of tx. The sequence ends at the first error.
+// DocumentsInConflict yields the versions of each document in conflict, in ID order, starting after
+// the given ID. The versions point into pages of tx. The sequence ends at the first error.
 func (s *Store) InConflict(tx storage.Tx, after string) iter.Seq2[[]Version, error] {
 	from := append(revisionKey(after), 0xff) // sorts after all etags
 	if after == "" {

@@ -140,8 +140,8 @@ func (s *Store) CountDue(tx storage.Tx, schedule Schedule, now time.Time, limit 
 	return count, first, c.Err()
 }
 
-// RemoveScheduleDate removes the property of a schedule from a document's metadata. That is a write
-// of the document, which is returned as by Put. The result is false if the document or the property
+// RemoveScheduleDate removes the property of a schedule from a document's metadata, with an
+// automatic put, and returns the stored document. The bool is false if the document or the property
 // does not exist.
 func (s *Store) RemoveScheduleDate(tx *storage.WriteTx, id string, schedule Schedule) (Document, bool, error) {
 	d, ok, err := s.Get(tx, id)
@@ -179,9 +179,10 @@ func (s *Store) TracksAllDates(tx storage.Tx) (bool, error) {
 	return ok, err
 }
 
-// TrackDates adds up to limit documents after the given etag to the schedule trees, if they are
-// missing there. It returns the etag of the last document that it examined, and whether it has
-// reached the end. The documents keep their etags, so readers see no change.
+// TrackDates examines up to limit documents after the given etag, and adds those with untracked
+// dates to the schedule trees. It returns the etag of the last one examined, and whether it has
+// reached the end. Their rows gain only docrow.HasSchedule (in the first byte of the big-endian
+// flags) and keep their etags, so readers see no change.
 func (s *Store) TrackDates(tx *storage.WriteTx, after int64, limit int) (last int64, done bool, err error) {
 	last, done = after, true
 	var untrackedRows [][documentFields][]byte

@@ -9,8 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// TrackDates indexes the documents of an older store in batches, without any visible change to
-// them.
+// TrackDates indexes the documents of an older store in batches, and gives them no new etags. Every
+// second document expires, each a day earlier than the one before, so Due must yield them in the
+// reverse order of their IDs.
 func TestTrackDates_IndexesLegacyDocuments(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()

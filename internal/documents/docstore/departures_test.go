@@ -66,7 +66,8 @@ func TestRemovedDocuments_KeepsOnlyLastDeparture(t *testing.T) {
 }
 
 // A reader that occasionally reads the written and the removed documents ends up with the correct
-// set, whatever happened in between.
+// set, whatever happened in between. A put that would move an existing document is rejected, and
+// the test ignores that error; a document moves only if it is deleted first, or is in conflict.
 func TestRemovedDocuments_ReadersTrackCollections(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFixture(t)

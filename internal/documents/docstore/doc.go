@@ -1,13 +1,13 @@
 // Package docstore stores documents as table rows, indexed by ID, etag and collection.
 //
-// Start at Store.Put (write.go) and Store.Get (read.go). ChangeFeed (feed.go) reads what has changed
-// since an etag, and HiLoAllocator (hilo.go) issues ranges of numbers for IDs.
+// Start at Store.Put (write.go) and Store.Get (read.go). ChangeFeed (feed.go) reads what has
+// changed since an etag, and HiLoAllocator (hilo.go) issues ranges of numbers for IDs.
 //
 // The package generates IDs, checks optimistic concurrency, assigns etags and change vectors, and
 // maintains collections, tombstones, revisions and conflicts. It removes server-owned metadata when
 // a document is stored (strip.go), and docrow/json.go adds it back on output. The package knows
 // nothing about HTTP, indexes, scripts or connections to other nodes. Attachments, counters and
-// time series are stored elsewhere, behind ExtensionStore; a document row only carries their lists.
+// time series are stored elsewhere, behind ExtensionStore; a document row only lists them.
 //
 // On disk (docs/format/document.md), the core consists of two tables, documents and tombstones, and
 // two small trees: one with the counts of each collection, and one with the last etag and the
@@ -16,10 +16,10 @@
 //
 // Store.Apply (apply.go) stores versions from other replicas. Of two concurrent versions, the one
 // with the higher rank wins (rank.go). A write that is not a user's change of the body ranks as the
-// write that it derives from (origin.go), and a delete by the server is tentative at first
-// (tentative.go). A write is known if this replica has received it, and settled if every replica
-// has (replica_vectors.go). In a group, a tombstone can be purged only once it is settled
-// (purge.go).
+// write that it derives from (origin.go). A delete by the server, such as an expiration, is
+// tentative: it may still lose, so the extensions stay stored at first (tentative.go). A write is
+// known if this replica has received it, and settled if every replica has (replica_vectors.go). If
+// the database has other replicas, a tombstone can be purged only once it is settled (purge.go).
 //
 // Every method runs in the transaction that it is given. The package takes no locks and starts no
 // goroutines. Any number of goroutines may read, each with its own transaction. Writing methods

@@ -18,8 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// A database that has a new ID, for example after a restore next to the original, extends the
-// change vectors that it finds.
+// A database that has a new ID, for example after a restore next to the original, keeps the entries
+// of the old ID in stored change vectors, and adds its own entry.
 func TestPut_ExtendsVectorsOfAnotherDatabaseID(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
@@ -46,6 +46,7 @@ func TestPut_ExtendsVectorsOfAnotherDatabaseID(t *testing.T) {
 	}
 }
 
+// Listing starts at the given etag plus one, which must not overflow for math.MaxInt64.
 func TestStore_ListsNothingAfterTheLastEtag(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
@@ -94,7 +95,9 @@ func TestCollections_ExceedNameCache(t *testing.T) {
 	}
 }
 
-// Large documents are stored correctly, including when metadata must be stripped from them.
+// Large documents are stored correctly, including when metadata must be stripped from them. The
+// sizes grow from less than a page to more than the store keeps in its buffers (scratchBytesMax),
+// and the last one is small again.
 func TestPut_StoresLargeDocuments(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
@@ -107,7 +110,7 @@ func TestPut_StoresLargeDocuments(t *testing.T) {
 	}
 }
 
-// Error messages name the caller's input and the remedy.
+// Each error has the right kind, and its message contains the caller's input and the reason.
 func TestErrors_MessagesAndKinds(t *testing.T) {
 	checkError := func(err interface {
 		error
@@ -132,7 +135,8 @@ func TestErrors_MessagesAndKinds(t *testing.T) {
 	checkError(&docstore.HiLoError{ID: "a", Reason: "it is bad"}, fault.Invalid, "a", "it is bad")
 }
 
-// Errors from storage, such as a full disk, reach the caller with their type.
+// Errors from the layers below reach the caller with their type. The test provokes a duplicate key
+// in the etag index of the documents table.
 func TestStore_PropagatesStorageErrors(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
@@ -153,8 +157,9 @@ func TestStore_PropagatesStorageErrors(t *testing.T) {
 	})
 }
 
-// A put keeps a document's extension flags, but not the flags that describe its source. Tombstones
-// have no flags.
+// A put keeps a document's extension flags, but not the flags that describe its source, such as
+// FromReplication, which the test writes directly into the row's flags (field 5). The document's
+// tombstone has no flags.
 func TestPut_KeepsExtensionFlags(t *testing.T) {
 	f := newFixture(t)
 	f.mustPut("Users/1", userJSON)

@@ -16,6 +16,7 @@ const (
 	otherID    = "AAAAAzcv8Ee+U/12oFmTJQ"
 )
 
+// newBareStore returns a store without a fixture, for the methods that need no transaction.
 func newStore(now func() time.Time) *docstore.Store {
 	return docstore.New(docstore.Options{NodeTag: "A", DatabaseID: databaseID, Now: now, Rand: rand.New(rand.NewPCG(1, 2))})
 }
@@ -50,6 +51,8 @@ func TestFold_IsIdempotent(t *testing.T) {
 	})
 }
 
+// appendVector has a fast path that does not parse. Its result must equal the result of
+// changevector.Vector.With.
 func TestAppendVector_MatchesVectorWith(t *testing.T) {
 	store := newStore(time.Now)
 	rapid.Check(t, func(t *rapid.T) {
@@ -97,6 +100,8 @@ func TestFlags_String(t *testing.T) {
 	check(docstore.Reverted|docstore.FromClusterTransaction, "FromClusterTransaction, Reverted")
 }
 
+// Each case gives the size of the client's last range, how long ago it was issued, and the expected
+// size of the next range.
 func TestHiLoSize(t *testing.T) {
 	now := time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)
 	check := func(lastSize int64, ago time.Duration, want int64) {

@@ -17,7 +17,7 @@ import (
 // last etag.
 type Epoch struct {
 	ID    string // the replica's ID, or a result of changevector.NewEpochID
-	After int64  // all etags of the epoch are higher
+	After int64  // every etag of the epoch is greater than After
 }
 
 // epochs tracks the epoch of an open store.
@@ -112,9 +112,9 @@ func (s *Store) WrittenVector(tx storage.Tx) (changevector.Vector, error) {
 	return changevector.Merge(written.OfReplica(s.tag, id), last), nil
 }
 
-// withoutOwnWrites returns another replica's known vector without the entry of this replica's
-// current epoch. It keeps the entry if it shows that this replica has lost writes, and the epoch is
-// ending for that reason.
+// withoutOwnWrites returns v, another replica's known vector, without the entry of this replica's
+// current epoch. It keeps the entry if its etag is above this store's last etag and a new epoch is
+// about to start: the entry then covers writes that this replica made and has lost.
 func (s *Store) withoutOwnWrites(tx storage.Tx, v changevector.Vector) (changevector.Vector, error) {
 	last, err := s.LastEtag(tx)
 	if err != nil {
@@ -128,9 +128,9 @@ func (s *Store) withoutOwnWrites(tx storage.Tx, v changevector.Vector) (changeve
 	return slices.DeleteFunc(slices.Clone(v), isOwn), nil
 }
 
-// EndEpoch truncates an epoch after the etag of end, and starts next. The store then no longer
-// claims the etags after end, so it accepts the writes that other replicas have under them. The
-// caller reissues the rows that have such etags in the same transaction.
+// EndEpoch cuts off the epoch end.DatabaseID after end.Etag, and starts next. The store then no
+// longer claims the later etags, so it accepts the writes that other replicas have under them. In
+// the same transaction, the caller must reissue the rows that have such etags; see Reissue.
 func (s *Store) EndEpoch(tx *storage.WriteTx, end changevector.Entry, next Epoch) error {
 	s.epochs.forWrite() // Run the policy now, so that it cannot replace next later.
 	s.epochs.next.Store(&next)

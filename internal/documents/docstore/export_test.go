@@ -34,8 +34,8 @@ var (
 	TicksToTime = ticksToTime
 )
 
-// UntrackDates empties the schedule trees and clears the HasSchedule flags, which leaves the store
-// as an older release would have written it.
+// UntrackDates empties the schedule trees and clears the HasSchedule flags, which are in the first
+// byte of the flags field. That leaves the store as an older release would have written it.
 func (s *Store) UntrackDates(tx *storage.WriteTx) error {
 	var dated [][][]byte
 	for row, err := range s.documents.Ascend(tx, "", nil) {

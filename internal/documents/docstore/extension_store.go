@@ -18,8 +18,8 @@ type ExtensionStore interface {
 	ExistingExtensions(tx storage.Tx, key []byte) (Extensions, error)
 	// AttachmentList returns the list of the attachments stored under this lower-case ID, or nil.
 	AttachmentList(tx storage.Tx, key []byte) ([]byte, error)
-	// Remains reports the state of the counters and time series that are stored under this
-	// lower-case ID after a tentative delete.
+	// Remains reports the state of the counters and time series that a tentative delete has left
+	// under key. isSettled reports whether all replicas and feed consumers have received a row.
 	Remains(tx storage.Tx, key []byte, isSettled RowFilter) (Remains, error)
 	// OnDocumentRecreated is called when a local write recreates a deleted document without
 	// attachments. Attachments that other replicas had added to the deleted document are no longer
@@ -56,7 +56,7 @@ func (w *write) deleteExtensions() {
 		return
 	}
 	var stamps Stamper = w
-	if w.verb == verbApply { // this replica may have changes that the remote delete has not seen
+	if w.verb == verbApply { // new deletes would also remove changes that the remote delete has not seen
 		stamps = nil
 	}
 	w.err = w.store.extensionStore.OnDocumentDeleted(w.tx, w.key, w.extensions, stamps)

@@ -27,8 +27,9 @@ func (s *Store) hasPeers() bool { return s.grouped.Load() || s.external.Load() }
 // isKnownExternalVersion reports whether this replica already has, or once had, a version from
 // outside the group.
 //
-// The sender does not know what is settled here, so a tombstone counts for as long as it is stored.
-// After it is purged, the writes of this group can still be recognized.
+// Unlike within a group, even a settled tombstone is compared with the version, because the sender
+// does not know what is settled here. If nothing is stored, the version is compared with the known
+// vector, which still recognizes the writes of this group.
 func (w *write) isKnownExternalVersion(origin Origin, vector, localVector changevector.Vector) (isKnown bool) {
 	if !w.exists && !w.wasDeleted && !w.conflicted {
 		known, err := w.store.KnownVector(w.tx)
@@ -60,7 +61,8 @@ type Sender struct {
 }
 
 // isRecreatedBySender reports whether an external version lacks the writes of the local tombstone,
-// although the sender's group once had that tombstone.
+// although the sender's group once had that tombstone: either it was delivered to the sender, or
+// changevector.HolderTag entries name one group as a holder of both the tombstone and the version.
 //
 // In that case the sender purged the tombstone before the document was created again, so the
 // tombstone counts as purged here too. Recording a conflict would not help, because all later
@@ -81,7 +83,7 @@ func (w *write) isRecreatedBySender(sender Sender, vector, tombstoneVector chang
 	if docrow.Etag(&row) > sender.DeliveredEtag && !slices.ContainsFunc(vector, provesSenderHadTombstone) {
 		return false
 	}
-	// unless the tombstone is settled, other replicas would see a conflict
+	// The tombstone must also be settled, or other replicas would see a conflict.
 	canPurge, err := w.store.PurgeFilter(w.tx)
 	if w.err = err; err != nil {
 		return false
@@ -91,14 +93,14 @@ func (w *write) isRecreatedBySender(sender Sender, vector, tombstoneVector chang
 	return isSettled
 }
 
-// hasWrites reports whether known includes all writes in v, whichever group made them.
+// includesWrites reports whether known includes all writes in v, whichever group made them.
 func hasWrites(known, v changevector.Vector) bool {
 	order := changevector.CompareVersions(v, known)
 	return order == changevector.Before || order == changevector.Equal
 }
 
-// mergeStates merges the change vectors of two versions of a document. An entry with
-// changevector.HolderTag is kept only if its etag is the fingerprint of the merged version.
+// mergeStates merges the change vectors of two versions of a document. A changevector.HolderTag
+// entry marks a group that holds one exact version, so it is kept only if it is for the merged one.
 func mergeStates(a, b changevector.Vector) changevector.Vector {
 	merged := changevector.Merge(a, b)
 	if !merged.HasExternalTag() {
@@ -112,9 +114,9 @@ func mergeStates(a, b changevector.Vector) changevector.Vector {
 // The log indexes of different clusters cannot be compared, but their sum grows with each
 // transaction and is the same in all groups.
 //
-// A restored database also has indexes of two logs, and those of the original database may be
-// higher. Builds before cluster version 6 compare only the highest index. All replicas must pick
-// the same winner, so a restored database uses the sum only from that cluster version on.
+// A restored database also has indexes of two logs, and the original's may be higher. But builds
+// before cluster version 6 compare only the highest index, and all replicas must pick the same
+// winner, so such a database uses the sum only from that version on (StoresOrigins is then true).
 func (s *Store) clusterTxRanks(a, b changevector.Vector) (rankA, rankB int64) {
 	if !s.StoresOrigins() && !a.HasExternalTag() && !b.HasExternalTag() || mutation.Is(mutation.CompareForeignRaftIndexes) {
 		return clusterTxIndex(a), clusterTxIndex(b)
@@ -166,7 +168,7 @@ func (s *Store) findRevisionByVersion(tx storage.Tx, lowerID, vectorText []byte)
 }
 
 // findRecentRevision searches a document's revisions for a version, from the last one stored
-// backward. It gives up after olderRevisionsMax predecessors of that version.
+// backward. It gives up after passing olderRevisionsMax revisions of earlier versions.
 func (s *Store) findRecentRevision(tx storage.Tx, key []byte, version changevector.Vector) (found *table.Row, ok bool, err error) {
 	predecessors := 0
 	for row, err := range s.revisions.Descend(tx, "", binary.BigEndian.AppendUint64(bytes.Clone(key), 1<<63)) {

@@ -66,7 +66,8 @@ const (
 
 // The store tree holds the store's own state. The key "decision" has the index (8 bytes) and the ID
 // of the last applied cluster-wide transaction. The key "forgotten" has the etag (8 bytes) up to
-// which tombstones may have been purged. The key "state" has this record:
+// which tombstones may have been purged. dates.go, hilo.go, purge.go and replica_vectors.go declare
+// further keys. The key "state" has this record:
 //
 //	off  bytes  content
 //	  0      1  version, 1
@@ -97,8 +98,8 @@ const (
 	deleteRevisionsTree     = "deleted-revisions"
 )
 
-// These trees record the documents that left a collection without a tombstone, and when each last
-// did so; see departures.go.
+// departuresTree records the documents that left a collection without a tombstone (departures.go).
+// lastDeparturesTree maps a collection key followed by a lower-case ID to that departure's etag.
 const (
 	departuresTree     = "departures"
 	lastDeparturesTree = "departures-by-id"

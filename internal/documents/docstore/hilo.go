@@ -17,7 +17,7 @@ import (
 // HiLoCollection is the collection of the HiLo documents, which record the numbers issued for IDs.
 const HiLoCollection = "@hilo"
 
-// hiLoPrefix precedes the tag in the ID of a HiLo document.
+// hiLoPrefix precedes the HiLoRequest.Tag in the ID of a HiLo document.
 const hiLoPrefix = "Raven/Hilo/"
 
 // hiLoMaxProperty is the only property of a HiLo document that the store uses. Other properties are
@@ -45,7 +45,8 @@ type HiLoRequest struct {
 type HiLoRange struct {
 	Low, High int64 // both inclusive
 	Size      int64 // the size of this range, to be sent back as LastSize
-	At        time.Time
+	// At is when the range was issued, to be sent back as LastRangeAt.
+	At time.Time
 }
 
 // HiLoAllocator issues ranges of numbers to clients, and records them in the HiLo documents of a
@@ -103,12 +104,12 @@ func (a HiLoAllocator) Return(tx *storage.WriteTx, tag string, lastUsed, rangeHi
 	if replicated, err := a.isReplicated(tx); err != nil || replicated {
 		return err
 	}
-	return a.putIssued(tx, h, lastUsed+1, lastUsed) // An empty range cannot be returned again.
+	return a.putIssued(tx, h, lastUsed+1, lastUsed) // records an empty range, so a repeat does nothing
 }
 
-// Raise adopts the maximum of an external HiLo document if it is higher than the local one. It
-// does so with an ordinary local write: every group writes these documents, so replicating them
-// would make their change vectors name all groups.
+// Raise adopts the Max of another group's HiLo document if it is higher than the local one. It
+// makes an ordinary local write instead of storing that version: every group writes these
+// documents, so their change vectors would otherwise grow to name all groups.
 func (a HiLoAllocator) Raise(tx *storage.WriteTx, id string, data jsondoc.Doc) error {
 	h, err := a.load(tx, id[len(hiLoPrefix):])
 	if highest := hiLoMaxIssued(id, data); err == nil && highest > h.maxIssued {
@@ -153,7 +154,7 @@ const issuedRangeBytes = 3 * 8
 // issuedKey returns the key of the issuedRange for the HiLo document with that ID.
 func issuedKey(id string) []byte { return append([]byte("hilo\x00"), Folded(id)...) }
 
-// loadIssued returns the zero range if this replica has recorded none.
+// loadIssued returns this replica's last range for the HiLo document id, or the zero range if none.
 func loadIssued(tx storage.Tx, id string) (issuedRange, error) {
 	tree, ok := tx.Tree(storeTree)
 	if !ok {

@@ -100,6 +100,8 @@ func TestNextHiLo_RejectsInvalidDocumentsAndTags(t *testing.T) {
 	}
 }
 
+// The ID of the HiLo document ends with a slash here. It must not be completed like other such IDs,
+// or each request would create a new document and start at 1 again.
 func TestNextHiLo_AcceptsTagsWithSeparators(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
@@ -107,6 +109,8 @@ func TestNextHiLo_AcceptsTagsWithSeparators(t *testing.T) {
 	f.wantRange(docstore.HiLoRequest{Tag: "users/"}, 33, 64)
 }
 
+// The last issued range is 33 to 64. Each case gives the arguments lastUsed and rangeHigh of
+// HiLoAllocator.Return, and the expected Max afterwards. Only the last case is accepted.
 func TestReturnHiLo_AcceptsOnlyLastIssuedRange(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()
@@ -160,6 +164,9 @@ func TestReturnHiLo_IgnoresRangeIssuedElsewhere(t *testing.T) {
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 65, 96)
 }
 
+// A database that is replicated takes no range back, and ignores a lowered Max. It counts as
+// replicated if it is in a group, replicates with an external database, or knows writes of another
+// node ("former group").
 func TestHiLo_ReplicaNeverRepeatsItsNumbers(t *testing.T) {
 	for name, replicate := range map[string]func(*fixture){
 		"group":    func(f *fixture) { f.store.SetGrouped(true) },

@@ -12,7 +12,7 @@ import (
 // separatorDefault is the default separator between the parts of an ID.
 const separatorDefault = '/'
 
-// NoSeparator is the separator for a put whose ID is already complete. No valid ID ends with it.
+// NoSeparator is the Put.Separator for a complete ID: a control character, which no valid ID has.
 const NoSeparator = 1
 
 // idPlan describes how the server completes a given ID.
@@ -67,8 +67,8 @@ func appendEtagID(dst []byte, prefix string, etag int64, tag string) []byte {
 	return append(dst, tag...)
 }
 
-// UnusedID returns an unused ID with the given prefix, generated as Put would generate it after
-// skip other writes.
+// UnusedID returns an unused ID with the given prefix: the one that Put would generate if skip
+// other etags were assigned first, or else the next free one.
 func (s *Store) UnusedID(tx storage.Tx, prefix string, skip int) (string, error) {
 	state, err := s.stateForWrite(tx)
 	if err != nil {

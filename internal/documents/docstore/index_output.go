@@ -6,9 +6,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// DeleteOutput deletes a document that an index has written, and reports whether it did. The index
-// of each replica deletes its own output, so that tombstone is not replicated. A document that a
-// user has written is deleted only if it is in collection, the index's output collection.
+// DeleteOutput deletes a document that an index has written, and reports whether it did. The
+// tombstone is not replicated, because each replica's index deletes its own output. A document that
+// a user has written is deleted too, but only if it is in collection, the index's output
+// collection.
 func (s *Store) DeleteOutput(tx *storage.WriteTx, id, collection string) (Tombstone, bool, error) {
 	w := s.startDelete(tx, id, Any())
 	switch {

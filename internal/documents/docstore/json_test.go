@@ -13,7 +13,7 @@ import (
 )
 
 // serverMetadata is the metadata that the fixture's store appends after the client's for its first
-// document.
+// document. It includes the brace that closes the metadata object.
 const serverMetadata = `"@change-vector":"A:1-` + databaseID + `","@id":"x","@last-modified":"2030-01-02T03:04:05.1234567Z"}`
 
 func TestAppendJSON_AddsServerMetadata(t *testing.T) {
@@ -29,7 +29,7 @@ func TestAppendJSON_AddsServerMetadata(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	// no metadata, with and without a body
+	// no metadata, with and without other properties
 	checkRoundTrip(`{}`, `{"@metadata":{`+serverMetadata+`}`)
 	checkRoundTrip(`{"a":1.0}`, `{"a":1.0,"@metadata":{`+serverMetadata+`}`)
 	// empty metadata, at either end
@@ -52,6 +52,8 @@ func TestAppendJSON_AddsServerMetadata(t *testing.T) {
 	checkRoundTrip(`{"@metadata":{"@collection":""}}`, `{"@metadata":{`+serverMetadata+`}`)
 }
 
+// AppendJSON and its metadata-only variants escape the ID, write the flags as one string, and keep
+// what dst already holds.
 func TestAppendJSON_QuotesIDsAndFlags(t *testing.T) {
 	d := docstore.Document{
 		ID: "a\"b<é", ChangeVector: "A:1-x", Flags: docstore.HasRevisions | docstore.HasCounters, Collection: "Users",

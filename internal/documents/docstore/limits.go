@@ -28,8 +28,8 @@ const (
 	// There is no minimum age, because a burst of conflicts could fill the disk within it.
 	conflictRevisionsKept = 1024
 
-	// olderRevisionsMax limits the predecessors of a version that findRecentRevision passes before
-	// it gives up. A revision stored before more predecessors than that may be stored twice.
+	// olderRevisionsMax limits the revisions of earlier versions that findRecentRevision passes
+	// before it gives up. A revision that it misses for this reason may be stored twice.
 	olderRevisionsMax = 32
 
 	// revisionVectorBytesMax is the longest change vector that is certain to fit into the index of

@@ -121,7 +121,7 @@ func (m *storeMachine) updateExtensions(t *rapid.T, tx *storage.WriteTx) {
 	m.documents[strings.ToLower(id)] = want
 }
 
-// allocateEtag allocates an etag for a row that another store writes.
+// allocateEtag allocates an etag, as the stores of counters and time series do for their rows.
 func (m *storeMachine) allocateEtag(t *rapid.T, tx *storage.WriteTx) {
 	m.etag++
 	if etag, vector, err := m.store.AllocateEtag(tx); etag != m.etag || string(vector) != m.currentVector() || err != nil {

@@ -11,24 +11,24 @@ import (
 )
 
 // Some writes give a document a new change vector although no user changed its body: a new counter
-// name, an attachment, a refresh, an expiration, the result of a conflict script. They may run on
-// a replica that lacks the newest version. Such a derived version stores its Origin, and competes
+// name, an attachment, a refresh, an expiration, the result of a conflict script. They may run on a
+// replica that lacks the newest version. Such a derived version stores its Origin, and competes
 // with concurrent versions as the user's write that it derives from (docs/adr/0105).
 //
 // Invariant: every write has at least the rank of the versions that it replaces. Concurrent
 // versions are decided by rank alone, so the winner is the maximum of all versions in whatever
-// order they meet. Origin.Vector never picks a winner. It only shows that the loser is obsolete,
-// and so needs neither a conflict nor a revision.
+// order they are compared. Origin.Vector never picks a winner. It only shows that the loser is
+// obsolete (see IsObsolete), and so needs neither a conflict nor a revision.
 //
-// Example: A writes U1 at 10:00 and U2 at 10:01. B, which has only U1, adds a rollup at 10:02. B's
-// version ranks at 10:00 and loses to U2, whose change vector contains U1.
+// Example: replica A writes version U1 at 10:00 and U2 at 10:01. B, which has only U1, adds a new
+// counter at 10:02. B's version ranks at 10:00 and loses to U2, whose change vector contains U1.
 
 // Origin identifies the user's write that a version derives from.
 type Origin = docrow.Origin
 
-// The minimum number of ticks by which each kind of write outranks the version before it. A change
-// of the extension lists adds none. A user's write leaves a gap for every version that the server
-// may derive from the previous one, even if the writer's clock is behind.
+// The minimum number of ticks (100 ns) by which each kind of write outranks the version before it.
+// A change of the extension lists adds none. A user's write adds enough to outrank every version
+// that the server may derive from the previous one, even if the local clock is behind.
 const (
 	automaticTicks  = 1
 	resolutionTicks = 3 // more than a refresh and an expiration of one of the conflicting versions
@@ -78,9 +78,10 @@ func mergeVectorTexts(a, b string) string {
 	return changevector.Merge(x, y).String()
 }
 
-// localOrigin returns the change vector that decides whether a missing document was deleted after
-// the given version. That is the vector of the origin if it was written in this group: otherwise a
-// rollup on a replica that missed the delete would bring the document back.
+// localOrigin returns the change vector to look up in the known or settled vector, to decide
+// whether a missing document was deleted after a version. That is the vector of the version's
+// origin o, if it was written in this group, and else the version's own. Otherwise a derived
+// version from a replica that missed the delete would look new, and bring the document back.
 func localOrigin(o Origin, vector changevector.Vector) changevector.Vector {
 	origin, err := changevector.Parse(o.Vector)
 	if err != nil || len(origin) == 0 || origin.HasExternalTag() {
@@ -146,8 +147,9 @@ func (w *write) stampOrigin() {
 	w.origin.Tentative = w.automatic && w.verb == verbDelete && !w.origin.IsZero() && w.store.hasPeers()
 }
 
-// clusterTxOrigin returns the origin of a cluster-wide write. Each replica merges the change vector
-// of its own previous version into the write, but only the transaction is the user's.
+// clusterTxOrigin returns the origin of a cluster-wide write. The origin names only the
+// transaction, because the write's change vector also has the entries of the version that it
+// replaces, which can differ between replicas. It is zero if that version has no ordinary writes.
 func (w *write) clusterTxOrigin() Origin {
 	if len(ordinaryWrites(string(w.oldVector))) == 0 {
 		return Origin{}

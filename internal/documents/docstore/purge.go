@@ -23,7 +23,7 @@ type deletionMarker struct {
 	key, collectionKey []byte // key is the lower-case document ID
 	etag               int64
 	rowBytes           int64 // the row size of a tombstone
-	deletePending      bool  // the tombstone is kept for now, because its tentative delete must be completed first
+	deletePending      bool  // not purged yet: its tentative delete (tentative.go) is completed first
 }
 
 // HasPurgeable reports whether PurgeTombstones would remove anything.
@@ -114,8 +114,8 @@ func collectionPurgedKey(collectionKey []byte) []byte {
 	return slices.Concat(purgedKey, []byte{0}, collectionKey)
 }
 
-// recordPurgedEtags records the newest purged etag for each collection, and the newest purged
-// tombstone for all documents.
+// recordPurgedEtags records the newest purged etag for each collection. The empty name, which means
+// all documents, also gets the etag of the newest purged tombstone.
 func recordPurgedEtags(tx *storage.WriteTx, tombstones, departures []deletionMarker) error {
 	newest := map[string]int64{}
 	for _, t := range slices.Concat(tombstones, departures) {
@@ -150,8 +150,8 @@ func raiseEtag(tx *storage.WriteTx, key []byte, upto int64) error {
 	return tree.Put(key, etagKey(nil, upto))
 }
 
-// PurgeFilter returns a function that reports whether the deletion marker with a given change
-// vector may be purged. If the database has other replicas, the marker must be settled.
+// PurgeFilter returns a function that reports whether a tombstone, or another record of a deletion,
+// may be purged, given its change vector. With other replicas, the vector must be settled.
 func (s *Store) PurgeFilter(tx storage.Tx) (func(vector []byte) (bool, error), error) {
 	if !s.grouped.Load() {
 		return func([]byte) (bool, error) { return true, nil }, nil

@@ -10,6 +10,10 @@ import (
 
 // Departures are purged collection by collection, so a newer one may be purged before an older one.
 // A reader at an etag before any purged departure must still see the collection as changed.
+//
+// Here the first purge removes only the departure from A (etag 6), which sorts first. The second
+// removes the departure from Z (etag 3), and must not lower the purged etag to 3: a reader of A at
+// etag 4 has missed a departure.
 func TestPurgeTombstones_PurgedEtagNeverDecreases(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()

@@ -13,7 +13,7 @@ import (
 // the winner is the greatest of all versions, in whatever order they are compared.
 type rank struct {
 	isIndexOutput bool  // an index wrote the version; it is never replicated, and loses to any other
-	clusterTx     int64 // index of the last cluster-wide transaction in the version
+	clusterTx     int64 // orders the versions by their cluster-wide transactions; see clusterTxRanks
 	hiLo          int64 // the highest number that a HiLo document has issued; numbers must not be issued twice
 	origin        Origin
 	deleted       bool
@@ -23,7 +23,7 @@ type rank struct {
 	ticks      int64 // the time of the version itself
 
 	derived  bool // the version has a stored origin, so origin is not the version itself
-	obsolete bool // the writer of the other version had seen origin
+	obsolete bool // derived is true, and the other version's change vector includes origin
 }
 
 // newRank returns the rank of a version, without the fields that depend on the other version.
@@ -59,8 +59,9 @@ func (r *rank) hasSameContent(other *rank) bool {
 	return bytes.Equal(r.body, other.body) && bytes.Equal(r.collection, other.collection)
 }
 
-// compare orders two versions; the greater one wins. A build that does not support origins picks
-// the same body if it is given origin.Ticks as the time.
+// compare orders two versions; the greater one wins. If all else is equal, the hashes of the bodies
+// decide, which is arbitrary but the same on every replica. An older build, which knows no origins,
+// picks the same winner if it is given origin.Ticks as the version's time.
 func (r *rank) compare(other *rank) int {
 	c := cmp.Or(
 		compareBools(other.isIndexOutput, r.isIndexOutput),

@@ -113,7 +113,7 @@ type Stats struct {
 	Versions              int64  // conflicting versions of those documents
 	LastEtag              int64  // the etag of the last write, including deletes; 0 if there was none
 	LastDocumentEtag      int64  // the etag of the newest existing document; 0 if there is none
-	ChangeVector          string // the change vector of the database: the writes that it has seen from all nodes
+	ChangeVector          string // the change vector of the database; it lacks the writes of other replicas
 }
 
 // Stats returns the counts. They are stored, so Stats does not scan.

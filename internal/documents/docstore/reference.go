@@ -9,7 +9,7 @@ import (
 // Reference derives document IDs from the values at a path in a document.
 type Reference struct {
 	Path           string // in the syntax of jsondoc.Value.Walk
-	prefix, suffix string // complete a value to an ID
+	prefix, suffix string // put around a value to form the ID
 }
 
 // ParseReference parses an include path as clients write it. If the field holds only part of an ID,

@@ -19,10 +19,10 @@ import (
 // keeps any replica from accepting it again from one that has not removed it yet.
 //
 // Revisions that a retention policy removes leave no record, because every replica applies the same
-// policy. However, a replica that never received the explicitly removed revision has kept an older
-// one in its place. The record therefore also holds the time of the removing replica's oldest
-// revision, and the versions that the removing replica knew. Revisions of those versions from
-// before that time are removed too.
+// policy. However, if the policy limits their number, a replica that never received the explicitly
+// removed revision has kept an older one, which the removing replica had dropped to make space. The
+// record therefore also holds the time of the removing replica's oldest revision, and the versions
+// that this replica knew. Revisions of those versions from before that time are removed too.
 
 // RemovedRevision is the record of an explicitly removed revision.
 type RemovedRevision struct {
@@ -32,7 +32,7 @@ type RemovedRevision struct {
 	Scope          []byte // the encoded removalScope, as the row stores it
 }
 
-// removalScope describes the revisions of a document that must not come back.
+// removalScope describes the revisions that must not come back. docrow/format.go has its encoding.
 type removalScope struct {
 	revisionVector []byte // the change vector of the explicitly removed revision
 	beforeTicks    int64  // older revisions are removed too, if known includes their version
@@ -66,7 +66,7 @@ func (s *removalScope) covers(vector []byte, ticks int64) (bool, error) {
 	return err == nil && hasWrites(s.known, v), err
 }
 
-// removedKey returns the primary key of the removal record for a revision.
+// removalRecordKey returns the primary key of the removal record for a revision.
 func removedKey(lowerID, vector []byte) []byte {
 	sum := sha256.Sum256(vector)
 	return append(append(bytes.Clone(lowerID), 0), sum[:16]...)
@@ -93,7 +93,8 @@ func (s *Store) isRemoved(tx storage.Tx, lowerID, vector []byte, ticks int64) (b
 	return false, nil
 }
 
-// currentVersionTicks is the time used for a document's current version: later than any revision.
+// currentVersionTicks is passed to isRemoved as the time of a document's current version. It is
+// later than any revision, so only a record for exactly that version covers it.
 const currentVersionTicks = math.MaxInt64
 
 // recordRemoval writes the removal record for a revision that is removed locally, if one is needed.
@@ -146,7 +147,7 @@ func (w *write) newRemovalScope() *removalScope {
 	return scope
 }
 
-// putRemoved stores r under the next etag.
+// putRemovalRecord stores r under the next etag.
 func (w *write) putRemoved(r RemovedRevision, revisionVector []byte) {
 	w.state.etag++
 	var etag, ticks [8]byte

@@ -94,8 +94,9 @@ func mergeStoredVector(tx *storage.WriteTx, key []byte, current, added changevec
 	return tree.Put(key, merged.AppendText(nil))
 }
 
-// AuthoredVector returns a change vector of all writes made in these files, including those under
-// earlier IDs, and of the cluster-wide transactions applied to them.
+// AuthoredVector returns a change vector of all writes made in this store's files. Unlike
+// WrittenVector, it includes the writes made under another replica's ID, for example before the
+// files were restored from a backup, and the applied cluster-wide transactions.
 func (s *Store) AuthoredVector(tx storage.Tx) (changevector.Vector, error) {
 	st, err := readState(tx)
 	if err != nil {

@@ -15,7 +15,8 @@ import (
 
 // An imported document, for example from a dump, is written like any other. It gets an etag and a
 // change vector from this store, so that readers of the change feed see it. But it keeps its
-// last-modified time, and can bring its own revisions.
+// last-modified time, and can bring its own revisions. The names in this file call such an import a
+// restore; verbatim.go restores backups.
 
 // RestoreOptions describes what a put preserves of an imported document. The zero value means an
 // ordinary write.
@@ -103,7 +104,7 @@ type RestoredRevision struct {
 	Flags        Flags       // DeleteRevision for a delete; the extension flags are derived from Extensions
 	Extensions   Extensions  // in the form that revisions store
 	Data         jsondoc.Doc // for a delete, only the metadata with the collection
-	FromReplica  bool        // the revision comes from another replica, so ChangeVector has the same meaning here
+	FromReplica  bool        // the revision comes from another replica, so ChangeVector is kept as it is
 	// Verbatim is true if the revision comes from a backup. It is then stored unchanged, and no
 	// other revision is purged.
 	Verbatim bool

@@ -39,7 +39,7 @@ func mergeRevision(in *RestoredRevision, stored *table.Row) (replacedKey []byte,
 	return append(bytes.Clone(stored.Field(fieldKey)), stored.Field(fieldEtag)...), same
 }
 
-// dropRevision removes the replaced revision with the given key. It does nothing if the key is nil.
+// removeReplacedRevision removes the revision with the given key, unless the key is nil.
 func (w *write) dropRevision(replacedKey []byte) {
 	if w.err != nil || replacedKey == nil {
 		return
@@ -50,8 +50,8 @@ func (w *write) dropRevision(replacedKey []byte) {
 	}
 }
 
-// purgeAfterMerge enforces the retention policy after a revision has arrived from another replica,
-// or after a version has lost to another replica's version.
+// purgeAfterMerge enforces the collection's revision policy, or else the policy for conflict
+// revisions, after a revision has arrived from another replica or a version has lost a merge.
 func (w *write) purgeAfterMerge() {
 	policy := w.collectionPolicy()
 	if policy == nil {

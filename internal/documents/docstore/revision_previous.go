@@ -72,7 +72,7 @@ func (s *Store) hasRevision(tx storage.Tx, likelyKey, vector []byte) (bool, erro
 // was explicitly removed.
 func (w *write) isSavedOrRemoved(vector []byte, ticks int64) (found bool) {
 	if len(vector) > revisionVectorBytesMax && changevector.IsReceived(vector) {
-		return true // the vector is too long to index, which must not stop replication
+		return true // skip the revision: its vector is too long to index, and an error would stop replication
 	}
 	if _, found, w.err = w.store.findRevision(w.tx, w.key, vector); !found && w.err == nil {
 		found, w.err = w.store.isRemoved(w.tx, w.key, vector, ticks)

@@ -125,11 +125,11 @@ func (s *Store) loadDeleteRevision(tx storage.Tx, etag, key []byte) (Document, b
 	return d, true, nil
 }
 
-// revisionKey returns the key prefix of a document's revision rows: the lower-case ID, followed by
-// a zero byte.
+// rowKeyPrefix returns the key prefix of a document's rows in the revisions and conflicts tables:
+// the lower-case ID, followed by a zero byte.
 func revisionKey(id string) []byte { return append(appendFolded(nil, id), 0) }
 
-// loadCount returns the first number stored under key in the named tree, or 0 if there is none.
+// loadInt64 returns the first number (a count or an etag) under key in the named tree, or 0.
 func loadCount(tx storage.Tx, name string, key []byte) (int64, error) {
 	tree, ok := tx.Tree(name)
 	if !ok {

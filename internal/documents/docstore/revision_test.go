@@ -65,7 +65,8 @@ func (m *revisionMachine) addRevision(d modelVersion, flags docstore.Flags) {
 	m.revisions = append(m.revisions, d)
 }
 
-// savePrevious adds a revision for the version that a write replaces, unless that version has one.
+// savePrevious adds a revision for the version d that a write replaces, if a policy is in force or
+// force is true. It does nothing if d is a missing document or already has a revision.
 func (m *revisionMachine) savePrevious(d modelVersion, force bool) {
 	if d.id != "" && (force || m.policy != nil) && !m.hasRevision(d) {
 		m.addRevision(d, 0)
@@ -197,6 +198,8 @@ func (m *revisionMachine) saveRevision(t *rapid.T, tx *storage.WriteTx, id strin
 	}
 }
 
+// setPolicy draws a new revision policy for the collection Users. One time in four it disables
+// revisions, which the model represents as a nil policy.
 func (m *revisionMachine) setPolicy(t *rapid.T) {
 	drawNumber := func(name string) int64 { return rapid.Int64Range(0, 4).Draw(t, name) }
 	m.policy = nil
@@ -278,6 +281,8 @@ func wantRevisions(t *rapid.T, name string, got func(yield func(docstore.Documen
 	}
 }
 
+// After random writes under changing policies, the store has the same revisions as the model. The
+// action "put again" repeats "put", which makes puts twice as likely.
 func TestRevisions_MatchModel(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	runPlainAndCompressed(t, func(t *rapid.T, f *fixture) {

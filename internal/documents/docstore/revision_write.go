@@ -22,7 +22,8 @@ func (w *write) markIndexOutput(isOutput bool) {
 	}
 }
 
-// planRevision decides whether the new version of the document gets a revision.
+// planRevision decides whether the new version and the replaced version get revisions, and sets the
+// document's flags Resolved and HasRevisions.
 func (w *write) planRevision() {
 	if w.conflicted {
 		w.newFlags |= Resolved
@@ -43,9 +44,9 @@ func (w *write) planRevision() {
 	}
 }
 
-// hasEarlierRevisions reports whether a recreated document has revisions from before its delete. It
-// checks only if the store has peers, where the document would get the flag anyway as soon as one
-// of those revisions was replicated again.
+// hasEarlierRevisions reports whether a recreated document has revisions from before its delete.
+// Without peers, it always reports false. With peers, the document would get the HasRevisions flag
+// anyway as soon as one of those revisions was replicated again.
 func (w *write) hasEarlierRevisions() bool {
 	if w.exists || w.err != nil || !w.store.hasPeers() {
 		return false
@@ -119,10 +120,11 @@ type revision struct {
 	extensions Extensions
 	body       jsondoc.Doc
 	stored     storedBody // the body as the document row stores it; zero if unknown
-	isSnapshot bool       // extensions already holds snapshots, but its attachments must still be retained
+	isSnapshot bool       // the counters and time series in extensions are in the form that revisions store
 }
 
-// addRevision stores r under the next etag.
+// addRevision stores r under the next etag. Unless r comes from RestoreRevision or is the version
+// that the write creates, it is flagged docrow.Late, so that replication does not skip it.
 func (w *write) addRevision(r revision) {
 	w.state.etag++
 	var etag [8]byte
@@ -142,7 +144,7 @@ func (w *write) addRevision(r revision) {
 	}
 	w.revisionFlags = docrow.AppendFlags(w.revisionFlags[:0], r.flags&^docrow.BeginsCommand|w.store.takeBeginsFlag()|HasRevisions|Revision, kept)
 	collectionKey := w.collectionKey
-	if len(collectionKey) == 0 { // a put has not set the new key yet; it will equal the old one
+	if len(collectionKey) == 0 { // not set yet in a delete, or in a write that only saves a revision
 		collectionKey = w.oldCollectionKey
 	}
 	body := w.reuseOrCompress(r.stored, r.body, w.store.compressionPolicy.Load().Revisions)
@@ -179,7 +181,7 @@ func (w *write) indexDeleteRevision(etag []byte, add bool) error {
 	return err
 }
 
-// countRevisions adds to the revision counts of the document and of its collection.
+// addRevisionCounts adds to the revision counts of the document and of its collection.
 func (w *write) countRevisions(collectionKey []byte, n, sizeBytes int64) {
 	if w.err == nil {
 		w.err = w.addCounts(revisionCountsTree, w.key, n)

@@ -26,7 +26,7 @@ func (s *Store) rewrite(tx *storage.WriteTx, id string, change func(*write)) (Do
 	w.requireDocument("")
 	w.changeListsOnly(func(*Extensions) {})
 	if w.err == nil {
-		w.isMerged = docrow.HasAnyFlag(w.oldFlagsField, docrow.Late) // other replicas may still lack the merged version
+		w.isMerged = docrow.HasAnyFlag(w.oldFlagsField, docrow.Late) // stays Late: peers may lack the earlier merge
 		flags, _, _ := docrow.DecodeFlags(w.oldFlagsField)
 		w.newFlags |= flags &^ HasExtensions // an ordinary write would clear some of these flags
 		change(w)

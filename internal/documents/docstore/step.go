@@ -36,7 +36,7 @@ type Step struct {
 	Kind StepKind
 	Etag int64
 
-	id     string // set if there is no row
+	id     string // the document ID of a StepLeft, which may have no row
 	row    table.Row
 	hasRow bool
 }
@@ -119,7 +119,7 @@ type removalSteps struct {
 	tx         storage.Tx
 	collection string
 	pending    []RemovedDocument
-	after      int64 // the etag of the last element of pending
+	after      int64 // the etag up to which removals have been read into pending
 	more       bool  // more may follow after that etag
 }
 
@@ -240,7 +240,8 @@ func (f ChangeFeed) RevisionStep(tx storage.Tx, id string, etag int64, changeVec
 	return step, ok && err == nil, err
 }
 
-// DocumentOfStep decodes a step. Only a StepWritten has a body, which may point into a page.
+// DocumentOfStep decodes a step. Only a StepWritten has a body, which may point into a page. A step
+// without a row gets a change vector made up from its etag and this replica's ID.
 func (f ChangeFeed) DocumentOfStep(tx storage.Tx, step *Step) (Document, error) {
 	switch {
 	case step.Kind == StepWritten:

@@ -28,16 +28,17 @@ type Options struct {
 // Store stores the documents of one database. It holds only its configuration and scratch buffers.
 // The data is in the environment of the transaction that each method receives.
 type Store struct {
-	tag, databaseID     string
-	epochs              epochs
-	now                 func() time.Time
-	rand                *rand.Rand
-	documents           *table.Table
-	tombstones          *table.Table
-	revisions           *table.Table
-	conflicts           *table.Table
-	removalRecords      *table.Table // records of explicitly removed revisions
-	revisionPolicies    atomic.Pointer[RevisionPolicies]
+	tag, databaseID  string
+	epochs           epochs
+	now              func() time.Time
+	rand             *rand.Rand
+	documents        *table.Table
+	tombstones       *table.Table
+	revisions        *table.Table
+	conflicts        *table.Table
+	removalRecords   *table.Table // records of explicitly removed revisions
+	revisionPolicies atomic.Pointer[RevisionPolicies]
+	// conflictPolicy applies to the revisions that are saved from conflicts. It is never nil.
 	conflictPolicy      atomic.Pointer[RevisionPolicy]
 	keptConflicts       atomic.Pointer[KeptConflicts] // nil if no conflicts are kept
 	names               nameCache

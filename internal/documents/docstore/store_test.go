@@ -198,6 +198,8 @@ func localVector(etag string) string { return "A:" + etag + "-" + databaseID }
 
 const userJSON = `{"name":"Ann","@metadata":{"@collection":"Users"}}`
 
+// Each case gives the ID of a put, and a regular expression for the ID of the stored document.
+// Every put takes the next etag, whether or not its ID uses it.
 func TestPut_CompletesIDs(t *testing.T) {
 	f := newFixture(t)
 	defer f.checkAndClose()

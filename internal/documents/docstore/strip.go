@@ -29,7 +29,7 @@ type inputDocument struct {
 	data       jsondoc.Doc
 	meta       jsondoc.Value // null if the document has no metadata
 	collection []byte        // points into data; nil if the document names no collection
-	needsStrip bool          // meta has properties that are not stored
+	needsStrip bool          // meta is empty, or has properties that are not stored
 	dates      dates         // the schedule times in meta
 }
 
@@ -101,8 +101,8 @@ func (d *inputDocument) readCollection(id string, value jsondoc.Value) error {
 	return checkCollection(id, name)
 }
 
-// checkCollection rejects names that are too long for an index key, or that contain bytes which
-// could terminate the name early in that key.
+// checkCollectionName rejects names that are too long for an index key, that are not UTF-8, or that
+// contain control characters, which could terminate the name early in that key.
 func checkCollection(id string, name []byte) error {
 	if len(name) > CollectionBytesMax {
 		return &InvalidDocumentError{ID: id, Reason: "the name in @collection is longer than 512 bytes", TooLong: true}
@@ -119,8 +119,8 @@ func checkCollection(id string, name []byte) error {
 }
 
 // appendStripped appends the JSON text to store: the document without server-owned metadata, and
-// with collection as its @collection. If the metadata is the last property, where the server adds
-// its own, and is empty after stripping, it is omitted.
+// with collection as its @collection. Metadata that is empty after stripping is omitted if it is
+// the last property, because the server adds missing metadata in that place on output.
 func (d *inputDocument) appendStripped(dst []byte, collection string) []byte {
 	text := d.data.Text()
 	start, end := d.meta.Span()

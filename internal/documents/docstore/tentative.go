@@ -20,7 +20,7 @@ func (s *Store) DeleteAutomatically(tx *storage.WriteTx, id string, e Expected) 
 	return w.delete()
 }
 
-// TentativeDelete returns the etag of the document's tombstone if the delete is tentative, else 0.
+// TentativeDeleteEtag returns the etag of the document's tombstone if it is tentative, else 0.
 func (s *Store) TentativeDelete(tx storage.Tx, id string) (etag int64, err error) {
 	row, ok, err := s.tombstones.Get(tx, appendFolded(nil, id))
 	if err != nil || !ok || !docrow.ReadOrigin(row.Field(fieldFlags)).Tentative {
@@ -29,8 +29,9 @@ func (s *Store) TentativeDelete(tx storage.Tx, id string) (etag int64, err error
 	return docrow.Etag(&row), nil
 }
 
-// CompleteDelete deletes the counters, time series and revisions that a tentative delete has left.
-// It does nothing for any other document. Attachments are kept as long as the tombstone is.
+// CompleteDelete deletes the counters and time series that a tentative delete has left, and the
+// revisions if the policy has PurgeOnDelete. It does nothing for any other document. Attachments
+// are kept as long as the tombstone is.
 func (s *Store) CompleteDelete(tx *storage.WriteTx, id string) error {
 	w := s.startWrite(tx, "CompleteDelete", Any())
 	w.setID(id)
@@ -59,9 +60,9 @@ func (w *write) completeDelete() {
 	}
 }
 
-// endTentativeDelete prepares a put over a tentative delete. A new document starts without the
-// extensions of its predecessor. A cluster-wide transaction that updated the document on another
-// node overrules the delete, and keeps them.
+// endTentativeDelete prepares a put over a tentative delete. Normally it completes the delete, so
+// that the new document starts without the old extensions. But a cluster-wide transaction whose
+// proposer had the document, and not the delete, overrules the delete and keeps the extensions.
 func (w *write) endTentativeDelete() {
 	if !w.isTentativelyDeleted() {
 		return

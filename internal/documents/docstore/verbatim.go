@@ -167,7 +167,7 @@ func (s *Stripper) Strip(doc jsondoc.Doc) jsondoc.Doc {
 		return bytes.Clone(doc)
 	}
 	s.text = input.appendStripped(s.text[:0], string(input.collectionName()))
-	// the common case: the metadata comes last, and is not empty after stripping
+	// Usually the metadata comes last and is not empty, and only that part must be parsed again.
 	if start, end := input.meta.Span(); end == len(doc.Text())-1 && len(s.text) > start {
 		if s.doc, err = s.parser.Append(s.doc[:0], s.text[start:len(s.text)-1]); err == nil {
 			if stripped, ok := jsondoc.ReplaceLast(doc, s.doc); ok {

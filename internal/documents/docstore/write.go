@@ -122,9 +122,9 @@ func (w *write) delete() (Tombstone, bool, error) {
 const verbSave = "SaveRevision"
 
 // SaveRevision saves the current version of a document as a revision, regardless of the policy.
-// saved is false if that revision already exists. A document that has no revisions, or whose
-// current revision was explicitly removed, is written again: it gets a new etag, change vector and
-// time.
+// saved is false if that revision already exists. A document is written again, with a new etag,
+// change vector and time, if it lacks the HasRevisions flag, or if its current revision was
+// explicitly removed and so cannot come back under the same change vector.
 //
 // If the document does not exist, it returns an *UnsavedError and writes nothing. After any other
 // error, the caller must roll back tx.
@@ -154,7 +154,7 @@ func (s *Store) SaveRevision(tx *storage.WriteTx, id string) (d Document, saved 
 	etagBefore := w.state.etag
 	w.savePreviousRevision(true)
 	if saved = w.state.etag > etagBefore; saved {
-		if w.store.hasPeers() { // other replicas enforce the limits when the revision reaches them
+		if w.store.hasPeers() { // do as the other replicas do when the revision reaches them
 			w.at = s.now()
 			w.purgeAfterMerge()
 		}

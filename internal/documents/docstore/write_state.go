@@ -18,7 +18,7 @@ type write struct {
 	verb      string
 	expected  Expected
 	clusterTx ClusterTx      // zero for an ordinary write
-	restore   RestoreOptions // zero unless the document is imported
+	restore   RestoreOptions // for an import; merges and index output also set its revision options
 	err       error          // the first error; all later steps do nothing
 
 	id    string // as given, generated, or already stored
@@ -32,7 +32,7 @@ type write struct {
 	needsOldBody bool // load must read the stored body into oldBody
 	exists       bool // a document is stored, and is replaced or deleted
 	conflicted   bool // conflicting versions are stored, and the write resolves them
-	isMerged     bool // the write merges two versions in a way that other replicas may not reproduce
+	isMerged     bool // other replicas may not reproduce the write's merge, so its row gets docrow.Late
 	wasDeleted   bool // a tombstone is stored, which a put removes
 	// the change to the counts of oldCollectionKey from removing that document or tombstone
 	removedCounts counts
@@ -46,7 +46,7 @@ type write struct {
 	// extensions have already changed.
 	previousSnapshot *Extensions
 	hadRevisions     bool          // the deleted document had revisions
-	recordsRemovals  bool          // record each removed revision; not set for retention limits
+	recordsRemovals  bool          // leave a removal record for each removed revision; not in routine purges
 	removalScope     *removalScope // computed when the first revision is removed; nil before that
 	oldTicks         [8]byte       // the time of the stored document
 	oldEtag          int64         // the etag of the stored document
@@ -79,7 +79,7 @@ type buffers struct {
 	oldFlagsField    []byte // the flags field of the stored document, which includes its extension lists
 	flagsField       []byte // the flags field of this write
 	oldBody          []byte // the body of the stored document
-	revisionKey      []byte // the key prefix of the document's revisions
+	revisionKey      []byte // the key or key prefix of a revision of the document
 	revisionFlags    []byte // the flags field of the new revision
 	text, data       []byte // the stripped document, as JSON text and parsed
 	compressed       []byte // a compressed body

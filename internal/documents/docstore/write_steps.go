@@ -167,8 +167,8 @@ func (w *write) checkCollection() {
 	}
 }
 
-// stripInput removes the metadata that is not stored. Usually there is none, and the document is
-// stored unchanged.
+// stripInput removes the metadata that is not stored, and gives @collection its stored casing.
+// Usually neither is needed, and the document is stored unchanged.
 func (w *write) stripInput() {
 	if w.err == nil && (w.input.needsStrip || !bytes.Equal(w.collection, w.input.collectionName())) {
 		w.strip(string(w.collection))
@@ -254,7 +254,9 @@ func (w *write) putRow() {
 	w.releaseDictionary(w.oldDictionary)
 }
 
-// clearTombstone removes the tombstone of a document that is created again.
+// clearTombstone removes the tombstone of a document that is created again or goes into conflict.
+// It notifies the extension store of a local write without attachments, and records a departure if
+// the document is created in another collection.
 func (w *write) clearTombstone() {
 	if w.err == nil && w.wasDeleted {
 		_, w.err = w.store.tombstones.Delete(w.tx, w.key)

@@ -26,6 +26,8 @@ func appendOrder(dst []byte, i int) []byte {
 
 const orderCount = 20_000
 
+// writeOrders writes a dump of orderCount documents to out, and returns the size of its
+// uncompressed text.
 func writeOrders(b *testing.B, out io.Writer, c dump.Compression) int64 {
 	b.Helper()
 	w := dump.NewWriter(out, dump.WriteOptions{Compression: c})
@@ -40,6 +42,7 @@ func writeOrders(b *testing.B, out io.Writer, c dump.Compression) int64 {
 	return w.TextBytes()
 }
 
+// readAll reads all items of file, and returns the size of its uncompressed text.
 func readAll(b *testing.B, file []byte, opts dump.ReadOptions) int64 {
 	b.Helper()
 	r, err := dump.Open(bytes.NewReader(file), opts)
@@ -57,7 +60,8 @@ func readAll(b *testing.B, file []byte, opts dump.ReadOptions) int64 {
 	return r.Progress().TextBytes
 }
 
-// Throughput is measured in bytes of uncompressed text.
+// BenchmarkRead measures throughput in bytes of uncompressed text. The case "skipped" selects only
+// indexes, of which the dump has none, so all documents are skipped without being parsed.
 func BenchmarkRead(b *testing.B) {
 	for _, c := range []dump.Compression{dump.Plain, dump.Gzip, dump.Zstd} {
 		var file bytes.Buffer

@@ -28,9 +28,10 @@ type blockCompressor struct {
 	// filling is the block that receives the next text. It is nil if no block is partly filled.
 	filling *block
 	pending []*block // submitted but not yet written, oldest first
-	spare   []*block
-	crc     uint32 // CRC-32 of the text
-	length  uint32 // length of the text, modulo 2^32
+	// spare holds written blocks, for reuse.
+	spare  []*block
+	crc    uint32 // CRC-32 of the text, for the gzip trailer
+	length uint32 // length of the text, modulo 2^32, for the gzip trailer
 }
 
 // block is a piece of text together with its compressor and output buffer.
@@ -78,6 +79,7 @@ func (c *blockCompressor) Close() error {
 	return err
 }
 
+// fillingBlock returns c.filling, after setting it to a spare or a new block if it is nil.
 func (c *blockCompressor) current() *block {
 	if last := len(c.spare) - 1; c.filling == nil && last >= 0 {
 		c.filling, c.spare = c.spare[last], c.spare[:last]
@@ -91,8 +93,8 @@ func (c *blockCompressor) current() *block {
 // system (RFC 1952, section 2.3).
 var gzipHeader = []byte{0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 4, 0xFF}
 
-// start begins compressing the current block in a new goroutine. last marks the final block of the
-// stream.
+// submit begins compressing the block that is being filled, in a new goroutine. last marks the
+// final block of the stream.
 func (c *blockCompressor) start(last bool) {
 	blk := c.current()
 	if blk.compressed.Reset(); c.gzip && !c.started {

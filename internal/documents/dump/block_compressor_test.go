@@ -14,7 +14,7 @@ import (
 )
 
 // A text of several blocks decompresses to the plain text. The gzip reader has multistream support
-// turned off, which proves that the blocks form a single member.
+// turned off, which proves that the blocks form one gzip stream, and not several concatenated ones.
 func TestWriter_CompressesLongTextsInOrder(t *testing.T) {
 	write := func(c dump.Compression) *bytes.Buffer {
 		var file bytes.Buffer

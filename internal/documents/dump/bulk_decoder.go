@@ -14,6 +14,9 @@ type bulkDecoder struct {
 	linesDecoder
 }
 
+// consume consumes an action line and the document in the next line. It returns them combined in
+// the form of an Elasticsearch search hit, which the converter understands. The actions delete,
+// which has no document, and update are bad items.
 func (d *bulkDecoder) consume(keep bool) ([]byte, error) {
 	line, err := d.linesDecoder.consume(true)
 	if err != nil {

@@ -11,9 +11,11 @@ import (
 // Attachment is an attachment whose content was inline in a document, as CouchDB exports it.
 type Attachment = foreign.Attachment
 
-// parseItem parses the text of an item into r.doc. If the item needs conversion, it sets item.Doc
-// to the result. A JSON document with @metadata is left unconverted if the file's origin was
-// detected and not set by the user.
+// parseItem parses the text of an item into r.doc. If the item needs conversion from the format of
+// another database, it sets item.Doc to the result.
+//
+// If the file's Origin was only detected, and not set by the user, a JSON document that has
+// @metadata is assumed to be in Rookery's format already, and is left unconverted.
 func (r *Reader) parseItem(item *Item, body []byte) error {
 	err := r.parse(body)
 	if err != nil && r.isJSON() {
@@ -39,7 +41,9 @@ func (r *Reader) parseItem(item *Item, body []byte) error {
 	return convert(r.converter, item, root, key)
 }
 
-// convert converts v and stores the result in item.
+// convert converts v and stores the result in item. If the file holds its documents as the
+// properties of one object, key is the name of v's property, which may become the ID. Otherwise key
+// is empty.
 func convert(c *foreign.Converter, item *Item, v jsondoc.Value, key string) error {
 	d, err := c.Convert(v, key)
 	if fileErr, ok := errors.AsType[*foreign.FileError](err); ok {
@@ -53,6 +57,7 @@ func convert(c *foreign.Converter, item *Item, v jsondoc.Value, key string) erro
 	return nil
 }
 
+// isJSONFormat reports whether the file holds bare JSON documents, as opposed to a dump or CSV.
 func (r *Reader) isJSON() bool { return r.format != Dump && r.format != CSV }
 
 // parseLenient retries a text that failed to parse with err. It accepts a trailing comma and, in a
@@ -93,13 +98,13 @@ type formatHints struct {
 	documentCount int64
 	firstShape    foreign.Shape // shape of the first document
 	hasMongoID    bool          // the first document has _id, so any later one may reveal a MongoDB export
-	maybeDoubled  bool          // the backslashes seen so far may have been doubled by COPY
+	maybeDoubled  bool          // the backslashes so far may have been doubled by PostgreSQL's COPY
 	notDoubled    bool          // some backslashes cannot have come from COPY
 }
 
 // observe inspects one parsed document. Inspection ends at a document with @metadata, after
-// Extended JSON has been reported, or after inspectedDocsMax documents of plain JSON if the first
-// one had no _id.
+// MongoDB's Extended JSON has been reported, or after inspectedDocsMax documents of plain JSON if
+// the first one had no _id.
 func (h *formatHints) observe(item *Item, doc jsondoc.Value, origin Origin, log *foreign.Log) {
 	if hasMetadata(doc) {
 		h.active = false
@@ -140,7 +145,8 @@ func (h *formatHints) observeBadItem(item *Item, err error) {
 	}
 }
 
-// warnings appends the hints to list. items is the number of items read so far.
+// warnings appends the hints to list. items is the number of items read so far: unless the first
+// document's shape is a certain sign, it is reported only if that document is the only one.
 func (h *formatHints) warnings(list []string, items int64) []string {
 	var log foreign.Log
 	if h.firstShape.What != "" && (h.firstShape.Certain || items == 1) {

@@ -22,18 +22,21 @@ type csvDecoder struct {
 	dialect
 	layout tableLayout
 
+	// root is the tree of the fields that the columns fill.
 	root      fieldNode
 	columns   []*column // nil until the header has been read
 	footerOff int64     // offset at which the rows end and a footer begins; 0 if there is no footer
 
-	row        row // the current row
+	row row // the current row
+	// json is the JSON text of the current row.
 	json       []byte
 	classifier cell.Classifier
 	rowStats   rowStats
 }
 
 func newCSVDecoder(t *window, opts *ReadOptions) *csvDecoder {
-	// findLayout detects from the rows whether the file is in COPY's text or CSV format
+	// Both origins are read alike, because findLayout detects from the rows whether the file is in
+	// the text format or the CSV format of PostgreSQL's COPY.
 	if opts.Origin == PostgreSQLCopy {
 		opts.Origin = PostgreSQL
 	}
@@ -94,7 +97,8 @@ func (d *csvDecoder) next() (Kind, Position, error) {
 }
 
 // skipBlank consumes lines that contain only white space and delimiters, which is how spreadsheets
-// write empty rows. It reports whether more text follows.
+// write empty rows. It reports whether more text follows. To bound the window, it stops looking for
+// the end of such a line after sniffBytes, and leaves the line to be read as a row.
 func (d *csvDecoder) skipBlank() bool {
 	n := 0 // bytes scanned of the current line
 	for {
@@ -185,9 +189,12 @@ func (d *csvDecoder) convert(text []byte, unterminated bool) ([]byte, error) {
 	return d.json, nil
 }
 
-// checkCells compares the row with the header, and returns the reason to reject it, or "". A short
-// row is accepted, because many programs omit trailing empty cells. A long row is rejected: usually
-// an unquoted delimiter has shifted its values into the wrong columns.
+// checkCells compares the row with the header, and returns the reason to reject it, or "".
+//
+// A short row is accepted, because many programs omit trailing empty cells. The exceptions are an
+// exact file (see csv_exact.go), which has all cells, and an unterminated last row, which may have
+// been cut off. A row with values beyond the last column is rejected: usually an unquoted delimiter
+// has shifted its values into the wrong columns. So is a row that is not UTF-8.
 func (d *csvDecoder) checkCells(unterminated bool) string {
 	cells := d.row.cells
 	if len(cells) < d.layout.width && (d.layout.exact || unterminated) {

@@ -16,12 +16,15 @@ import (
 
 type options = dump.ReadOptions
 
+// withColumnType returns options that set the type of one column. header is the name of the column,
+// or its number, as in "#1".
 func withColumnType(header string, typ dump.ColumnType) options {
 	return options{Columns: []dump.ColumnOption{{Header: header, Type: typ}}}
 }
 
 // readTable returns the documents of a file joined by spaces, followed by the error if there is
-// one, and the report.
+// one, and the report. In these tests, a table is a CSV file whose layout and column types the
+// reader must infer, as docs/tables.md describes.
 func readTable(t *testing.T, file string, opts options) (string, dump.Report) {
 	t.Helper()
 	r := open(t, strings.NewReader(file), opts)
@@ -36,8 +39,9 @@ func readTable(t *testing.T, file string, opts options) (string, dump.Report) {
 	return strings.Join(texts, " "), r.Report()
 }
 
-// wantTable checks the documents of a file. It expects exactly one warning that contains the text
-// warning, or no warning if that text is empty.
+// wantTable checks that the documents of a file, joined by spaces, equal want. If wantWarning is
+// empty, the report must have no warning. Otherwise it must have exactly one, which contains
+// wantWarning.
 func wantTable(t *testing.T, file string, opts options, want, warning string) dump.Report {
 	t.Helper()
 	got, report := readTable(t, file, opts)
@@ -50,9 +54,9 @@ func wantTable(t *testing.T, file string, opts options, want, warning string) du
 	return report
 }
 
-// wantColumn reads a file with the columns a and b, in which a has the given cells and b is empty.
-// It checks that the documents have the given JSON values in a. Cells and values are separated by
-// |. warning is as for wantTable.
+// wantColumn reads a file with the columns a and b, in which column a has the given cells and
+// column b is empty. It checks that the documents have the given JSON values in their property a.
+// Cells and values are separated by |. wantWarning is as for wantTable.
 func wantColumn(t *testing.T, delimiter, cells string, opts options, values, warning string) {
 	t.Helper()
 	file := "a" + delimiter + "b\n" + strings.ReplaceAll(cells, "|", delimiter+"\n") + delimiter + "\n"
@@ -210,7 +214,8 @@ func TestTable_MapsHeadersToFields(t *testing.T) {
 	wantDocuments("p[1],p[2],Size[1],Sales[2024],Area [0]\n1,2,3,4,5\n", `{"p":[1,2],"Size[1]":3,"Sales[2024]":4,"Area [0]":5}`)
 	wantDocuments("@id,@collection,a[0]\nx,X,1\n", `{"@metadata":{"@id":"x","@collection":"X"},"a[0]":1}`)
 	wantTable(t, "a,a,a_2\n1,2,3\n", options{}, `{"a":1,"a_3":2,"a_2":3}`, "column #2 was imported as a_3")
-	// An unnamed column between others is reported, because callers refer to columns by number.
+	// Report.Columns includes an unnamed column between others, because callers refer to columns by
+	// number.
 	if _, report := readTable(t, "a,,b,\n1,,2,\n", options{}); len(report.Columns) != 3 || len(report.Notes) != 0 {
 		t.Errorf("unexpected layout or columns %+v, or unexpected notes %q", report.Columns, report.Notes)
 	}
@@ -229,8 +234,8 @@ func TestTable_MapsHeadersToFields(t *testing.T) {
 	}
 }
 
-// The rows are as PostgreSQL 15 writes them: rows in the CSV format of COPY, and text in its text
-// format.
+// The constants hold the same two rows as PostgreSQL 15 writes them: csvRows in the CSV format of
+// COPY, and textRows in the text format of COPY.
 func TestTable_FromPostgreSQL(t *testing.T) {
 	const (
 		header = "ok,note,at,atz,tags,grid,j,b\n"
@@ -273,6 +278,8 @@ func fileWithRowsAfterSample() (file string, firstRows int) {
 	return "n,e,pad\n" + strings.Repeat("1,,"+strings.Repeat("x", 100<<10)+"\n", rows) + "007,5,\n2,05,\n", rows
 }
 
+// A cell after the sample that does not fit the inferred type of its column, a misfit, is imported
+// as a string and reported.
 func TestTable_KeepsMisfitsAfterSample(t *testing.T) {
 	file, firstRows := fileWithRowsAfterSample()
 	opts := withColumnType("pad", dump.Skip)
@@ -299,8 +306,8 @@ func TestTable_KeepsMisfitsAfterSample(t *testing.T) {
 	}
 }
 
-// Types inferred from the few rows before a broken connection could differ from the types that a
-// retry infers.
+// If a read error cuts the sample short, the reader returns no rows at all. Types inferred from the
+// few rows before a broken connection could differ from the types that a retry infers.
 func TestTable_NoRowsFromTruncatedSample(t *testing.T) {
 	errBroken := errors.New("broken")
 	got, err := readRest(open(t, io.MultiReader(strings.NewReader("a\n50667\n"), iotest.ErrReader(errBroken)), options{}))
@@ -310,7 +317,10 @@ func TestTable_NoRowsFromTruncatedSample(t *testing.T) {
 }
 
 // With any column types, a row either becomes a document or is rejected with a *RowError. The
-// generated JSON is never invalid.
+// generated JSON is never invalid, although it may be nested too deep for a document.
+//
+// typ selects one of the nine ColumnTypes for the first column. The three lowest base-3 digits of
+// optionChoices select Decimal, DateOrder and HeaderLine.
 func FuzzTable(f *testing.F) {
 	for i, seed := range []string{
 		"a,b[0].c,b[1].c\n1.5,\"{1,2}\",t\n007,{},f\n", "Title;;\n\na;b;a\n1,5;31.01.2024 10:00;=\"01\"\n2;;\nTotal;3,5;\n", "1\t\\N\ta\\nb\n2\tt\t\n\\.\n",

@@ -10,11 +10,13 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// A reader types each cell individually in two kinds of CSV files: files whose first columns are
-// @id and @collection ("exact" files), and files in which all names and strings are quoted. In any
-// other file it infers one type per column. A writer with user-selected columns therefore quotes
-// all names and strings if that inference would change a value. The quotes make no difference to
-// other programs.
+// This file makes sure that a written CSV file is read back without loss.
+//
+// Normally a reader infers one type for each column. In two kinds of files it instead determines
+// the type of each cell individually: in files whose first columns are @id and @collection ("exact"
+// files), and in files in which all column names and strings are quoted. A writer with
+// user-selected columns therefore quotes all names and strings if inferring one type per column
+// would change a value. The quotes make no difference to other programs.
 
 // Exact reports whether a file with these columns is read back without loss, whatever its values
 // are.
@@ -97,7 +99,8 @@ func (c *roundTripCheck) inferredType(v jsondoc.Value) ColumnType {
 	}
 }
 
-// needQuotes reports whether all names and strings must be quoted.
+// mustQuoteAllStrings reports whether all column names and strings must be quoted, because
+// ObserveValues has found a name or value that would otherwise be misread.
 func (c *Columns) needQuotes() bool { return c.roundTrip != nil && c.roundTrip.misread && !c.Exact() }
 
 // header returns the column names as they are written. In a file that is not exact, a reader treats

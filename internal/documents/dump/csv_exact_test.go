@@ -68,8 +68,9 @@ var lookAlikes = []any{
 	json.Number("1"), json.Number("2"), json.Number("50667"), json.Number("1.500"), json.Number("1E5"), json.Number("12345678901234567890"),
 }
 
-// A file with selected columns is not exact, because it lacks @id and @collection. Its documents
-// must still be read back unchanged, even if their names and values look like something else.
+// The test drops the first two columns, @id and @collection, so that the reader infers one type for
+// each column instead of one for each cell (see Columns.Exact). The documents must still be read
+// back unchanged, even if their names and values look like something else.
 func TestCSV_SelectedColumnsRoundTrip(t *testing.T) {
 	name := rapid.OneOf(drawName, rapid.SampledFrom([]string{"Zip", "a[0]", "No.", "5", "true", `="x"`, "sep=;", "@ID", "(x", "<html"}))
 	rapid.Check(t, func(t *rapid.T) {

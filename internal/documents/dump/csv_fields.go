@@ -21,12 +21,15 @@ type pathStep struct {
 // "PM2.5".
 var prosePattern = regexp.MustCompile(`\.\s|\s\.|\d\.\d|\([^)]*\.`)
 
-// indexPattern matches a name followed by array indexes, such as Lines[0].
+// indexPattern matches a name followed by array indexes of up to four digits, such as Lines[0]. Its
+// groups are the name and all the bracketed indexes.
 var indexPattern = regexp.MustCompile(`^(.*?[^\s\]])((?:\[(?:0|[1-9]\d{0,3})\])+)$`)
 
-// fieldPaths returns the field path of each header, or nil for an empty header. A header that is
-// not a valid path becomes a single name. So does a header that reads like prose, unless the file
-// is exact: an export writes only paths. The error is a *HeaderError.
+// fieldPaths returns the field path of each header, or nil for an empty header.
+//
+// A header that is not a valid path becomes a single name. So does a header that matches
+// prosePattern, unless it has a name in single quotes, or the file is exact (see csv_exact.go): an
+// export writes only paths. The error is a *HeaderError, for a path that is too deep.
 func fieldPaths(headers []string, exact bool) ([][]pathStep, error) {
 	paths := make([][]pathStep, len(headers))
 	for i, header := range headers {
@@ -53,9 +56,10 @@ func fieldPaths(headers []string, exact bool) ([][]pathStep, error) {
 	return paths, nil
 }
 
-// findArrays turns the brackets in paths into array indexes. Brackets count as indexes only if the
-// headers include the element 0 of that array, or both its elements 1 and 2. A lone Population[1]
-// or Sales[2024] therefore remains a plain name.
+// findArrays turns the brackets in paths into array indexes, in place. Brackets count as indexes
+// only if the headers include the element 0 of that array, or both its elements 1 and 2. A lone
+// Population[1] or Sales[2024] therefore remains a plain name. So does a name in single quotes that
+// ends in a bracket.
 func findArrays(headers []string, paths [][]pathStep) {
 	split := make([][]pathStep, len(paths))
 	elements := map[string]bool{}
@@ -164,9 +168,9 @@ func (n *fieldNode) add(path []pathStep, c *column) error {
 	return nil
 }
 
-// appendChildren appends the object or array formed by n's children, and reports whether any child
-// has a value. If none has, it appends nothing. In an array, an empty cell before a non-empty one
-// becomes null, which preserves the indexes.
+// appendChildren appends to d.json the object or array formed by n's children, and reports whether
+// any child has a value. If none has, it appends nothing. In an array, an empty cell before a
+// non-empty one becomes null, which preserves the indexes. A non-empty reason rejects the row.
 func (d *csvDecoder) appendChildren(n *fieldNode) (hasValue bool, reason string) {
 	if len(n.children) == 0 {
 		return false, ""

@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/cell"
 )
 
-// footerPattern matches the trailing lines that programs add: the row count of psql and sqlcmd, the
-// end markers of COPY and DOS, and a Markdown code fence.
+// footerPattern matches the trailing lines that programs add: the row count of psql and sqlcmd,
+// such as "(3 rows)", the end markers of PostgreSQL's COPY (\.) and of DOS (Ctrl-Z), and a Markdown
+// code fence.
 var footerPattern = regexp.MustCompile("^(\\(\\d+ rows?( affected)?\\)|\\\\\\.|\x1a|```)\\s*$")
 
 const footerBytesMax = 64
@@ -42,9 +43,9 @@ func (r *row) hasTotalsLabel() bool {
 	return false
 }
 
-// isTotalsRow reports whether the row totals contains only a label and numbers, at least one of
-// which is the sum of its column in the rows above. The label alone is not enough: Total is also
-// the name of a company.
+// isTotalsRow reports whether candidate, a row with a totals label, has only numbers after the
+// label, and at least one of them is the sum of its column. above is the text of the rows before
+// it. The label alone is not enough: Total is also the name of a company.
 //
 // A sum counts only if it is not zero and has at least two terms. It may differ by 0.005, because
 // totals are usually rounded to two decimal places.

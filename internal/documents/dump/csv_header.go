@@ -32,10 +32,14 @@ type column struct {
 	conversion  conversion // chosen from sampleKinds
 	stats       columnStats
 
-	apostropheRemoved bool // an apostrophe was removed from the start of some cell; see isGuarded
+	apostropheRemoved bool // an apostrophe was removed from the start of some cell; see isEscapedFormula
 }
 
-// readHeader consumes the header, if there is one, and returns the columns.
+// readHeader consumes the header and returns the columns. If findLayout has decided that there is
+// no header, it only counts the cells of the first row, and leaves the row unconsumed.
+//
+// A file with a byte order mark is assumed to be written for a spreadsheet, and so to have escaped
+// formulas.
 func (d *csvDecoder) readHeader() ([]*column, error) {
 	if !d.skipBlank() {
 		return nil, &truncation{"the header"}
@@ -70,7 +74,10 @@ func (d *csvDecoder) readHeader() ([]*column, error) {
 	return d.nameColumns(headers)
 }
 
-// decodeHeaderCell returns the name in a header cell, without any escaping for spreadsheets.
+// decodeHeaderCell returns the name in a header cell, without any escaping for spreadsheets. A
+// leading apostrophe is such an escape only if it does not open a name in single quotes. An escape
+// also reveals that the file was written for a spreadsheet, which decodeHeaderCell records in
+// d.layout.
 func (d *csvDecoder) decodeHeaderCell(text []byte) string {
 	text = bytes.TrimSpace(text)
 	if d.layout.exact || d.layout.quotedHeader && hasPrefix(text, []byte{'='}) {
@@ -78,7 +85,7 @@ func (d *csvDecoder) decodeHeaderCell(text []byte) string {
 	}
 	if _, _, _, closed := cutName(string(text)); !closed && isGuarded(text) {
 		if string(text[1:]) == idName && d.delimiter == ';' {
-			d.layout.decimalComma = true // the spreadsheet export pairs semicolons with decimal commas
+			d.layout.decimalComma = true // Rookery's export for spreadsheets pairs semicolons with decimal commas
 		}
 		d.layout.formulasEscaped, text = true, text[1:]
 	}
@@ -86,7 +93,7 @@ func (d *csvDecoder) decodeHeaderCell(text []byte) string {
 	return string(text)
 }
 
-// isGuarded reports whether a cell starts with an apostrophe that keeps a spreadsheet from
+// isEscapedFormula reports whether a cell starts with an apostrophe that keeps a spreadsheet from
 // evaluating it as a formula.
 func isGuarded(text []byte) bool { return len(text) > 1 && text[0] == '\'' && startsFormula(text[1:]) }
 
@@ -129,8 +136,9 @@ func (d *csvDecoder) nameColumns(headers []string) ([]*column, error) {
 
 // fieldNames generates unique field names for columns whose name is missing or already taken.
 type fieldNames struct {
-	inHeaders, assigned map[string]bool // the fields that any header names, and the fields that columns have got so far
-	lastSuffix          map[string]int  // the last suffix used for each field
+	// the fields that any header names, and the fields that are assigned to a column so far
+	inHeaders, assigned map[string]bool
+	lastSuffix          map[string]int // the last suffix used for each field
 }
 
 // withUniqueSuffix appends to the last name of path the next numeric suffix that no column uses.

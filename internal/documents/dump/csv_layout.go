@@ -11,9 +11,9 @@ import (
 // tableLayout holds the properties that were detected for a CSV file, as opposed to its individual
 // columns.
 type tableLayout struct {
-	headerLine            int64  // -1 if there is no header
+	headerLine            int64  // from 1; -1 if there is no header; otherwise 0 until readHeader sets it
 	title                 string // the first line that was skipped above the header
-	firstRowLooksLikeData bool   // the first line looks like data
+	firstRowLooksLikeData bool   // the row that would be the header looks like data
 	width                 int    // number of cells in the header
 
 	exact           bool // the file is a Rookery export with all columns; see csv_exact.go
@@ -21,11 +21,13 @@ type tableLayout struct {
 	quotesStrings   bool // every string is quoted too, so the quoting shows each cell's type
 	quotesAll       bool // every cell is quoted, so the quoting shows nothing
 	formulasEscaped bool // written for a spreadsheet: a leading apostrophe keeps text from being a formula
-	postgres        bool
-	decimalComma    bool // some column shows that the decimal separator is a comma, and none shows a point
-	decimalPoint    bool // some column shows a decimal point, and none shows a comma
-	dateOrder       cell.Kinds
-	totalsLine      int64 // line of a skipped row of totals, or 0
+	// postgres is true if PostgreSQL wrote the file, as given by the user or detected.
+	postgres     bool
+	decimalComma bool // some column shows that the decimal separator is a comma, and none shows a point
+	decimalPoint bool // some column shows a decimal point, and none shows a comma
+	// dateOrder is cell.DayFirst or cell.MonthFirst, or 0 if the order is unknown.
+	dateOrder  cell.Kinds
+	totalsLine int64 // line of a skipped row of totals, or 0
 }
 
 // rowShape summarizes one of the first rows of a file, for layout detection.
@@ -35,11 +37,12 @@ type rowShape struct {
 	line             int64
 	nonEmptyCells    int
 	kinds            []cell.Kinds // kind of each cell; 0 for an empty one
-	looksLikeTitle   bool         // the first cell looks like a sentence or a comment
+	looksLikeTitle   bool         // the first cell has a space, ":", "#" or "`", like a sentence or a comment
 	integersAreYears bool         // all integers in the row could be years
 }
 
-// findLayout detects the dialect, and consumes all lines above the header.
+// findLayout detects the dialect, whether the file is exact (see csv_exact.go), and where its
+// header is, if it has one. It consumes all lines above the header.
 func (d *csvDecoder) findLayout() error {
 	d.consumeSeparatorLine()
 	d.delimiter = d.opts.Delimiter
@@ -92,7 +95,8 @@ func hasExactHeader(b []byte, delimiter byte) bool {
 
 // isCopyText reports whether a file is in the text format of PostgreSQL's COPY. Such a file is
 // tab-separated, contains \N or is declared to come from PostgreSQL, and has no cell with CSV
-// quoting.
+// quoting. Unless it is declared, it must also have no backslash that COPY would have doubled. The
+// origin PlainJSON, which means that nothing is converted, turns the detection off.
 func (d *csvDecoder) isCopyText(sample []byte) bool {
 	if d.delimiter != '\t' || d.opts.Origin == PlainJSON || hasPrefix(sample, []byte{'"'}) {
 		return false
@@ -265,9 +269,12 @@ func (k *kindSummary) add(s rowShape) {
 	}
 }
 
-// firstRowLooksLikeData reports whether the first row looks like data: its values are of the same
-// class as the values below them, and it has no word above a column of values. If the only evidence
-// is numbers, the result is likely but not certain.
+// firstRowLooksLikeData reports whether the first row looks like data rather than a header. It
+// examines the columns whose later cells are all of one class: numbers, booleans or dates. The
+// first row must have a cell of the same class in at least one such column, and in none a cell of
+// another kind, other than an empty one or null. Integers that could all be years are no evidence,
+// because years often head columns. If the only evidence is numbers, the result is likely but not
+// certain.
 func firstRowLooksLikeData(shapes []rowShape) (likely, certain bool) {
 	if len(shapes) < 2 {
 		return false, false

@@ -20,7 +20,7 @@ const (
 	JSON  // any value, written as JSON
 	Mixed // each cell individually: JSON if it is valid JSON, otherwise a string
 	Skip  // the column is not imported
-	List  // an array as PostgreSQL writes it: {1,2,3}
+	List  // an array as PostgreSQL writes it: {1,2,3}; users know this type as "array"
 )
 
 var columnTypeNames = [...]string{"auto", "text", "number", "boolean", "date", "json", "mixed", "skip", "array"}
@@ -69,8 +69,8 @@ type ColumnOption struct {
 
 // Column reports how a CSV column is being read, with statistics about its cells so far.
 type Column struct {
-	// as in the file, or like "#3" if that is empty or repeats an earlier header; valid for
-	// ColumnOption.Header
+	// Header is the header as in the file, or a position such as "#3" if the header is empty or
+	// repeats an earlier one. It can be used as ColumnOption.Header.
 	Header  string
 	Name    string // path of the field
 	Type    ColumnType

@@ -11,6 +11,9 @@ import (
 )
 
 // describe adds to report how the file is being read, and what the user should check.
+//
+// It reports a decimal comma only if the user has set it, or if the file is separated by semicolons
+// and is not exact, because type inference uses a decimal comma in no other file (see numberKinds).
 func (d *csvDecoder) describe(report *Report) {
 	if d.columns == nil {
 		return
@@ -59,6 +62,8 @@ func (d *csvDecoder) describe(report *Report) {
 // isPadding reports whether a column exists only because of a surplus delimiter.
 func (c *column) isPadding() bool { return c.unnamed && c.stats.kinds == 0 && c.givenType == AutoType }
 
+// truncateMessages replaces the messages after the first columnMessagesMax with their number,
+// unless that would replace only one.
 func truncateMessages(all []string) []string {
 	if more := len(all) - columnMessagesMax; more > 1 {
 		return append(all[:columnMessagesMax], fmt.Sprintf("%d more messages about columns are not shown", more))
@@ -66,6 +71,8 @@ func truncateMessages(all []string) []string {
 	return all
 }
 
+// describeFile returns the notes and warnings that concern the whole file, as opposed to one
+// column.
 func (d *csvDecoder) describeFile() (notes, warnings []string) {
 	layout := &d.layout
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
@@ -97,6 +104,8 @@ func (d *csvDecoder) describeFile() (notes, warnings []string) {
 	return notes, warnings
 }
 
+// describeColumn returns the report for c. A column whose cells get their types individually is
+// reported with their common type, if they have one.
 func (d *csvDecoder) describeColumn(c *column) Column {
 	stats := &c.stats
 	described := Column{
@@ -111,7 +120,9 @@ func (d *csvDecoder) describeColumn(c *column) Column {
 			described.Reason = "the file gives each cell its own type"
 		}
 	case described.Type == AutoType && stats.lateTypes == 1<<Text:
-		// all values became strings; suggesting a type would only turn null into a string
+		// The sample had no values, and all later ones became strings. Report the column as text,
+		// so that no change is suggested: if the user set the type to text, the only effect would
+		// be that the cell null becomes a string.
 		described.Type = Text
 	case described.Type == AutoType && stats.kinds&^noValue != 0:
 		described.Reason = "its first rows are empty"
@@ -207,6 +218,8 @@ func (d *csvDecoder) columnNote(c *column) string {
 }
 
 // columnWarning describes what may be wrong with a column and how to change it, or returns "".
+// suggested is the type that fits all cells so far. The test lateTypes&(lateTypes-1) != 0 means
+// that more than one bit is set, so that the cells after the sample got different types.
 func (d *csvDecoder) columnWarning(c *column, suggested ColumnType) string {
 	stats := &c.stats
 	switch typ := c.conversion.typ; {

@@ -46,7 +46,7 @@ type row struct {
 	line    int64
 	off     int      // offset of the row in the sample, if it comes from one
 	cells   [][]byte // each cell points into decoded or into the row's text
-	quoted  []bool   // whether each cell was quoted, or is literal according to unescape
+	quoted  []bool   // whether each cell was quoted; in COPY's text format, the literal result of unescape
 	decoded []byte   // buffer for unquoted and unescaped cells
 }
 
@@ -148,8 +148,9 @@ func (r *row) unquote(text []byte, delimiter byte) (cell, rest []byte, reason st
 // copyNull represents NULL in the text format of COPY and in MySQL exports.
 const copyNull = `\N`
 
-// unescape decodes a cell in COPY's text format. literal reports that the cell is a string even
-// though it looks like NULL, either in that format (\N) or in CSV (empty).
+// unescape decodes a cell in COPY's text format. literal is true if the decoded cell is a string
+// that would otherwise be taken for NULL: an empty string, or the text \N that was written as \\N.
+// The caller treats such a cell as quoted.
 func (r *row) unescape(text []byte) (cell []byte, literal bool) {
 	if bytes.IndexByte(text, '\\') < 0 || string(text) == copyNull {
 		return text, len(text) == 0

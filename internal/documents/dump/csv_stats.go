@@ -23,14 +23,16 @@ func (e cellExample) String() string { return fmt.Sprintf("%s in line %d", quote
 type columnStats struct {
 	kinds    cell.Kinds
 	examples []cellExample // the first cell of each kind, in file order
-	// samples holds the first distinct cells, at most samplesMax.
+	// distinctCells holds the first distinct cells, at most samplesMax, for Column.Samples.
 	samples    []string
 	emptyCells int64
 
-	misfits        cellExample // the first cell that did not fit the column's type, and the count of all such cells
-	lateTypes      uint        // if the sample had no values, one bit for each ColumnType that later cells were given
-	hasEmptyString bool        // the sample contains ""
-	pointAssumed   bool        // a cell like 1.234 was read with a decimal point, without evidence for that
+	misfits cellExample // the first cell that did not fit the column's type, and the count of all such cells
+	// if the sample (see csvDecoder) had no values, one bit for each ColumnType that later cells
+	// were given
+	lateTypes      uint
+	hasEmptyString bool // the sample has a quoted empty cell ("")
+	pointAssumed   bool // a cell like 1.234 was read with a decimal point, without evidence for that
 }
 
 // recordKind returns the example for kind, and stores the cell as that example if it is the first
@@ -47,6 +49,8 @@ func (c *columnStats) recordKind(kind cell.Kinds, text []byte, line int64) *cell
 	return &c.examples[len(c.examples)-1]
 }
 
+// countCell records a cell of a row that is being converted. The sampling of rows calls only
+// recordKind, so that their cells are not counted twice.
 func (c *columnStats) countCell(kind cell.Kinds, text []byte, line int64) {
 	c.recordKind(kind, text, line).count++
 }
@@ -79,6 +83,7 @@ func (c *columnStats) example(kinds cell.Kinds) (first cellExample, ok bool) {
 	return first, ok
 }
 
+// shorten returns a cell as valid UTF-8 for a message, cut off after shownBytesMax bytes.
 func shorten(text []byte) string {
 	if len(text) > shownBytesMax {
 		return strings.ToValidUTF8(string(text[:shownBytesMax]), "") + "…"

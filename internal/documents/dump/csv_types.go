@@ -19,7 +19,10 @@ type conversion struct {
 // noValue are the kinds of cells that reveal nothing about a column's type.
 const noValue = cell.Null | cell.Blank
 
-// findTypes infers the type of each column from the sample.
+// findTypes infers the type of each column from the sample. If the sample reaches the end of the
+// file, it also detects a last row of totals, which is then skipped. It returns an *OptionError if
+// the user has made a column a Date, and a cell of it could begin with either the day or the month
+// while the order is unknown.
 func (d *csvDecoder) findTypes() error {
 	if d.sampleIsTruncated() && !d.layout.exact {
 		// types inferred from fewer rows could differ from the types that a retry infers
@@ -156,7 +159,11 @@ func (d *csvDecoder) areDates(k cell.Kinds) bool {
 }
 
 // inferType returns the type that fits all cells of the kinds k and, for numbers, their decimal
-// separator.
+// separator. It returns AutoType if there are no such cells.
+//
+// Some kinds fit a type but are too weak to imply it alone. A column is Text if it has only NaN and
+// Infinity (unless PostgreSQL wrote it), only the times infinity and -infinity, or only JSON
+// strings. A column with only {} is JSON, not List.
 func (d *csvDecoder) inferType(k cell.Kinds) (_ ColumnType, decimal byte) {
 	decimal, numbers := d.numberKinds(k)
 	postgres := d.layout.postgres
@@ -236,7 +243,8 @@ var (
 )
 
 // minCodeLength returns the length from which integers in a column of this name are treated as
-// codes, or 0 if they never are.
+// codes, or 0 if they never are. The two strings are examples of the shortest postal code and the
+// shortest phone number that count.
 func minCodeLength(name string) int {
 	words := bytes.ToLower(bytes.TrimRight(wordStart.ReplaceAll([]byte(name), []byte("$1 $2")), ".'"))
 	switch {

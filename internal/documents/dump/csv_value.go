@@ -11,7 +11,8 @@ import (
 
 // isNull reports whether a cell is a null marker: the one that the user has set, or COPY's \N. A
 // quoted marker is an ordinary string, except that the user's marker also counts in a file that
-// quotes every cell.
+// quotes every cell. \N is also an ordinary string in an exact file, and with the origin PlainJSON,
+// which means that nothing is converted.
 func (d *csvDecoder) isNull(text []byte, quoted bool) bool {
 	if d.opts.Null != "" && string(cell.Trim(text)) == d.opts.Null {
 		return !quoted || d.layout.quotedHeader && d.layout.quotesAll
@@ -20,9 +21,9 @@ func (d *csvDecoder) isNull(text []byte, quoted bool) bool {
 }
 
 // keepsEmptyStrings reports whether a quoted empty cell ("") is an empty string in this file, as
-// opposed to no value. It is not if the writing program quotes all strings, or in a file with one
-// column, where the quotes only keep the row from being blank. An exact file writes the empty
-// string as JSON.
+// opposed to no value. It means no value in three cases: if the writing program quotes all strings,
+// as a quoted header suggests; in a file with one column, where the quotes only keep the row from
+// being blank; and in an exact file, which writes the empty string as JSON.
 func (d *csvDecoder) keepsEmptyStrings() bool {
 	return !d.layout.exact && !d.layout.quotedHeader && d.layout.width > 1
 }
@@ -115,9 +116,10 @@ func (d *csvDecoder) appendEmpty(c *column, quoted bool) bool {
 	return false
 }
 
-// lateConversion returns the conversion for a cell of a kind that did not occur in the sample. The
-// result must not depend on other cells after the sample, because a resumed import has not seen
-// them.
+// lateConversion returns the conversion for a cell of a kind that did not occur in the sample. If
+// the cell would have changed the column's type, it counts as a misfit and becomes a string, unless
+// the new type is JSON or List. The result must not depend on other cells after the sample, because
+// a resumed import has not seen them.
 func (d *csvDecoder) lateConversion(c *column, kind cell.Kinds, text []byte) conversion {
 	conv := d.chooseConversion(c, c.sampleKinds|kind)
 	switch {
@@ -132,8 +134,10 @@ func (d *csvDecoder) lateConversion(c *column, kind cell.Kinds, text []byte) con
 	return conv
 }
 
-// appendText appends a cell as a string. Unless the user has asked for plain text, null and the
-// JSON strings that an export writes keep their meaning.
+// appendText appends a cell of a text column, normally as a string. Two kinds of cells keep the
+// meaning that they have in Rookery's exports: null, and a JSON string that a CSVWriter would have
+// written. That always holds in an exact file. In other files it holds unless the user has set the
+// column's type, or PostgreSQL wrote the file.
 func (d *csvDecoder) appendText(c *column, kind cell.Kinds, text []byte) {
 	asExported := c.givenType == AutoType && !d.layout.postgres || d.layout.exact
 	if asExported && (kind == cell.Null && string(text) == "null" || kind == cell.JSONString && d.isExportedString(text)) {
@@ -151,7 +155,8 @@ func (d *csvDecoder) isExportedString(text []byte) bool {
 }
 
 // appendTyped appends a cell as a value of type conv.typ, and reports whether the cell is valid for
-// that type.
+// that type. An array whose elements need another type than those in the sample is appended, but
+// counts as a misfit.
 func (d *csvDecoder) appendTyped(c *column, conv conversion, kind cell.Kinds, text []byte) (ok bool) {
 	switch conv.typ {
 	case Number:
@@ -210,8 +215,9 @@ func (d *csvDecoder) appendNumber(c *column, decimal byte, kind cell.Kinds, text
 	return validWithPoint || validWithComma
 }
 
-// appendMixed appends a cell typed by its own text: as JSON if it is valid JSON, and otherwise as a
-// string.
+// appendMixed appends a cell whose type depends on its own text: as JSON if it is valid JSON, and
+// otherwise as a string. Valid JSON also becomes a string if the cell has needless quotes or
+// surrounding spaces, or is a number in the column @id or @collection.
 func (d *csvDecoder) appendMixed(c *column, text []byte, quoted bool) {
 	if !d.layout.exact && !d.layout.quotesStrings {
 		if kind, inner := d.classify(c, text, quoted); kind == cell.Word|cell.Quoted {

@@ -14,12 +14,15 @@ import (
 // for every field, reading the file returns the same documents, apart from the order of their
 // properties.
 type CSVWriter struct {
-	out        *sink
-	columns    *Columns
-	delimiter  byte
-	cells      [][]byte // cells of the current row
-	path       []string
-	isString   []bool // which cells are strings; nil unless all strings are quoted
+	out       *sink
+	columns   *Columns
+	delimiter byte
+	cells     [][]byte // cells of the current row
+	path      []string
+	// isString records which cells of the current row are strings, and therefore get quotes. It is
+	// nil unless the file needs quotes around every string, to keep a reader from inferring another
+	// type for it.
+	isString   []bool
 	classifier cell.Classifier
 	count      int64
 	omitted    int64
@@ -61,8 +64,10 @@ func NewCSVWriter(w io.Writer, opts CSVOptions) (*CSVWriter, error) {
 	return c, nil
 }
 
-// Add writes a document, given in the form that clients load. Write errors are sticky. After Close,
-// Add returns an error of kind fault.Unavailable.
+// Add writes a document, which must have its ID and collection in @metadata, as when a client loads
+// it. If it has an ID but no collection, its @collection cell is @empty.
+//
+// Write errors are sticky. After Close, Add returns an error of kind fault.Unavailable.
 func (c *CSVWriter) Add(doc jsondoc.Doc) error {
 	if c.out.err != nil {
 		return c.out.err
@@ -83,7 +88,10 @@ func (c *CSVWriter) Add(doc jsondoc.Doc) error {
 	return c.out.drainIfFull()
 }
 
-// fill puts the values of v into their cells.
+// fill puts the values of the object v, which is at path in the document, into their cells, and
+// counts the values that have no column as omitted. If a nested object has a column of its own, and
+// the columns of its fields do not cover all of its values, the whole object is written to that
+// column as JSON, and none of its values counts as omitted.
 func (c *CSVWriter) fill(v jsondoc.Value, path []string) {
 	for name, value := range v.Fields() {
 		childPath := append(path, name)
@@ -125,7 +133,7 @@ func (c *CSVWriter) appendCell(dst []byte, v jsondoc.Value) []byte {
 }
 
 // needsJSON reports whether a string must be written as a JSON string, because a reader would not
-// get it back otherwise: it is empty, is not plain text, or is itself valid JSON, such as 12 or
+// get it back otherwise: the string is empty, fails isPlain, or is itself valid JSON, such as 12 or
 // true.
 func needsJSON(content []byte, c *cell.Classifier) bool {
 	return len(content) == 0 || !isPlain(content) || c.IsJSON(content)

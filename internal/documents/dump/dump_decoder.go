@@ -9,7 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump/foreign"
 )
 
-// dumpDecoder reads a dump, which is a single JSON object whose known members hold the items.
+// dumpDecoder reads a dump, which is a single JSON object. Each known member (property) of that
+// object holds an array with the items of one kind, except that the member DatabaseRecord holds a
+// single item.
 type dumpDecoder struct {
 	text   *window
 	opts   *ReadOptions
@@ -29,7 +31,7 @@ const (
 	atMember                       // a comma and a member, or the closing brace
 	atFirstItem                    // the first item, or the end of the array
 	atItem                         // a comma and an item, or the end of the array
-	atRecord                       // the value of a member that is itself an item
+	atRecord                       // the value of the member DatabaseRecord, which is one item and not an array
 )
 
 // buildVersionMember is the name of a dump's first member, which distinguishes a dump from other
@@ -154,6 +156,8 @@ func (d *dumpDecoder) enterMember(at Position, name string) (found bool, err err
 	return false, d.unexpected("the value of " + name + " must be " + want)
 }
 
+// readVersion consumes the value of the member BuildVersion, and records it in the report. If a
+// RavenDB server wrote the dump, it also sets d.raven, through which all later items are read.
 func (d *dumpDecoder) readVersion() error {
 	at := d.text.position(0)
 	n, tooBig, err := d.text.scanValue(nameBytesMax, true)
@@ -214,8 +218,8 @@ func (d *dumpDecoder) consume(keep bool) (body []byte, err error) {
 	return body, err
 }
 
-// consumeValue consumes the JSON value at the start of the window and, if keep is true, returns its
-// text.
+// consumeValue consumes the JSON value at the start of the window. If keep is true, it returns the
+// text of the value, or a *badItemError if that text is longer than limit bytes.
 func consumeValue(w *window, limit int, keep bool) ([]byte, error) {
 	n, tooBig, err := w.scanValue(limit, keep)
 	if err != nil {

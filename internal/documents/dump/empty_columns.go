@@ -26,8 +26,8 @@ func NewEmptyColumns(columns *Columns) *EmptyColumns {
 	return e
 }
 
-// Observe removes the columns whose field doc has, even if it is null. It is called for each
-// document that is written.
+// Observe must be called for each document that is written. A column no longer counts as empty once
+// a document has its field, even with the value null.
 func (e *EmptyColumns) Observe(doc jsondoc.Doc) {
 	e.remaining = slices.DeleteFunc(e.remaining, func(c emptyColumn) bool {
 		v, found := doc.Root(), true

@@ -20,16 +20,21 @@ const (
 // textEncoding describes the encoding that the text is decoded from. Positions count bytes of the
 // decoded text.
 type textEncoding struct {
-	name          string // empty means UTF-8, unless the text turns out not to be
-	hasBOM        bool   // the file starts with a byte order mark
-	guessedFrom   string // if the encoding was guessed: a decoded word that was not valid UTF-8
-	replacedCount int    // number of characters that could not be decoded
+	// empty if the encoding was neither given nor detected, in which case the text is read as UTF-8
+	name   string
+	hasBOM bool // the file starts with a byte order mark
+	// exampleWord is set only if the encoding was guessed. It is the first word of the file that is
+	// not valid UTF-8, decoded with the guessed encoding, so that the user can check the guess.
+	guessedFrom   string
+	replacedCount int // number of characters that could not be decoded
 }
 
 // initEncoding consumes a byte order mark, and sets up decoding according to that mark, or else to
-// the given encoding. Without a mark, it recognizes UTF-16 and its byte order by the zero bytes in
-// the first two characters, if no encoding or "utf-16" is given. The error is an *OptionError or a
-// *FormatError.
+// the given encoding. The error is an *OptionError or a *FormatError.
+//
+// Without a mark, initEncoding recognizes UTF-16 and its byte order by the zero bytes in the first
+// two characters. It does so only if no encoding is given, or if the given one resolves to
+// "utf-16le", as "utf-16" does, which leaves the byte order open.
 func (wi *window) initEncoding(given string) error {
 	if given != "" {
 		e, err := htmlindex.Get(strings.NewReplacer("utf16", "utf-16", "latin-1", "latin1").Replace(strings.ToLower(given)))
@@ -65,7 +70,8 @@ func (wi *window) initEncoding(given string) error {
 	return nil
 }
 
-// decode converts all unconsumed input to UTF-8.
+// startDecoding makes the window convert all unconsumed input from the encoding in wi.encoding.name
+// to UTF-8 as it is read. It does nothing if that name is empty or UTF-8.
 func (wi *window) decode() {
 	if e, err := htmlindex.Get(wi.encoding.name); err == nil && wi.encoding.name != utf8Name {
 		wi.transform(&countingDecoder{e.NewDecoder(), &wi.encoding.replacedCount})
@@ -123,8 +129,10 @@ func (crToNewline) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err e
 	return n, n, err
 }
 
-// findEncoding inspects the sample for two things that the first bytes do not reveal: the Windows
-// code page, and the line endings of classic Mac OS.
+// findEncoding inspects the sample of a CSV file for two things that the first bytes do not reveal:
+// text in the code page Windows-1252, and the line endings of classic Mac OS. It makes the window
+// convert whichever of them it finds. It returns a *truncation if the input failed before the end
+// of the first line.
 func (d *csvDecoder) findEncoding() error {
 	w := d.text
 	if b, _ := d.sample(); w.encoding.name == "" {
@@ -175,7 +183,8 @@ func firstCodePageByte(b []byte) int {
 	return first
 }
 
-// endsLineWithCR reports whether the first line ends with a lone carriage return.
+// endsLineWithCR reports whether the first line of b ends with a carriage return that no newline
+// follows. Line breaks inside quoted cells do not end the line.
 func endsLineWithCR(b []byte) bool {
 	quoted := false
 	for i, c := range b {

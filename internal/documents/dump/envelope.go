@@ -19,8 +19,12 @@ type envelope struct {
 	identifiesOrigin func(first []byte) bool
 }
 
-// envelopes lists the known envelopes: the responses of CouchDB to _all_docs and to _changes, its
-// lists of "docs", and the response of DynamoDB to a scan or a query.
+// envelopes lists the known envelopes, each with its fields in the order origin, listMember,
+// otherMembers, emptyMarker, identifiesOrigin:
+//   - CouchDB's response to _all_docs ("rows").
+//   - CouchDB's response to _changes ("results").
+//   - The body of CouchDB's _bulk_docs, and its response to _find ("docs").
+//   - DynamoDB's response to a scan or a query ("Items").
 var envelopes = []envelope{
 	{CouchDB, "rows", []string{"total_rows", "offset", "update_seq"}, "total_rows", isCouchRow},
 	{CouchDB, "results", []string{"last_seq", "pending"}, "last_seq", func(first []byte) bool {
@@ -38,14 +42,17 @@ var envelopes = []envelope{
 	}},
 }
 
+// isCouchRow reports whether row looks like a row of CouchDB's _all_docs: it has a key, and either
+// a revision or the error for a key that was not found.
 func isCouchRow(row []byte) bool {
 	return member(row, "key") != nil &&
 		(member(member(row, "value"), "rev") != nil || member(member(row, "doc"), "_rev") != nil ||
 			string(member(row, "error")) == `"not_found"`)
 }
 
-// detectEnvelope detects an envelope at the start of b, which may be truncated. If the origin is
-// given, the content of the list need not confirm it.
+// detectEnvelope detects an envelope at the start of b, which may be truncated. Unless origin is
+// AnyOrigin, only the envelopes of that origin are tried, and the content of the list need not
+// confirm the origin.
 func detectEnvelope(b []byte, given Origin) (envelope, bool) {
 	for _, e := range envelopes {
 		if (given == AnyOrigin || given == e.origin) && e.matches(b, given == e.origin) {

@@ -68,6 +68,7 @@ func (e *ItemError) Kind() fault.Kind { return fault.Of(e.Err) }
 
 // TooLargeError reports that an item, or some other part of a file, exceeds a limit.
 type TooLargeError struct {
+	// What names the quantity that is limited, such as "bytes of an item".
 	What string
 	Max  int64 // in the unit that What names
 }

@@ -234,6 +234,9 @@ func TestNext_ReportsCorruptCompressedData(t *testing.T) {
 	}
 }
 
+// The items of the file end at the offsets 7 and 15. The three marks have a wrong offset, more
+// items than the file has, and an offset without any item. The test also checks that ParseMark
+// rejects malformed texts.
 func TestSkipTo_RejectsMarksOfOtherFiles(t *testing.T) {
 	const file = "{\"a\":1}\n{\"a\":2}\n"
 	for _, m := range []dump.Mark{{Items: 1, Off: 8}, {Items: 3, Off: 16}, {Items: 0, Off: 1}} {
@@ -300,6 +303,8 @@ func TestAddAttachment_RejectsWrongSize(t *testing.T) {
 	}
 }
 
+// wantError decodes the items and closes the decoder. An empty want means that neither may fail. In
+// Data, "YWJj" is the three bytes "abc", and "ZGU=" is the two bytes "de".
 func TestChunkDecoder_RequiresContiguousChunks(t *testing.T) {
 	wantError := func(want string, items ...string) {
 		t.Helper()

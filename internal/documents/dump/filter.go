@@ -68,8 +68,8 @@ func (f *Filter) matchesCollections(kind Kind, item jsondoc.Value) bool {
 	return false
 }
 
-// expired reports whether a document has expired, by the same rule as the expiration job. A value
-// that is not a valid time never expires.
+// expired reports whether a document has expired at f.Now, by the same rule as the expiration job.
+// A document never expires if its @expires is missing or is not a valid time.
 func (f *Filter) expired(doc jsondoc.Value) bool {
 	v, _ := doc.Path(metadataName + ".@expires")
 	at, err := timestamp.ParseDate(v.Str())

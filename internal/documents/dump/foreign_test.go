@@ -23,6 +23,8 @@ type readResult struct {
 	err    error
 }
 
+// messages returns the notes of the report, one per line, followed by "warnings: " and the
+// warnings.
 func (c *readResult) messages() string {
 	return strings.Join(c.report.Notes, "\n") + "\nwarnings: " + strings.Join(c.report.Warnings, "\n")
 }
@@ -43,8 +45,8 @@ func formatItem(item dump.Item) string {
 	return text
 }
 
-// readFromMark reads file from the given mark on, and calls afterItem with the mark and the number
-// of documents after each item.
+// readFromMark reads file, starting at the mark from. After each item, it calls afterItem with the
+// reader's mark and the number of documents collected so far.
 func readFromMark(file io.Reader, opts dump.ReadOptions, from dump.Mark, afterItem func(m dump.Mark, docs int)) (c readResult) {
 	r, err := dump.Open(file, opts)
 	if err != nil {
@@ -67,8 +69,9 @@ func readFromMark(file io.Reader, opts dump.ReadOptions, from dump.Mark, afterIt
 	return c
 }
 
-// readAndCheckResume reads a file. It also checks that reading byte by byte, and resuming at each
-// mark, yield the same documents.
+// readAndCheckResume reads a file. It also checks that a reader that starts at the beginning or
+// resumes at any mark yields the same remaining documents and the same error. These readers get a
+// small file one byte at a time.
 func readAndCheckResume(t *testing.T, file string, opts dump.ReadOptions) readResult {
 	t.Helper()
 	marks := map[dump.Mark]int{}
@@ -109,6 +112,7 @@ func wantReported(t *testing.T, c readResult, want ...string) {
 	}
 }
 
+// wantRejected checks that opening or reading file fails with an error whose message contains want.
 func wantRejected(t *testing.T, file string, opts dump.ReadOptions, want string) {
 	t.Helper()
 	if c := readAndCheckResume(t, file, opts); !strings.Contains(errorText(c.err), want) {
@@ -185,6 +189,9 @@ func TestMongo_KeepsKeysInEachLayout(t *testing.T) {
 	wantRejected(t, `{"_id":null}`, dump.ReadOptions{Origin: dump.MongoDB}, "_id is null")
 }
 
+// couchRows is a response of CouchDB to _all_docs with include_docs=true. Its rows are a design
+// document, a document with an inline attachment and a stub, a deleted document, a key that was not
+// found, and a document in conflict.
 const couchRows = `{"total_rows":3,"offset":0,"rows":[
 {"id":"_design/app","key":"_design/app","value":{"rev":"1-aa"},"doc":{"_id":"_design/app","_rev":"1-aa"}},
 {"id":"ada","key":"ada","value":{"rev":"1-aa"},"doc":{"_id":"ada","_rev":"1-aa","n":1,"_attachments":{"a.txt":{"content_type":"text/plain","data":"aGk="},"b":{"stub":true}}}},
@@ -228,7 +235,14 @@ func TestDynamo_ConvertsEachType(t *testing.T) {
 	wantRejected(t, `{"Metadata":{},"Keys":{"a":{"S":"x"}},"NewImage":{}}`, autoDetect, "incremental export")
 }
 
-// These files are as psql 15 writes them. The column j has the type json, which keeps line breaks.
+// postgresFiles hold the same two rows as psql 15 writes them. The column j has the type json,
+// which keeps line breaks. In order, the files are:
+//   - row_to_json in psql's aligned table, with header and row count.
+//   - row_to_json in the unaligned format, with header, row count and CRLF.
+//   - json_agg in the aligned table, without header and row count.
+//   - row_to_json in the text format of COPY.
+//   - json_agg in the text format of COPY.
+//   - row_to_json in the CSV format of COPY.
 var postgresFiles = []string{
 	"   row_to_json   \n-----------------\n {\"id\":1,\"s\":\"\\\"a\\n\\\\ +\",\"j\":[   +\n  ]}\n {\"id\":2}\n(2 rows)\n\n",
 	"row_to_json\r\n{\"id\":1,\"s\":\"\\\"a\\n\\\\ +\",\"j\":[\r\n]}\r\n{\"id\":2}\r\n(2 rows)\r\n",
@@ -275,6 +289,9 @@ func TestOpen_LeavesPlainJSONAlone(t *testing.T) {
 	wantReported(t, readFromMark(strings.NewReader(late), autoDetect, dump.Mark{}, func(dump.Mark, int) {}), "first in line 1101")
 }
 
+// checkSuggestion reads a file twice. Without options, the report must have one warning, which ends
+// with remedy. With opts, which follow that suggestion, the file must yield the documents want. The
+// rest of the test covers the option Path, and the hints for files that cannot be imported.
 func TestOpen_SuggestsOptionsForUnknownShape(t *testing.T) {
 	checkSuggestion := func(file, remedy string, opts dump.ReadOptions, origin dump.Origin, want ...string) {
 		t.Helper()
@@ -312,8 +329,9 @@ func TestOpen_SuggestsOptionsForUnknownShape(t *testing.T) {
 }
 
 // ravenDump returns a dump as a RavenDB server writes it, with items of most kinds. Raw bytes
-// follow two of the items: content follows the attachment, and the three bytes "]} follow the time
-// series segment.
+// follow two of the items. The attachment is followed by attachmentContent. The time series segment
+// is followed by three bytes that look like JSON syntax: a quote, a closing bracket and a closing
+// brace.
 func ravenDump(content string) string {
 	return `{"BuildVersion":54,"Docs":[{"@metadata":{"@export-type":"Attachment"},"Hash":"h","Size":` +
 		fmt.Sprint(len(content)) + `,"Tag":"d"}` + content + `,{"a":1}],` +
@@ -342,6 +360,8 @@ func TestRaven_ReadsRawBytesBetweenItems(t *testing.T) {
 }
 
 // Whichever format is detected, reading in pieces and resuming at any mark yield the same result.
+// origin selects one of the nine Origins. Files with many objects are skipped, because the file is
+// read again for each of its items.
 func FuzzForeign(f *testing.F) {
 	for _, seed := range append([]string{
 		couchRows, `{"Item":` + dynamoItem + `}`, ravenDump("x"), `{"_id":` + oidJSON + `,"a":{"$date":1},"b":NaN}`, `{"index":{}}` + "\n{}",

@@ -50,7 +50,8 @@ func TestFormat_CSVMatchesDocumentation(t *testing.T) {
 	}
 }
 
-// The table in the documentation has exactly one row for each member.
+// The table of members in the documentation has exactly one row for each kind of the protocol that
+// a dump can hold. These are the kinds before dump.Counters.
 func TestFormat_DocumentationListsAllMembers(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/format/dump.md")
 	check(t, err)
@@ -69,7 +70,8 @@ func TestFormat_DocumentationListsAllMembers(t *testing.T) {
 }
 
 // A dump can be read even if its line breaks differ from the writer's: here, Docs follows
-// BuildVersion on the same line.
+// BuildVersion on the same line. The reader takes such a file for a dump of RavenDB, whose
+// documents need no conversion.
 func TestFormat_ReadsOtherLayouts(t *testing.T) {
 	const file = `{"BuildVersion":54117,"Docs":[
 {"Name":"Ada","@metadata":{"@collection":"Users","@change-vector":"A:1-2ZYfAzcv8Ee+U/12oFmTJQ","@id":"users/1","@last-modified":"2001-09-09T01:46:40.0000000Z"}},

@@ -50,6 +50,8 @@ func checkBytewiseRead(t *testing.T, file []byte, opts dump.ReadOptions) ([]test
 	return got, atOnce, err
 }
 
+// mayBeUTF16 reports whether the reader might decode file as UTF-16, which the parsers that it is
+// compared with cannot do.
 func mayBeUTF16(file []byte) bool {
 	return len(file) >= 2 && (file[0] == 0 || file[1] == 0 || file[0] >= 0xFE)
 }
@@ -73,7 +75,7 @@ func itemErrorTexts(r *dump.Reader) []string {
 }
 
 // FuzzOpen checks that reading any file in any format never panics, and does not depend on how the
-// input is split into reads.
+// input is split into reads. The argument format selects one of the six Formats.
 func FuzzOpen(f *testing.F) {
 	for _, seed := range []string{
 		`{"BuildVersion":1,"Docs":[{"a":1},{"b":"]}\""}],"X":{},"DatabaseRecord":{}}`, `[{},{"a":[1,{}]}]`, "{}\n{\"a\":1}\n", "{\n}", "a,b.c\n1,\"x\ny\"\n",
@@ -125,6 +127,8 @@ func FuzzDump(f *testing.F) {
 	})
 }
 
+// FuzzLines checks that the reader returns exactly the lines that are JSON objects within
+// ItemBytesMax, and that no other line ends the stream.
 func FuzzLines(f *testing.F) {
 	f.Add([]byte("{}\n\n{\"a\":1}\r\nx\n{\"a"))
 	f.Fuzz(func(t *testing.T, file []byte) {
@@ -168,7 +172,10 @@ func FuzzCSV(f *testing.F) {
 			return // package csv does not know these spreadsheet conventions
 		}
 		if r.Report().Table.HeaderLine != 1 || r.Report().Table.Encoding != "utf-8" || len(r.Report().Warnings) > 0 || bytes.ContainsAny(file, "(`\\\x1a") {
-			return // package csv does not know titles and footers either
+			// Package csv does not know titles, other encodings and footers either. The characters
+			// are those that start a footer: a row count, a code fence, and the end markers of COPY
+			// and DOS.
+			return
 		}
 		maxRows := len(rows) - 1
 		minRows := len(slices.DeleteFunc(rows, isEmpty)) - 1
@@ -178,6 +185,7 @@ func FuzzCSV(f *testing.F) {
 	})
 }
 
+// FuzzChunks checks that ChunkDecoder never accepts a chunk that lies outside of its attachment.
 func FuzzChunks(f *testing.F) {
 	f.Add([]byte("{\"Hash\":\"a\",\"Size\":5,\"Off\":0,\"Data\":\"YWJj\"}\n{\"Hash\":\"a\",\"Size\":5,\"Off\":3,\"Data\":\"ZGU=\"}"))
 	f.Fuzz(func(t *testing.T, file []byte) {

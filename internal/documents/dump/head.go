@@ -9,11 +9,11 @@ import (
 )
 
 // The functions in this file inspect the first bytes of a JSON file to detect its origin. Their
-// results never depend on how the input is split into reads, so a resumed reader decides exactly as
-// the first one did.
+// results never depend on how the input is split into reads, so a Reader that resumes at a Mark
+// decides exactly as the Reader that returned the Mark did.
 
 // peekHead returns the next sniffBytes bytes, or more if the first value is longer, up to
-// sampleBytesMax. It consumes nothing.
+// headBytesMax. It consumes nothing.
 func peekHead(w *window) []byte {
 	var scanner valueScanner
 	scanned := 0
@@ -57,7 +57,9 @@ func members(object []byte) iter.Seq2[string, []byte] {
 	}
 }
 
-// sampleObjects parses the objects at the start of b, with or without commas between them.
+// sampleObjects parses up to originSampleDocsMax objects at the start of b, with or without commas
+// between them. An object that is not valid JSON is parsed again as the output of the MongoDB
+// shell, and is skipped if that fails too.
 func sampleObjects(b []byte) (sample []jsondoc.Value) {
 	for len(sample) < sampleCountMax {
 		value, rest, complete := cutValue(bytes.TrimLeft(b, blanks+","))

@@ -2,9 +2,12 @@ package dump
 
 import "encoding/binary"
 
-// AppendRow appends the bytes that identify the content of the item that Next returned last. For
-// CSV, these are the row's cells, regardless of quoting, types and column names. IDs are derived
-// from the result, so it must not change between releases.
+// AppendRow appends the bytes that identify the content of item, which must be the item that Next
+// returned last. For CSV, these are the cells of the row, each preceded by its length, regardless
+// of quoting, types and column names. For other formats, they are the item's JSON text.
+//
+// The importer hashes these bytes to generate document IDs that are the same in a repeated import,
+// so the bytes must not change between releases.
 func (r *Reader) AppendRow(dst []byte, item *Item) []byte {
 	table, ok := r.decoder.(*csvDecoder)
 	if !ok {

@@ -46,7 +46,9 @@ func (d *linesDecoder) consume(keep bool) ([]byte, error) {
 	return d.consumeLine(n, tooBig, keep)
 }
 
-// consumeLine consumes a line of n bytes, and leaves its newline to be skipped as white space.
+// consumeLine consumes the n buffered bytes that remain of a line, and leaves its newline to be
+// skipped as white space. These bytes are the whole line unless tooBig is true or keep is false, in
+// which case consume may have discarded the start of the line already.
 func (d *linesDecoder) consumeLine(n int, tooBig, keep bool) ([]byte, error) {
 	body := d.text.buffered()[:n:n]
 	d.text.advance(n)
@@ -56,7 +58,8 @@ func (d *linesDecoder) consumeLine(n int, tooBig, keep bool) ([]byte, error) {
 	return body, nil
 }
 
-// arrayDecoder reads JSON arrays of documents. A comma may follow the last one.
+// arrayDecoder reads one or more consecutive JSON arrays of documents. It accepts a trailing comma
+// after the last document of an array.
 type arrayDecoder struct {
 	text         *window
 	itemBytesMax int
@@ -117,7 +120,9 @@ func (d *arrayDecoder) consume(keep bool) ([]byte, error) {
 type sequenceDecoder struct {
 	text         *window
 	itemBytesMax int
-	started      bool
+	// mayEnd is true if the end of the input is not an error: an object has been consumed, or the
+	// input is allowed to be empty.
+	started bool
 }
 
 // documentLocation names the part that a sequenceDecoder reads, in error messages.

@@ -5,11 +5,12 @@ import (
 	"strings"
 )
 
-// Kind is the type of an item. The names match the protocol's OperateOnTypes.
+// Kind is the type of an item. The names are those of RavenDB's protocol, in which clients list the
+// kinds to export or import in the option OperateOnTypes.
 type Kind uint8
 
-// The kinds, in the order in which they are printed. The kinds that clients request by default come
-// first.
+// The kinds, in the order in which Kinds.String lists them. The kinds that clients request by
+// default come first. KindsDefault, kindsInDumps and Member depend on this order.
 const (
 	Indexes Kind = iota
 	Documents
@@ -35,8 +36,11 @@ const (
 	LegacyDocumentDeletions
 	LegacyAttachmentDeletions
 
-	// RevisionsKept occurs in incremental backups, and is not part of the protocol.
+	// A RevisionsKept item lists the revisions of a document that are in earlier files of a backup
+	// and still exist. It occurs only in incremental backups, and is not part of the protocol.
 	RevisionsKept
+	// Unknown is the kind of the items in a member of a RavenDB dump that this version does not
+	// know.
 	Unknown
 
 	kindCount
@@ -116,7 +120,8 @@ func (s Kinds) String() string {
 	return strings.Join(names, ",")
 }
 
-// kindNone is the name of the empty set. It may also appear together with other names.
+// kindNone is the name of the empty set. ParseKinds also accepts it in a list with other names, and
+// ignores it there.
 const kindNone = "None"
 
 // ParseKinds parses a comma-separated list of case-sensitive names, ignoring spaces around them. An

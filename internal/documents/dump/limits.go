@@ -16,13 +16,14 @@ const (
 	// BadItemsKept limits the errors of bad items that a report keeps. Further ones are only
 	// counted.
 	BadItemsKept = 1000
-	// UnknownMembersKept limits the names of unknown members that a report keeps. Further ones are
-	// only counted.
+	// UnknownMembersKept limits the names of a dump's unknown members that a report keeps. Further
+	// ones are only counted. It also limits Options.Unknown.
 	UnknownMembersKept = 100
 	// OptionsBytesMax limits the JSON text of Options, which may contain scripts.
 	OptionsBytesMax = 4 << 20
 
-	// nameBytesMax limits the name of a dump member. Meaningful names are far shorter.
+	// nameBytesMax limits the name of a member of a dump, or of an object that a pathDecoder
+	// enters. Meaningful names are far shorter.
 	nameBytesMax = 1024
 	// windowBytes is the initial size of the window, to which it shrinks again after a huge item.
 	windowBytes = 256 << 10
@@ -31,27 +32,28 @@ const (
 	// sniffBytes is how much text is inspected to detect the format. A first document of average
 	// size fits.
 	sniffBytes = 64 << 10
-	// sampleBytesMax limits how far a reader looks ahead for the end of the first document.
-	// sampleCountMax limits the documents from which the origin is detected.
+	// headBytesMax limits how far a reader looks ahead for the end of the first JSON document.
+	// originSampleDocsMax limits the documents from which the origin is detected.
 	sampleBytesMax = 2 << 20
 	sampleCountMax = 100
 	// inspectedDocsMax is how many plain JSON documents are inspected for signs of another
-	// database.
+	// database. It does not apply if the first document has the property _id, which suggests
+	// MongoDB.
 	inspectedDocsMax = 1000
 	// skippedNamesMax limits the members that an error message lists when a path is not found.
 	skippedNamesMax = 20
 	// blobHeaderBytesMax limits a RavenDB item that is followed by raw bytes. Such an item holds
 	// two names and a hash.
 	blobHeaderBytesMax = 16 << 10
-	// lookAheadBytes is the size of the sample from which a CSV file's encoding and column types
-	// are detected. The window that holds it grows to 4 MiB.
+	// csvSampleBytes is the size of the sample from which a CSV file's encoding and column types
+	// are detected. The window that holds the sample grows to 4 MiB.
 	lookAheadBytes = 3 << 20
 	// layoutRows is the number of rows from which a CSV file's delimiter and header line are
 	// detected. At most titleRowsMax of them may precede the header.
 	layoutRows   = 64
 	titleRowsMax = 20
-	// samplesMax is the number of distinct cells reported for each column. Each is shortened to
-	// shownBytesMax.
+	// exampleCellsMax is the number of distinct cells that are reported as examples for each
+	// column. Each is shortened to shownBytesMax.
 	samplesMax    = 3
 	shownBytesMax = 80
 	// columnMessagesMax limits the columns that get their own warning or note.

@@ -36,7 +36,7 @@ func peakHeap(step func() bool) uint64 {
 	before, peak := m.HeapInuse, m.HeapInuse
 	for n := 0; step(); n++ {
 		if n%2000 == 0 {
-			runtime.GC() // the amount of garbage depends on GOGC and on earlier tests
+			runtime.GC() // measure only live data: the amount of garbage depends on GOGC and on earlier tests
 			runtime.ReadMemStats(&m)
 			peak = max(peak, m.HeapInuse)
 		}
@@ -53,6 +53,8 @@ func measureAllocatedBytes(fn func()) uint64 {
 	return after.TotalAlloc - before.TotalAlloc
 }
 
+// heapBytesMax bounds the memory that a reader may use in these tests. Their full-length inputs are
+// ten times as large.
 const heapBytesMax = 20 << 20
 
 // A reader's memory depends on its largest item, not on the length of the stream.
@@ -107,7 +109,8 @@ func (r *repeatReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// Unterminated values do not fill the memory. They are skipped, or cause an error.
+// Unterminated values do not fill the memory. They are skipped, or cause an error. Each value
+// consists of n pieces of 64 KiB, which is 200 MiB, or 16 MiB in a short test.
 func TestReader_UnterminatedValuesUseBoundedMemory(t *testing.T) {
 	n := 200 << 4
 	if testing.Short() {

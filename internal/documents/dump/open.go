@@ -56,8 +56,8 @@ type ReadOptions struct {
 	// times as large. Larger items are bad items. 0 means the constant ItemBytesMax, which is also
 	// the highest valid value.
 	ItemBytesMax int
-	// BadMax is how many bad items are collected in the report before Next returns the error of
-	// one. With 0, the first error is returned.
+	// BadMax is the number of bad items that Next skips, collecting their errors in the report.
+	// Next returns the error of each further bad item. With 0, it returns the error of the first.
 	BadMax int
 	// Delimiter separates CSV cells. It must be an ASCII character other than a quote or a line
 	// break. 0 detects it from the first line.
@@ -121,7 +121,10 @@ func Open(file io.Reader, opts ReadOptions) (*Reader, error) {
 	return r, nil
 }
 
-// chooseDecoder detects the format, unless it was given, and creates its decoder.
+// initDecoder prepares r to read the text. It sets up the decoding to UTF-8 and the removal of what
+// PostgreSQL's tools put around JSON, detects the format unless it was given, and creates the
+// decoder for that format. It rejects unsupported files, and options that do not apply to the
+// format.
 func (r *Reader) chooseDecoder() error {
 	if err := rejectNativeFormats(r.text); err != nil {
 		return err

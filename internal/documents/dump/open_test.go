@@ -166,7 +166,8 @@ func TestCSV_ConvertsCellsAndColumnPaths(t *testing.T) {
 		`{"@metadata":{"@id":"users/1","@collection":"Users"},"Name":"Ada","Address":{"City":"London","Geo":{"Lat":51.50}}}`)
 	wantDocument("@metadata.@expires,@id\n2030,a\n", `{"@metadata":{"@expires":2030,"@id":"a"}}`)
 	wantDocument("'@id','a.b'.'it''s',''\n1,2,3\n", `{"@id":1,"a.b":{"it's":2},"":3}`)
-	// Numbers keep their text. A cell that is not a JSON number is a string.
+	// Numbers keep their text. A cell that is not a JSON number is a string. So is 1e3 in a column
+	// without fractions, because it may be a code.
 	wantDocument("a,b,c,d,e,f\n1.50,-0,1e3,007,+5,1.\n", `{"a":1.50,"b":-0,"c":"1e3","d":"007","e":"+5","f":"1."}`)
 	wantDocument("a,b,c,d,e\ntrue,false,null,True,nil\n", `{"a":true,"b":false,"c":null,"d":true,"e":"nil"}`)
 	wantDocument("a,b,c\n\"[1,\"\"x\"\"]\",\"{\"\"k\"\":1}\",[1\n", `{"a":[1,"x"],"b":{"k":1},"c":"[1"}`)
@@ -200,7 +201,8 @@ func TestCSV_AcceptsSpreadsheetConventions(t *testing.T) {
 	}
 }
 
-// Quotes make a cell a string, unless the cell needs them anyway.
+// In a file whose header is quoted, quotes make a cell a string, unless the cell needs them anyway
+// because it contains a delimiter or a quote.
 func TestCSV_QuotedCellsAreStrings(t *testing.T) {
 	wantDocument := func(row, want string, opts dump.ReadOptions) {
 		t.Helper()
@@ -241,6 +243,7 @@ func TestCSV_FormattedNumbers(t *testing.T) {
 	}
 }
 
+// The test also checks that invalid columns and an invalid delimiter are rejected.
 func TestCSVWriter_WritesOnlySelectedColumns(t *testing.T) {
 	columns, err := dump.NewColumns("@id", "b.c")
 	check(t, err)

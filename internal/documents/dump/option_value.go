@@ -38,7 +38,8 @@ func (o *optionValue) count() int {
 	return int(n)
 }
 
-// countMax is the protocol's limit for numbers of steps or reads, which are 32-bit integers.
+// countMax is the largest value of the integer options, MaxStepsForTransformScript and
+// MaxReadOpsPerSecond, which have 32 bits in the protocol.
 const countMax = 1<<31 - 1
 
 func (o *optionValue) string() string {
@@ -72,8 +73,9 @@ func (o *optionValue) kinds() Kinds {
 	return kinds
 }
 
-// recordParts accepts an array, as the Node.js client sends it, or comma-separated names, as other
-// clients do.
+// recordParts decodes the value of OperateOnDatabaseRecordType, which names parts of the database
+// record. It accepts an array of names, as the Node.js client sends it, or a string of
+// comma-separated names, as other clients do.
 func (o *optionValue) recordParts() []string {
 	var list []string
 	if o.v.Kind() == jsondoc.String {

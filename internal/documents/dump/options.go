@@ -8,12 +8,12 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Options holds the options that clients send with an export or import. DefaultOptions returns the
-// defaults.
+// Options holds the options that clients send with an export or import, under their names in
+// RavenDB's protocol. DefaultOptions returns the defaults.
 //
-// Options.Filter applies the kinds, the collections and the three Include options, and the function
-// RemoveAnalyzers implements the option of that name. The exporter or importer must either honor or
-// reject all other options.
+// The Filter method implements OperateOnTypes, Collections and the three Include options, and the
+// function RemoveAnalyzers implements the option of that name. The exporter or importer must either
+// honor or reject all other options.
 type Options struct {
 	OperateOnTypes              Kinds
 	OperateOnDatabaseRecordType []string // parts of the database record, by their case-sensitive protocol names

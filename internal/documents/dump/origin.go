@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// Origin is the database that wrote a file. It determines how the documents are converted.
+// Origin is the database product that wrote a file. It determines how the documents are converted.
+// It is unrelated to the origin of a document version, which decides conflicts.
 type Origin uint8
 
 // The origins. When reading, AnyOrigin detects the origin from the first documents.
@@ -54,7 +55,8 @@ func ParseOrigin(name string) (Origin, error) {
 	return AnyOrigin, &OptionError{Option: "From", Msg: fmt.Sprintf("%q is not one of %s", name, strings.Join(originNames[:], ", "))}
 }
 
-// checkOrigin rejects options that would have no effect on a file of the detected format.
+// checkOptionsForFormat returns an *OptionError if the option Origin, Path or Keys would have no
+// effect on a file of the detected format.
 func (r *Reader) checkOrigin() error {
 	o := &r.opts
 	formatName := map[Format]string{Dump: "a dump", CSV: "CSV"}[r.format]

@@ -45,8 +45,9 @@ var otherFormats = []struct {
 	},
 }
 
-// rejectOtherFormats returns a *FormatError if the file has a known format other than CSV. The
-// error names the format and explains how to get CSV from it.
+// rejectOtherFormats returns a *FormatError if the file has one of the unsupported formats in
+// otherFormats, or is an Excel workbook in the older binary format. The error names the format and
+// explains how to get a file that can be imported.
 func rejectOtherFormats(w *window) error {
 	b := w.lookAhead(sniffBytes)
 	b = b[:min(len(b), sniffBytes)]

@@ -11,28 +11,30 @@ import (
 )
 
 // pathDecoder reads the documents at a path in each top-level object of a file. A file has several
-// such objects, called pages, if it holds the responses of a paginated API. The value at the path
-// is either an array of documents, or an object that maps keys to documents. Everything else is
-// skipped without being buffered.
+// such objects, called pages, if it holds the responses of a paginated API. The value at the path,
+// called the list, is either an array of documents, or an object that maps keys to documents.
+// Everything else is skipped without being buffered.
 type pathDecoder struct {
 	text            *window
 	itemBytesMax    int
 	path            []string
 	givenPath       string   // the path as the user gave it
-	expectedMembers []string // members outside of the path that are skipped without a note
+	expectedMembers []string // members outside of the path that are skipped without a note in the report
 	log             *foreign.Log
 
-	open      []container // stack of open arrays and objects
-	depth     int         // number of open objects, including the list if it is an object
-	pathFound bool        // the current page contains the path
-	skipped   []string    // the first members of the current page that are not on the path
-	key       string      // key of the current document
+	open []container // stack of open arrays and objects
+	// depth is the number of open objects, including the list if it is an object. Outside of the
+	// list, path[depth-1] is the member to enter in the innermost open object.
+	depth     int
+	pathFound bool     // the current page contains the path
+	skipped   []string // the first members of the current page that are not on the path
+	key       string   // name of the member that holds the current document; empty if the list is an array
 }
 
 // container is an array or object that a pathDecoder has entered.
 type container struct {
 	closer         byte
-	holdsDocuments bool // the container holds the documents
+	holdsDocuments bool // the values in the container are the documents
 	afterValue     bool // a value was just read, so a comma or the closer must follow
 }
 

@@ -34,8 +34,13 @@ var psqlHeader = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^\s*(?:[^\n|{\[]+\n(?:-|─){3,}|(?:row_to_json|to_jsonb?|jsonb?_agg|array_to_json|jsonb?_build_object))[ \r]*\n(\s*(?:[{\[]|\(0 rows\)))`)
 })
 
-// detectWrapping detects the wrapping from the first bytes of a file, and returns the size of its
-// header.
+// detectWrapping detects the wrapping from the first bytes of a file, and returns the size of
+// psql's header, or 0 if there is none.
+//
+// Without a header, each wrapping has a telltale sign: a quoted object with doubled quotes for
+// copyCSV, a + at the end of a line for psqlTable, and \\" or \n before a space for copyText. The
+// last two signs can also occur in plain JSON, so they count only if b is malformed as it is, and
+// well-formed without the wrapping.
 func detectWrapping(b []byte) (w wrapping, header int) {
 	if found := psqlHeader().FindSubmatchIndex(b[:min(len(b), sniffBytes)]); found != nil {
 		return psqlTable, found[2]
@@ -67,9 +72,9 @@ func isJSON(b []byte) bool {
 	return err == nil
 }
 
-// isWellFormed reports whether b is a sequence of objects or arrays of objects. b may be the start
-// of a longer file, so an incomplete last object is accepted if b is long, and no further object
-// starts on a line after it.
+// isWellFormed reports whether b is a sequence of objects or arrays of objects. If b has at least
+// half of sniffBytes, it may be only the start of the file, so its last object may be incomplete.
+// An incomplete object is not the last one if a later line of b starts another object.
 func isWellFormed(b []byte) bool {
 	maybeTruncated := len(b) >= sniffBytes/2
 	for {
@@ -103,7 +108,8 @@ func isCopyText(b []byte) bool {
 // checkDoubledBackslashes checks whether COPY may have doubled the backslashes of a valid document.
 // suspect is true if there are backslashes, and halving each run of them would leave valid JSON
 // escapes, such as \n. refuted is true if some run has an odd length or would leave an invalid
-// escape.
+// escape. Only a run whose half is odd can do the latter, because its last backslash then escapes
+// the character after the run.
 func checkDoubledBackslashes(b []byte) (suspect, refuted bool) {
 	for {
 		i := bytes.IndexByte(b, '\\')
@@ -135,9 +141,10 @@ func removeWrapping(w wrapping, b []byte) []byte {
 type unwrapper struct {
 	in       *bufio.Reader
 	wrapping wrapping
-	midLine  bool
-	inside   bool // inside quotes for copyCSV; inside the row count line for psqlTable
-	err      error
+	// midLine is false at the start of a line.
+	midLine bool
+	inside  bool // inside quotes for copyCSV; inside the row count line for psqlTable
+	err     error
 }
 
 func newUnwrapper(w wrapping, in io.Reader) *unwrapper {
@@ -155,6 +162,8 @@ func (u *unwrapper) Read(p []byte) (n int, err error) {
 	return n, u.err
 }
 
+// translate returns the output byte for the input byte c. A byte of the wrapping becomes a space.
+// If c starts an escape of two bytes, translate consumes the second one.
 func (u *unwrapper) translate(c byte) byte {
 	switch {
 	case u.wrapping == copyText && c == '\\':

@@ -14,20 +14,26 @@ type ravenDecoder struct {
 	text      *window
 	converter foreign.Converter
 
-	content Chunk  // the attachment being read, while pending is set
+	// content is the attachment being read, while pending is set. Otherwise, content.Size is the
+	// number of raw bytes that consume must skip after the current item.
+	content Chunk
 	pending bool   // the next item is a chunk of content
 	isChunk bool   // the item that was consumed last is a chunk
 	member  string // name of the unknown member whose items are being counted
 	item    []byte
 }
 
+// ravenDialects holds the conversions for the kinds of items that RavenDB writes differently from
+// Rookery. Items of other kinds are not converted.
 var ravenDialects = map[Kind]foreign.Dialect{
 	Indexes: foreign.RavenIndex, Identities: foreign.RavenValue, CompareExchange: foreign.RavenValue, Tombstones: foreign.RavenTombstone,
 	CounterGroups: foreign.RavenCounters, TimeSeries: foreign.RavenSeries, TimeSeriesDeletedRanges: foreign.RavenDeletedRange,
 }
 
-// isRavenDump reports whether a RavenDB server wrote the dump. It must be called right after the
-// value of BuildVersion, where Rookery writes a line break and RavenDB does not.
+// isRavenDump reports whether a RavenDB server wrote the dump. Unless the user has set the origin,
+// a dump comes from Rookery if it has Rookery's BuildVersion, and the comma after that number, if
+// any, is followed by a line break, which RavenDB does not write. isRavenDump must therefore be
+// called right after the number has been consumed.
 func (d *dumpDecoder) isRavenDump() bool {
 	if d.opts.Origin != AnyOrigin {
 		return d.opts.Origin == RavenDB
@@ -39,8 +45,10 @@ func (d *dumpDecoder) isRavenDump() bool {
 	return d.report.BuildVersion >= oldestBuild && !isRookery
 }
 
-// peekBlobHeader returns the results of foreign.RavenBlob for the item at the start of the window,
-// and the length n of that item's text.
+// peekBlobHeader reports whether the item at the start of the window is a blob header: an item that
+// raw bytes follow. It consumes nothing. n is the length of the item's text. size is the number of
+// raw bytes, and is negative if the item does not declare it. hash is set only if the bytes are the
+// content of an attachment.
 func (d *ravenDecoder) peekBlobHeader() (hash string, size int64, n int, hasBlob bool) {
 	b := d.text.lookAhead(blobHeaderBytesMax)
 	item, _, complete := cutValue(b[:min(len(b), blobHeaderBytesMax)])
@@ -56,9 +64,9 @@ func (d *ravenDecoder) peekBlobHeader() (hash string, size int64, n int, hasBlob
 }
 
 // begin is called before each item of a member of the given kind. It returns the item's actual
-// kind. If the item announces the raw bytes of an attachment, begin consumes it, and the following
-// items are that attachment's chunks. Raw bytes without a hash are not an attachment, and consume
-// skips them.
+// kind. If the item announces the raw bytes of an attachment, begin consumes the item, and the
+// following items are that attachment's chunks. Raw bytes without a hash are a time series segment,
+// and the consume method skips them.
 func (d *ravenDecoder) begin(kind Kind) (Kind, error) {
 	d.content = Chunk{}
 	hash, size, n, hasBlob := d.peekBlobHeader()

@@ -67,12 +67,15 @@ func (e *badItemError) Error() string { return e.err.Error() }
 
 // Report summarizes what a Reader has read so far.
 type Report struct {
-	Read    [kindCount]int64 // items that Next returned
-	Skipped [kindCount]int64 // items of unselected kinds, and items skipped by SkipTo
-	Bad     int64
-	Errors  []*ItemError // the first BadItemsKept collected errors
+	Read    [kindCount]int64 // items that Next returned, by kind
+	Skipped [kindCount]int64 // items of unselected kinds, and items skipped by SkipTo, by kind
+	// Bad counts the bad items, whether their errors were collected or returned.
+	Bad    int64
+	Errors []*ItemError // the first BadItemsKept collected errors
 
-	Origin   Origin   // as detected or given; AnyOrigin for CSV and Rookery's own dumps
+	// Origin is the origin as detected or given. Unless it was given, it is AnyOrigin for Rookery's
+	// own dumps, and for CSV that does not look like PostgreSQL's.
+	Origin   Origin
 	Notes    []string // the conversions that were applied, with counts
 	Warnings []string // results that the user may not want, each with the option that changes it
 
@@ -139,7 +142,8 @@ func (r *Reader) step() (Item, error) {
 	return r.finish(item, err)
 }
 
-// begin advances to the next item.
+// begin advances to the next item. Before the first document of a JSON file, it also detects the
+// origin and sets up the conversion.
 func (r *Reader) begin() (Item, error) {
 	kind, at, err := r.decoder.next()
 	if err != nil {
@@ -222,7 +226,9 @@ func (r *Reader) collectBadItem(bad *ItemError) bool {
 	return true
 }
 
-// fail ends the stream with err.
+// fail ends the stream, and returns the error that all later calls of Next return. That error is
+// err, except that a *truncation becomes a *TruncatedError if the file ended early, and otherwise
+// the error with which reading failed.
 func (r *Reader) fail(err error) error {
 	var truncated *truncation
 	switch {

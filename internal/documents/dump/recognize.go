@@ -27,8 +27,10 @@ func rejectNativeFormats(w *window) error {
 	return nil
 }
 
-// jsonDecoder returns the decoder for a JSON file of r.format, or for the list of documents nested
-// in it.
+// chooseJSONDecoder returns the decoder for a JSON file of r.format, or for the list of documents
+// nested in that file. It corrects r.format to what it finds: Array for a nested list, and Lines
+// for several consecutive objects. If the list is in a known envelope, it also sets the origin in
+// the report.
 func (r *Reader) jsonDecoder() decoder {
 	w, opts := r.text, &r.opts
 	if opts.Path != "" {
@@ -50,7 +52,7 @@ func (r *Reader) jsonDecoder() decoder {
 			opts.Path = "hits.hits"
 			return r.jsonDecoder()
 		}
-		action, _ := jsondoc.Parse(first) // invalid JSON yields no verb
+		action, _ := jsondoc.Parse(first) // for invalid JSON, BulkAction below finds no action
 		if verb, _ := foreign.BulkAction(action.Root()); verb != "" {
 			return &bulkDecoder{linesDecoder{text: w, itemBytesMax: opts.ItemBytesMax}}
 		}
@@ -72,7 +74,9 @@ var dialects = map[Origin]foreign.Dialect{
 }
 
 // recognize is called before the first document of a JSON file. It detects the origin, unless that
-// is known, and sets up the conversion.
+// is known, and sets up the conversion. It also activates r.hints if the file may need a conversion
+// that was not detected: for JSON that was only found to be plain, and for PostgreSQL's rows
+// without a wrapping.
 func (r *Reader) recognize() {
 	if r.report.Origin == AnyOrigin {
 		r.report.Origin = detectOrigin(sampleObjects(peekHead(r.text)))
@@ -88,9 +92,9 @@ func (r *Reader) recognize() {
 	r.hints.active = r.opts.Origin != PlainJSON && r.report.Origin == PlainJSON || r.report.Origin == PostgreSQL && r.wrapping == unwrapped
 }
 
-// csvConverter returns the converter that assigns IDs to CSV rows, as for JSON. It returns nil
-// unless the user has set the keys or the origin PostgreSQL. An origin detected from the cells is
-// not enough, because it is only a guess.
+// csvConverter returns the converter that derives the IDs of CSV rows from their key columns, as
+// for JSON documents. It returns nil unless the user has set ReadOptions.Keys or the origin
+// PostgreSQL. An origin detected from the cells is not enough, because it is only a guess.
 func (r *Reader) csvConverter() *foreign.Converter {
 	c := &foreign.Converter{Dialect: foreign.Plain, Log: &r.log, Keys: r.opts.Keys, NoIDs: r.opts.NoIDs}
 	switch {

@@ -170,7 +170,8 @@ func check(t interface{ Fatal(...any) }, err error) {
 	}
 }
 
-// checkResume reads a file in two parts, and resumes with a new Reader for the second part.
+// checkResume reads a random number of items from file, and checks that a new Reader that resumes
+// at the resulting mark returns the remaining items of want.
 func checkResume(t *rapid.T, file []byte, want []testItem) {
 	n := rapid.IntRange(0, len(want)).Draw(t, "first part")
 	first, err := dump.Open(bytes.NewReader(file), dump.ReadOptions{})

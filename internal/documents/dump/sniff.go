@@ -10,14 +10,16 @@ const hintFormat = "dumps, JSON and CSV are read, plain or compressed with gzip 
 
 // sniff detects the format from the first bytes:
 //
-//   - [ starts an array of documents.
-//   - { starts a dump if the first member is BuildVersion. Otherwise it starts JSON Lines if the
-//     first value ends on its line, or that line is longer than sniffBytes. Otherwise it starts a
-//     sequence of objects, with or without line breaks.
+//   - [ starts an array of documents (Array).
+//   - { starts a dump (Dump) if the first member is BuildVersion.
+//   - Otherwise, { starts a sequence of one or more objects (Single) if the first object spans
+//     several lines, or if another object follows it on the same line.
+//   - Otherwise, { starts JSON Lines (Lines). Only sniffBytes are inspected, so this includes any
+//     first line that is longer.
 //   - Any other text is CSV.
 //
 // sniff consumes only leading white space. For CSV it consumes only whole blank lines, because the
-// first column may have no name.
+// first column may have no name, so that the header starts with a tab as its delimiter.
 func sniff(w *window) (Format, error) {
 	spaceBytes := w.leadingSpace(sniffBytes)
 	if len(w.buffered()) > spaceBytes && w.buffered()[spaceBytes] != '[' && w.buffered()[spaceBytes] != '{' {

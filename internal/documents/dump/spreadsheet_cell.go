@@ -43,7 +43,9 @@ const monthPattern = `(?:jan|feb|mar|march|apr|april|may|jun|june|jul|july|aug|s
 // isoDate matches the dates that every spreadsheet reads correctly.
 var isoDate = regexp.MustCompile(`^\d{4}-(?:0[1-9]|1[0-2])-[0-3]\d(?: \d\d:\d\d(?::\d\d)?)?$`)
 
-// appendText appends a cell that a spreadsheet displays as text, unchanged.
+// appendText appends a cell that a spreadsheet treats as text. A text that could be evaluated as a
+// formula gets a leading apostrophe, and one that would be converted to another type is written as
+// ="text". Invalid UTF-8 is replaced.
 func (s spreadsheetStyle) appendText(dst, text []byte) []byte {
 	if !utf8.Valid(text) {
 		text = bytes.ToValidUTF8(text, []byte("\ufffd"))
@@ -75,8 +77,9 @@ func startsFormula(text []byte) bool {
 }
 
 // isAutoConverted reports whether a spreadsheet would convert text to another type, and
-// appendConstant can prevent that. Only "true" and "false" are converted without containing a
-// digit, so longer texts without digits skip the regular expression.
+// appendConstant can prevent that. It returns false for ISO dates, which spreadsheets convert
+// correctly. Only "true" and "false" are converted without containing a digit, so longer texts
+// without digits skip the regular expression.
 func isAutoConverted(text []byte) bool {
 	const longest = 255 // maximum length of a string in a formula
 	if len(text) > longest || len(text) > len("false") && !bytes.ContainsAny(text, "0123456789") {
@@ -109,8 +112,9 @@ func (s spreadsheetStyle) appendNumber(dst, number []byte) []byte {
 	return append(dst, number...)
 }
 
-// appendField appends a cell, and quotes it if it contains any common delimiter, because a
-// spreadsheet may split at several.
+// appendQuotedIfNeeded appends a cell, and quotes it if it contains a quote, a line break or any
+// common delimiter. It does not check only s.delimiter, because a spreadsheet may split at several
+// delimiters.
 func (s spreadsheetStyle) appendField(dst, cell []byte) []byte {
 	if bytes.IndexByte(cell, s.delimiter) < 0 && !bytes.ContainsAny(cell, ",;\t|\"\r\n") {
 		return append(dst, cell...)

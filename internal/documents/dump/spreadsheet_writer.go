@@ -70,8 +70,8 @@ func withoutQuotes(column string) string {
 	return path[0]
 }
 
-// Add writes a document, given in the form that clients load. Write errors are sticky. After Close,
-// Add returns an error of kind fault.Unavailable.
+// Add writes a document, which must have its ID and collection in @metadata, as when a client loads
+// it. Write errors are sticky. After Close, Add returns an error of kind fault.Unavailable.
 func (s *SpreadsheetWriter) Add(doc jsondoc.Doc) error {
 	if s.out.err != nil {
 		return s.out.err

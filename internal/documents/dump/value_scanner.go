@@ -6,8 +6,9 @@ import "github.com/rookerydb/rookery/internal/base/jsondoc"
 // quotes and brackets, and leaves validation to jsondoc. The zero value is ready for the first byte
 // of a value.
 type valueScanner struct {
-	depth    int
-	objects  [jsondoc.DepthMax / 64]uint64 // bit d is set if the open bracket at depth d is a brace
+	depth   int
+	objects [jsondoc.DepthMax / 64]uint64 // bit d is set if the open bracket at depth d is a brace
+	// started is true once the first byte of the value has been scanned.
 	started  bool
 	inString bool // inside a string
 	escaped  bool // after a backslash in a string
@@ -128,8 +129,8 @@ func (s *valueScanner) trackBracket(c byte) bool {
 }
 
 // scanValue returns the length n of the JSON value at the start of the window, without consuming
-// it. A value longer than limit is consumed, and tooBig is true. If keep is false, any value is
-// consumed without being buffered.
+// it. In two cases it consumes the value without buffering it, and n is 0: if keep is false, and if
+// the value is longer than limit. In the second case, tooBig is true.
 //
 // The error is a *SyntaxError, or errTruncated if the text ends inside the value.
 func (wi *window) scanValue(limit int, keep bool) (n int, tooBig bool, err error) {
@@ -159,8 +160,10 @@ func (wi *window) scanValue(limit int, keep bool) (n int, tooBig bool, err error
 	}
 }
 
-// readMemberName consumes the name of a member and the colon after it. name does not point into the
-// window. The error is errTruncated if the text ends.
+// readMemberName consumes the name of a member, the colon and the white space after it, so that the
+// first byte of the member's value is the first buffered byte. at is the position of the name, and
+// name does not point into the window. The error is a *SyntaxError, or errTruncated if the text
+// ends.
 func (wi *window) readMemberName() (at Position, name string, err error) {
 	c, ok := wi.peek()
 	if !ok {

@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// BuildVersion identifies the protocol version that the server implements. Importers derive from it
-// which features a dump may use.
+// BuildVersion identifies the version of RavenDB's protocol that the server implements. It is the
+// first member of every dump, and importers derive from it which features the dump may use.
 const BuildVersion = 54117
 
 // WriteOptions configures a Writer. The zero value writes a gzipped dump with the current

@@ -10,6 +10,8 @@ import (
 )
 
 const (
+	// rowKind marks the rows of this table, so that package salvage can recognize them in raw
+	// pages.
 	rowKind   = 12
 	etagIndex = "etag"
 )

@@ -26,7 +26,8 @@ func (s *Store) Get(tx storage.Tx, writer string) (Receipt, bool, error) {
 	return r, err == nil, err
 }
 
-// Put replaces the receipt of r's writer.
+// Put replaces the receipt of r's writer. etag is the row's position in the change feed, and the
+// receipt's retention starts at now.
 func (s *Store) Put(tx *storage.WriteTx, r *Receipt, etag int64, now time.Time) error {
 	var numbers [16]byte
 	binary.BigEndian.PutUint64(numbers[:], uint64(etag))
@@ -42,7 +43,8 @@ func (s *Store) Rows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.rows.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
-// Expired returns up to limit writers whose receipts are older than Retention.
+// Expired returns up to limit writers whose receipts are older than Retention. It scans in etag
+// order, which is normally the order in time, and stops at the first receipt that has not expired.
 func (s *Store) Expired(tx storage.Tx, now time.Time, limit int) (writers []string, err error) {
 	cutoff := now.Add(-Retention).Unix()
 	for row, err := range s.rows.Ascend(tx, etagIndex, make([]byte, 8)) {

@@ -40,7 +40,7 @@ func (f *blockFile) close() error { return f.file.Close() }
 func (f *blockFile) pageCount() page.No { return page.No(f.sizeBytes / page.SizeBytes) }
 
 // readAt returns n bytes at off, or fewer at the end of the file. They are valid until the next
-// call. An error comes from the disk.
+// call. If the disk could not read a block in that range, readAt returns the disk's error.
 func (f *blockFile) readAt(off int64, n int) ([]byte, error) {
 	n = int(min(int64(n), max(0, f.sizeBytes-off)))
 	if n == 0 {
@@ -91,8 +91,8 @@ func (f *blockFile) readFull(b []byte, off int64) error {
 	return err
 }
 
-// readPage returns page no. The result is short if the file ends within the page, and empty beyond
-// the end.
+// readPage returns the page with the given number. The result is short if the file ends within the
+// page, and empty beyond the end.
 func (f *blockFile) readPage(no page.No) ([]byte, error) { return f.readRun(no, 1) }
 
 // readRun is like readPage, but returns several consecutive pages.

@@ -34,7 +34,8 @@ type content struct {
 	// content.
 	number    uint64
 	sizeBytes int64
-	wantedBy  outputSet
+	// wantedBy holds the output files whose documents or revisions refer to the content.
+	wantedBy outputSet
 }
 
 // outputSet is a set of output files.
@@ -123,7 +124,8 @@ func (c *contentIndex) markWanted(d *docrow.Document, out outputSet) (lost []att
 	return lost
 }
 
-// write writes each content to the outputs that need it.
+// write writes each content to the outputs that need it. It consumes c.contents, so it must be the
+// last call on c.
 func (c *contentIndex) write(outputs map[outputSet]*output) error {
 	slices.SortFunc(c.contents, func(a, b content) int { return cmp.Compare(a.number, b.number) })
 	w := contentWriter{outputs: outputs, dir: c.finder.dir}
@@ -160,7 +162,8 @@ func (c *contentIndex) write(outputs map[outputSet]*output) error {
 	})
 }
 
-// contentWriter splits contents into the chunk items of a dump.
+// contentWriter writes contents as the chunk items of a dump. It regroups the data of the stored
+// chunks into items of dump.ChunkBytes.
 type contentWriter struct {
 	outputs map[outputSet]*output
 	dir     string

@@ -11,9 +11,9 @@ import (
 )
 
 // dictionaries decompresses document bodies. The zstd dictionaries are stored in two sidecar files
-// of the environment, and in the data file, where each has an overflow run that the first pass
-// finds. A dictionary ID always refers to the same bytes, so it does not matter which copy is found
-// first.
+// next to the data file (dictionaries.one and dictionaries.two), and in the data file itself, where
+// each has an overflow run that the first pass finds. A dictionary ID always refers to the same
+// bytes, so it does not matter which copy is found first.
 type dictionaries struct {
 	set   *zdict.Set
 	plain []byte // the most recently decompressed value
@@ -54,7 +54,9 @@ func (sa *salvager) readDictionaries() (err error) {
 // addIfDictionary adds an overflow value of a tree to the set if the value is a dictionary.
 func (d *dictionaries) addIfDictionary(value []byte) {
 	if found, err := zdict.DecodeDictionary(value); err == nil {
-		_ = d.set.Add(found) // the checksum is valid; if zstd rejects it, the documents that need it are reported
+		// if zstd rejects the dictionary despite its valid checksum, the documents that need it are
+		// reported as damaged
+		_ = d.set.Add(found)
 	}
 }
 

@@ -57,7 +57,9 @@ type Version struct {
 	Unused    bool
 }
 
-// Resolve returns the disposition of each version: "", "document" or "deleted".
+// Resolve returns the disposition of each version: "document" for a live document, "deleted" for a
+// possibly deleted one, and "" for a version that is not written. The resolver keeps at most
+// rowsMax rows in memory.
 func Resolve(versions []Version, rowsMax int, temp TempFile) ([]string, error) {
 	resolver := &versionResolver{inMemoryMax: rowsMax, temp: tempFile{fs: temp.FS, name: temp.Name}}
 	for i, v := range versions {

@@ -21,7 +21,9 @@ type exporter struct {
 }
 
 // export writes everything that was recovered. The second pass writes the documents. Their
-// extensions are then read from the locations that the first pass has recorded.
+// extensions are then read from the locations that the first pass has recorded. Attachment chunks
+// count twice towards the progress total, because they are read once to be hashed and once to be
+// written.
 func (sa *salvager) export() error {
 	e := &exporter{salvager: sa, finder: sa.newFinder()}
 	e.contents = contentIndex{chunks: &sa.refs.chunks, finder: e.finder, progress: func(readBytes int) {
@@ -41,7 +43,9 @@ func (sa *salvager) export() error {
 	return e.close()
 }
 
-// writeDocuments is the second pass over the pages.
+// writeDocuments is the second pass over the pages. It discards the scan's report, because the
+// first pass has already counted the same pages and rows. If it finds a different number of rows
+// than the first pass, the source has changed.
 func (e *exporter) writeDocuments() error {
 	s := e.salvager.newScan(newReport(e.salvager.opts), e.writeRow)
 	if err := s.run(); err != nil {
@@ -66,7 +70,9 @@ func (e *exporter) selectOutput(disp disposition) *output {
 	return nil
 }
 
-// writeRow writes a document or conflicting version, unless it is superseded.
+// writeRow writes a document or conflicting version, unless it is superseded. The first pass marks
+// every tombstone as superseded, so a tombstone with another disposition shows that the source has
+// changed, as does a row beyond the first pass's count.
 func (e *exporter) writeRow(f foundRow) error {
 	sa := e.salvager
 	if f.ordinal >= sa.rowCount {
@@ -109,8 +115,8 @@ func (e *exporter) writeConflictVersion(d *docrow.Document, pageNo page.No) erro
 	return e.documents.add(dump.Conflicts, v.AppendJSON)
 }
 
-// markContentsWanted marks the contents of d's attachments for the file that d goes to. It reports
-// lost contents, unless d is possibly deleted.
+// markContentsWanted marks the contents of d's attachments for the file that d goes to. It adds
+// each lost content to the report, unless d is possibly deleted.
 func (e *exporter) markContentsWanted(d *docrow.Document, pageNo page.No, out *output) {
 	set := deletedOutput
 	if out.live {
@@ -131,7 +137,7 @@ func (e *exporter) markContentsWanted(d *docrow.Document, pageNo page.No, out *o
 	}
 }
 
-// checkBody decompresses the body of d if necessary, validates it and stores it in d.Data. It
+// decodeBody decompresses the body of d if necessary, validates it and stores it in d.Data. It
 // returns a description of the problem, or "".
 func (e *exporter) checkBody(d *docrow.Document) string {
 	plain, err := e.salvager.dictionaries.decompress(d.Data)
@@ -147,12 +153,13 @@ func (e *exporter) checkBody(d *docrow.Document) string {
 }
 
 // writeRevisions writes the revisions of all documents in the order of their creation, because an
-// import preserves the order of the file.
+// import preserves the order of the file. A revision that was found only in unused space goes to
+// the file of possibly deleted documents.
 func (e *exporter) writeRevisions() error {
 	var last rowRef
 	return e.salvager.refs.revisions.forEach(func(ref *rowRef) error {
 		if ref.samePart(&last) {
-			return nil // a duplicate
+			return nil // another copy of the previous revision
 		}
 		last = *ref
 		r, err := e.finder.readRow(ref)

@@ -50,7 +50,7 @@ type extensionState struct {
 	listed bool   // the document's row lists it; if not, it was written after that row
 	// found is true if a row of the counter or series was recovered.
 	found bool
-	etag  int64 // etag of the counter's group
+	etag  int64 // etag of the counter group, the row with several of a document's counters, that total comes from
 	total int64
 	// counterLive is false if the counter is deleted in that group.
 	counterLive bool
@@ -64,7 +64,9 @@ func (e *exporter) writeExtensions() error {
 	return w.finishDocument()
 }
 
-// add processes the next row reference. References must arrive in sorted order.
+// add processes the next row reference. References must arrive in sorted order, so that a
+// document's row precedes its extensions. Counters and segments that arrive while there is no owner
+// are remembered as orphans. For a live document, rows in unused space are ignored.
 func (e *extensionWriter) add(ref *rowRef) error {
 	if ref.object != e.documentHash {
 		if err := e.finishDocument(); err != nil {
@@ -98,8 +100,8 @@ func (e *extensionWriter) add(ref *rowRef) error {
 	return e.addCounterGroup(ref)
 }
 
-// writeDeletedRange writes a deleted range, whether or not the document still has time series.
-// Importing it into a database that has the entries deletes them.
+// writeDeletedRange writes a deleted range, whether or not the document still has time series. If
+// the dump is imported into a database that has entries in that range, the import deletes them.
 func (e *extensionWriter) writeDeletedRange(ref *rowRef) error {
 	if ref.unused() || ref.samePart(&e.last) {
 		return nil
@@ -117,7 +119,7 @@ func (e *extensionWriter) writeDeletedRange(ref *rowRef) error {
 }
 
 // beginDocument makes the document at ref the current owner, if ref is the version that is written
-// to the output.
+// to the output. For a document, ref.part is the ordinal of its row.
 func (e *extensionWriter) beginDocument(ref *rowRef) error {
 	disp := e.salvager.dispositions.get(int64(ref.position))
 	out := e.selectOutput(disp)
@@ -281,7 +283,8 @@ func (e *extensionWriter) reportLoss(id string, ref *rowRef, reason string) {
 }
 
 // addSegment processes a time series segment. samePart is true if it starts at the same time as the
-// previous one.
+// previous segment. In a plain series, it is then an older version of that segment. In an
+// incremental series it may be a different segment, because the keys there also include a tag.
 func (e *extensionWriter) addSegment(ref *rowRef, samePart bool) error {
 	o := e.owner
 	if o.currentSeries != nil && o.currentSeries.refKind != ref.kind {

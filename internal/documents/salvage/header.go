@@ -51,9 +51,10 @@ const (
 type header struct {
 	encrypted bool
 	env       journal.EnvID
-	sequence  uint64
-	tx        uint64
-	nextPage  page.No
+	// sequence counts the writes of headers, so the header with the higher value is newer.
+	sequence uint64
+	tx       uint64
+	nextPage page.No
 }
 
 // decodeHeader decodes a header file. problem describes why it is invalid, or is "".

@@ -49,7 +49,9 @@ func TestHeader_MatchesStorageEngine(t *testing.T) {
 	}
 }
 
-// FuzzDecodeHeader checks that no input makes the decoder panic.
+// FuzzDecodeHeader checks that no input makes the decoder panic. A rejected input of the right
+// length is decoded again with a correct checksum, so that the fuzzer reaches the code after that
+// check.
 func FuzzDecodeHeader(f *testing.F) {
 	first, _, _ := writeHeaders(f)
 	f.Add(first)

@@ -90,8 +90,8 @@ func (p *pageImages) readBatch(file int, off int64, env journal.EnvID) (next int
 	return int64(len(b))
 }
 
-// load decrypts the image of page or run no into frame, and returns it with the transaction of its
-// flush.
+// load decrypts the image of the page or run with the given number into the buffer *frame, which it
+// grows as needed. It returns the plaintext, and the transaction of the flush that wrote the image.
 func (p *pageImages) load(opener Opener, no page.No, frame *[]byte) (data []byte, tx uint64, ok bool) {
 	ref, known := p.refs[no]
 	if !known || ref.pages > page.RunPagesMax {
@@ -105,8 +105,8 @@ func (p *pageImages) load(opener Opener, no page.No, frame *[]byte) (data []byte
 	return data, tx, ok
 }
 
-// decrypt decrypts the image of page or run no into dst. ok is false if there is no image of that
-// length, or if it cannot be decrypted.
+// decrypt decrypts the image of the page or run with the given number into dst. ok is false if
+// there is no image with the length of dst, or if the image cannot be decrypted.
 func (p *pageImages) decrypt(opener Opener, dst []byte, no page.No) (tx uint64, ok bool) {
 	ref, known := p.refs[no]
 	if !known || ref.pages*page.SizeBytes != len(dst) {

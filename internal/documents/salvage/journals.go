@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// applyJournals replays the journals into the overlay.
+// applyJournals replays the journals into the overlay. Before that, it sets up decryption, which
+// needs the environment ID: without a valid header, only the records reveal that ID.
 //
 // With a valid header and a complete data file, only the transactions after the header are needed.
 // Otherwise all records that can be found are applied, including the old records in recycled
@@ -69,8 +70,8 @@ func (sa *salvager) findRecords() (all []recordRef) {
 	return all
 }
 
-// chooseRecords returns the transaction after which records are applied. Without a header, it also
-// chooses the environment ID from the records.
+// chooseReplayStart returns the transaction after which records are applied, or 0 to apply all of
+// them. Without a header, it also chooses the environment ID from the records.
 func (sa *salvager) chooseRecords(records []recordRef) (afterTx uint64) {
 	if sa.header == nil {
 		env, others := mostFrequentEnv(records)
@@ -88,7 +89,8 @@ func (sa *salvager) chooseRecords(records []recordRef) (afterTx uint64) {
 }
 
 // applyRecord applies one record. A record that can no longer be read, or is malformed, is reported
-// and skipped.
+// and skipped. If transactions are missing between the previous record and this one, or between
+// afterTx and the first record, applyRecord adds them to sa.gaps.
 func (sa *salvager) applyRecord(ref recordRef, afterTx uint64) error {
 	record, err := sa.records.load(ref, sa.opener)
 	if err != nil {

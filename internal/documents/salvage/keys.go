@@ -48,7 +48,8 @@ func (k *keyring) OpenPage(dst, src []byte, no page.No) (err error) {
 	return err
 }
 
-// OpenRecord decrypts a journal record, which names its own cipher.
+// OpenRecord decrypts a journal record with the first cipher that succeeds. A record names its
+// cipher, so the decoders for the other ciphers reject it.
 func (k *keyring) OpenRecord(src []byte) (r journal.Record, err error) {
 	for _, d := range k.decoders {
 		if r, err = d.Decode(src); err == nil {

@@ -26,13 +26,15 @@ const (
 	// reusedBufferBytesMax is the largest buffer for overflow values that is reused, so that a 500
 	// MB value does not pin its memory.
 	reusedBufferBytesMax = 16 << 20
-	// dumpBlockBytes is the size of the blocks passed to a compressor. At most four are in flight.
+	// dumpBlockBytes is the size of the blocks passed to a compressor. Each outputPart has at most
+	// four of them.
 	dumpBlockBytes = 256 << 10
 	// fileBlockBytes is the size of a write to an output file.
 	fileBlockBytes = 64 << 10
 	// damagesMax limits each list of damage in the report. Further entries are only counted.
 	damagesMax = 100_000
-	// pageNumberMax is the highest page number that a misplaced page may claim and still be
-	// examined. It corresponds to a file of 8 PiB.
+	// pageNumberMax applies to a page whose header has another number than its position in the
+	// file. It is the highest such number with which the page is still examined, and corresponds to
+	// a file of 8 PiB.
 	pageNumberMax = 1 << 40
 )

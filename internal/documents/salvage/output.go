@@ -16,12 +16,12 @@ import (
 //
 // Items are found in page order, but an import needs them in a different order, such as attachment
 // contents before the documents that refer to them. Each kind of item is therefore written to its
-// own part, and close concatenates the parts. Gzip members can be concatenated as they are (RFC
-// 1952, section 2.2).
+// own part, and close concatenates the parts. Each part is a complete gzip stream, and such streams
+// can be concatenated as they are (RFC 1952, section 2.2).
 type output struct {
 	fs    vfs.FS
 	name  string
-	parts [dump.Unknown]*outputPart // nil for a kind without items
+	parts [dump.Unknown]*outputPart // indexed by dump.Kind; nil for a kind without items
 	live  bool                      // the file for live documents, as opposed to possibly deleted ones
 
 	// how many counters, series and attachment contents were written; these are not numbers of
@@ -29,7 +29,7 @@ type output struct {
 	counters, series, contents int64
 }
 
-// outputOrder is the order in which an import needs the members.
+// outputOrder is the order in which an import needs the kinds of items.
 var outputOrder = [...]dump.Kind{
 	dump.Attachments, dump.Documents, dump.CounterGroups, dump.TimeSeriesDeletedRanges, dump.TimeSeries,
 	dump.RevisionDocuments, dump.Conflicts,
@@ -112,7 +112,7 @@ func (o *output) writeParts(w *appender) error {
 	return w.appendCompressed("\n}\n")
 }
 
-// finish finishes all parts and waits for their compressors. It is idempotent.
+// finishParts finishes all parts and waits for their compressors. It is idempotent.
 func (o *output) finish() (err error) {
 	for _, p := range o.parts {
 		if p != nil && !p.finished {

@@ -11,9 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// outputPart holds the items of one kind for an output file. It is one compressed member of the
-// dump, and is kept in a temporary file until the output is assembled. Each part has a goroutine
-// that compresses its blocks; finish stops it.
+// outputPart holds the items of one kind for an output file. It is one member of the dump's JSON
+// object, such as "Docs":[…], as a gzip stream, and is kept in a temporary file until the output is
+// assembled. Each part has a goroutine that compresses its blocks; finish stops that goroutine.
 type outputPart struct {
 	fs        vfs.FS
 	name      string
@@ -91,7 +91,7 @@ func (p *outputPart) compress() error {
 	return file.Flush()
 }
 
-// finish ends the member, and waits for the compressor.
+// finish closes the array of items, and waits for the compressor.
 func (p *outputPart) finish() error {
 	p.finished = true
 	p.block = append(p.block, "\n]"...)

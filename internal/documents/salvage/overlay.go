@@ -31,16 +31,20 @@ type overlay struct {
 	order          []page.No // sorted keys of versions; set by finish
 }
 
-// baseFunc fills dst with page or run no from the data file, and reports whether it is valid.
-// Invalid content is passed on as it is in the file, if it can be read.
+// baseFunc fills dst with the page or run with the given number from the data file, and reports
+// whether it is valid. Invalid content is passed on as it is in the file, if it can be read.
 type baseFunc func(no page.No, dst []byte) (valid bool)
 
 // pageVersion is the state of a page or run in the overlay.
 type pageVersion struct {
-	pageCount    int
-	tx           uint64      // transaction of the last record that changed the page
-	current      pageContent // content after all records so far; empty if finish found no verified version
-	verified     bool        // current matches the hash in the last record
+	pageCount int
+	// transaction of the last record that was applied to the page or, if none was, of the valid
+	// page in the data file
+	tx      uint64
+	current pageContent // content after all records so far; empty if finish found no verified version
+	// current matches the hash in the last record that was applied or, if none was, is valid in the
+	// data file
+	verified     bool
 	lastVerified pageContent // the last verified content, if current is not verified
 }
 
@@ -95,7 +99,9 @@ func (o *overlay) applyChange(record journal.Record, c journal.Change) error {
 	return o.advance(v, record.Tx, c)
 }
 
-// loadBase adds page or run no to the overlay, with its content from the data file.
+// loadBase adds the page or run with the given number to the overlay, with its content from the
+// data file. It zeroes the field for the checksum or MAC, because the hashes in journal records are
+// computed that way.
 func (o *overlay) loadBase(no page.No, pages int) *pageVersion {
 	v := &pageVersion{pageCount: pages, current: pageContent{bytes: make([]byte, pages*page.SizeBytes), length: pages * page.SizeBytes}}
 	if v.verified = o.base(no, v.current.bytes); v.verified {
@@ -146,7 +152,7 @@ func (o *overlay) release(b *pageContent) {
 	*b = pageContent{}
 }
 
-// readBlob copies the bytes of b to dst.
+// readContent copies the bytes of b to dst, from memory or from the temporary file.
 func (o *overlay) readBlob(b *pageContent, dst []byte) error {
 	if b.bytes != nil {
 		copy(dst, b.bytes)
@@ -186,8 +192,8 @@ func (o *overlay) finish() {
 	o.order = slices.Sorted(maps.Keys(o.versions))
 }
 
-// load returns the verified plaintext of page or run no, or nil if there is none. The result points
-// into the overlay or into frame, which is grown as needed.
+// load returns the verified plaintext of the page or run with the given number, or nil if there is
+// none. The result points into the overlay or into the buffer *frame, which is grown as needed.
 func (o *overlay) load(no page.No, frame *[]byte) ([]byte, error) {
 	v := o.versions[no]
 	if v == nil || !v.current.exists() {
@@ -203,8 +209,8 @@ func (o *overlay) load(no page.No, frame *[]byte) ([]byte, error) {
 	return b, o.temp.read(b, v.current.off)
 }
 
-// lastChange returns the transaction of the last record that changed page no, or 0 if there is
-// none.
+// lastChange returns pageVersion.tx for the page with the given number, whether or not that version
+// could be verified. It returns 0 if the page is not in the overlay.
 func (o *overlay) lastChange(no page.No) uint64 {
 	if v := o.versions[no]; v != nil {
 		return v.tx
@@ -212,8 +218,8 @@ func (o *overlay) lastChange(no page.No) uint64 {
 	return 0
 }
 
-// nextPage returns the lowest page number in the overlay that is at least no. It returns false if
-// there is none.
+// firstPageFrom returns the lowest page number in the overlay that is not less than the given one.
+// It returns false if there is none.
 func (o *overlay) nextPage(no page.No) (page.No, bool) {
 	i, _ := slices.BinarySearch(o.order, no)
 	if i == len(o.order) {

@@ -24,7 +24,9 @@ const (
 // If journals are lost or damaged, a bitmap or header may be older than the page in question. It
 // then cannot show that the page is unused.
 type usageTracker struct {
-	bitmap   []byte // the bitmap page of the current span; nil if it is damaged
+	// bitmap is the last valid bitmap page that was seen, or nil, and bitmapNo is its number. Each
+	// bitmap page describes one span of freespace.SpanPages pages.
+	bitmap   []byte
 	bitmapNo page.No
 	section  sectionInfo
 }
@@ -65,8 +67,8 @@ func (t *usageTracker) observe(no page.No, data []byte) {
 	}
 }
 
-// classify returns the usage of page no. data is the page's verified content, or nil if the page is
-// damaged.
+// classify returns the usage of the page with the given number. data is the page's verified
+// content, or nil if the page is damaged.
 //
 // A page is unused if the bitmap marks it as free, or if it is within a section but is not one of
 // that section's initialized data pages. Either test counts only if the bitmap or the section

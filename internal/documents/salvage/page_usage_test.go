@@ -34,6 +34,9 @@ func newSectionHeader(no page.No, tx uint64, initialized byte) []byte {
 	return p
 }
 
+// Transaction 10 wrote the bitmap, which marks the pages 5 and 20 to 27 as in use. Transaction 8
+// wrote the header of the section at page 20. The arguments of leaf are the page's number and the
+// transaction that wrote it, and data also takes the header page of the section that owns the page.
 func TestUsageTracker_ClassifiesPages(t *testing.T) {
 	wantUsage := func(name, want string, seen [][]byte, no page.No, data []byte) {
 		t.Helper()

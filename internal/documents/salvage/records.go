@@ -15,11 +15,14 @@ import (
 
 // recordRef describes a valid journal record and its location.
 type recordRef struct {
-	env      journal.EnvID
-	journal  uint64
-	tx       uint64
+	env journal.EnvID
+	// journal is the number of the journal that the record was written to.
+	journal uint64
+	tx      uint64
+	// prevHash is the hash of the previous transaction's record.
 	prevHash uint64
 	hash     uint64
+	// nextPage is the number of pages that the data file needs after the transaction.
 	nextPage uint64
 	file     int // index in recordFiles.names
 	off      int64

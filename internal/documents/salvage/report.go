@@ -16,7 +16,8 @@ type Report struct {
 	Output         string  `json:"output"`
 	ElapsedSeconds float64 `json:"elapsedSeconds"`
 	// ReadBytes is the number of bytes read from the source. The data file is read twice.
-	ReadBytes          int64   `json:"readBytes"`
+	ReadBytes int64 `json:"readBytes"`
+	// MegabytesPerSecond is the size of the data file, counted once, divided by ElapsedSeconds.
 	MegabytesPerSecond float64 `json:"megabytesPerSecond"`
 
 	DataBytes int64          `json:"dataBytes"` // size of the data file; -1 if it is missing
@@ -92,7 +93,7 @@ func (c *Count) add(bytes int) { c.Count++; c.Bytes += int64(bytes) }
 // addOtherKind counts a row that is neither a document nor a tombstone.
 func (r *RowReport) addOtherKind(kind uint8, bytes int) {
 	if kind == docrow.RemovedKind || kind == receiptKind {
-		return // bookkeeping for replicas and retries, which holds no user data
+		return // the rows for removed revisions and for receipts are bookkeeping, and hold no user data
 	}
 	list, name := &r.Extensions, ""
 	if what, ok := docrow.DescribeExtensionKind(kind); ok {
@@ -155,7 +156,8 @@ type PageDamage struct {
 	Reason string  `json:"reason"`
 }
 
-// ValueDamage describes a value that could not be written completely.
+// ValueDamage describes a document, or a revision, attachment, counter or time series of a
+// document, that could not be written completely.
 type ValueDamage struct {
 	ID string `json:"id,omitempty"` // the document's ID; empty if the part with the ID is lost
 	// Verified reports whether the ID has passed a checksum. If not, ID holds the unverified bytes

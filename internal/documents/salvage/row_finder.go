@@ -51,8 +51,8 @@ func (f *rowFinder) readRow(ref *rowRef) (*row.Row, error) {
 	return nil, &ChangedError{Dir: f.dir}
 }
 
-// findInPage searches a page or overflow run for the row with checksum sum, and leaves it in
-// f.current.
+// findInPage searches a page or overflow run, including the remains of deleted rows, for the row
+// with the given checksum. It reports whether it found the row, which is then in f.current.
 func (f *rowFinder) findInPage(data []byte, sum uint64) bool {
 	if len(data) < page.SizeBytes {
 		return false

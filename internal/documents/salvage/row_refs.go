@@ -18,20 +18,23 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// rowRef records where a row is stored, and which part of which object it is. In sorted order, the
-// parts of one object are adjacent. Among several versions of one part the best comes first: a
-// version in use, and then the newest.
+// rowRef records where a row is stored, and which part of which object it is. References sort by
+// object, kind, part and rank, so the parts of one object are adjacent. Among several versions of
+// one part the best comes first: a version in use, and then the newest.
 type rowRef struct {
 	object xxh3.Uint128 // the hash of a document's ID, an attachment content's number, or a revision's etag
-	kind   uint64       // documentRef, countersRef, deletedRangeRef, or the hash of a series' or revision's key
-	// a chunk's index, a segment's start time, a document's ordinal, a deleted range's etag, or the
-	// hash of a counter group's first name
+	// documentRef, countersRef, deletedRangeRef, or the hash of a series' or revision's key; 0 for
+	// a chunk
+	kind uint64
+	// part is a chunk's index, a segment's start time, the ordinal of a document's row in the scan,
+	// a deleted range's etag, or the hash of a counter group's first name. It is 0 for a revision.
 	position uint64
 	rank     uint64  // orders the versions of one part; see versionRank
-	page     page.No // the page that holds the row, which checksum identifies within it
-	checksum uint64  // checksum of the row
+	page     page.No // position in the data file of the page or run that holds the row
+	checksum uint64  // checksum of the row, by which rowFinder finds it within the page
 }
 
+// rowRefBytes is the encoded size of a rowRef: seven 64-bit numbers.
 const rowRefBytes = 56
 
 // The references of a document sort in this order: the document row, if it lists counters or time
@@ -40,7 +43,9 @@ const (
 	documentRef = iota
 	countersRef
 	deletedRangeRef
-	seriesRef // and all higher values
+	// the lowest kind of a segment, whose kind is the hash of its series key, raised to at least
+	// this value
+	seriesRef
 )
 
 // versionRank returns a sort key that is lower for rows in use, and among rows of equal usage is
@@ -96,7 +101,9 @@ type rowRefs struct {
 	chunkBytes int64 // total size of the data in all chunk rows
 }
 
-// add records an extension row. If the row is malformed, it returns the reason instead.
+// add records an extension row that was found at the given page, which transaction tx has written.
+// If the row is malformed, add returns the reason instead. It ignores rows of kinds that salvage
+// does not write.
 func (rr *rowRefs) add(r *row.Row, pageNo page.No, tx uint64, usage pageUsage) (reason string, err error) {
 	ref := rowRef{page: pageNo, checksum: r.Checksum()}
 	switch r.Kind() {
@@ -156,7 +163,8 @@ func (rr *rowRefs) addDocument(f foundRow) error {
 	return rr.documents.add(rowRef{object: idHash(f.row), kind: documentRef, position: uint64(f.ordinal), page: f.position, checksum: f.row.Checksum()})
 }
 
-// countersOwner returns the lowercase ID of the document that a counter group belongs to.
+// countersOwner returns the lowercase ID of the document that a counter group belongs to. The row
+// stores that ID with a terminating zero byte.
 func countersOwner(r *row.Row) (document []byte, ok bool) {
 	if r.Fields() != countrow.Fields || len(r.Field(countrow.FieldEtag)) != 8 {
 		return nil, false

@@ -62,7 +62,8 @@ type salvager struct {
 	records      *recordFiles
 	dataFileOnly bool // Options.Dir names a data file, not an environment
 
-	header        *header
+	header *header
+	// env is the ID of the environment, from the header or else from the journal records.
 	env           [16]byte
 	overlay       *overlay
 	opener        Opener
@@ -76,7 +77,9 @@ type salvager struct {
 	resolver     *versionResolver
 	refs         rowRefs
 	dispositions dispositions
-	rowCount     int64
+	// rowCount is the number of documents, tombstones and conflicting versions that the first pass
+	// has found. dispositions has an entry for each.
+	rowCount int64
 
 	doneBytes, totalBytes int64
 }
@@ -215,7 +218,8 @@ func (sa *salvager) syncedTx() uint64 {
 }
 
 // firstPass scans all pages to find the rows and the damage, and then decides which version of each
-// document wins.
+// document wins. It returns a *KeyError if the environment is encrypted, and the scan finds no
+// valid page.
 func (sa *salvager) firstPass() error {
 	sa.resolver = &versionResolver{inMemoryMax: sa.opts.ResolverRowsMax, temp: tempFile{fs: sa.opts.FS, name: path.Join(sa.opts.Out, "rows.tmp")}}
 	refsMax := sa.opts.ResolverRowsMax/refsDivisor + 1
@@ -247,8 +251,9 @@ func (sa *salvager) firstPass() error {
 	return err
 }
 
-// reportLostTail reports missing journal records at the end, which show as pages that are newer
-// than all headers and journals.
+// reportLostTail reports that the newest journal records are lost. That is the case if newestTx,
+// the newest transaction of any page in use, is later than the transactions of the header and of
+// all applied records.
 func (sa *salvager) reportLostTail(newestTx uint64) {
 	lastKnownTx := sa.report.Journals.LastTransaction
 	if sa.header != nil {

@@ -18,7 +18,8 @@ type scan struct {
 	images       *pageImages   // nil unless encrypted
 	dictionaries *dictionaries // receives the dictionaries found in the pages
 	// syncedTx is the transaction up to which the data file is known to be complete. A page image
-	// from a flush up to it may be older than the damaged page of the data file that it replaces.
+	// whose flush is not later than syncedTx may be left over from an old flush, and may therefore
+	// be older than the damaged page for which it is used.
 	syncedTx uint64
 	report   *Report // receives the counts of pages and rows, and the damage
 	nextPage page.No // pages from this number on were never used; 0 if unknown
@@ -29,9 +30,10 @@ type scan struct {
 	refs          *rowRefs             // receives the extension rows; nil to ignore them
 	progress      func(doneBytes int64)
 
-	usage         usageTracker
-	position      page.No // the position that is being visited
-	tx            uint64  // transaction of the page at that position
+	usage    usageTracker
+	position page.No // the position that is being visited
+	tx       uint64  // transaction of the page at that position
+	// ordinal is the number of rows that were passed to onRow so far.
 	ordinal       int64
 	overflows     *overflowTracker
 	newestTx      uint64  // the newest transaction of any page in use
@@ -72,12 +74,12 @@ func (s *scan) run() error {
 	return nil
 }
 
-// visit handles position no. It uses the newer of the overlay's version and the data file's
-// version, and falls back to a page image if the file's version is damaged.
+// visit handles the given position in the file. It uses the newer of the overlay's version and the
+// data file's version, and falls back to a page image if the file's version is damaged.
 //
 // The chosen version counts as possibly outdated in three cases: it is an image from a flush up to
 // syncedTx; it comes from the overlay and precedes a gap in the journals; or a journal record has
-// changed the page later, but its result could not be verified.
+// changed the page later, but the result of that change could not be verified.
 func (s *scan) visit(no page.No) error {
 	s.position = no
 	data, err := s.overlay.load(no, &s.overlayFrame)
@@ -131,8 +133,8 @@ var (
 	errTruncated = errors.New("cut off")
 )
 
-// readFromFile returns page or run no from the data file, verified and decrypted, or the reason why
-// it is unusable.
+// readFromFile returns the page or run with the given number from the data file, verified and
+// decrypted, or the reason why it is unusable.
 func (s *scan) readFromFile(no page.No) ([]byte, error) {
 	if s.data == nil || no >= s.data.pageCount() {
 		return nil, errTruncated
@@ -150,7 +152,8 @@ func (s *scan) readFromFile(no page.No) ([]byte, error) {
 	return s.verify(no, no)
 }
 
-// verify reads the page or run at position at, and verifies or decrypts it as page number claimed.
+// verify reads the page or run at the given position, and verifies or decrypts it as the page with
+// the number claimedNo. The two numbers differ only for a misplaced page.
 func (s *scan) verify(at, claimed page.No) ([]byte, error) {
 	run, err := s.data.readPage(at)
 	if err != nil {
@@ -299,9 +302,9 @@ func (s *scan) recordDamagedRun(no page.No) {
 	}
 }
 
-// handleMisplaced handles a page that is valid but stored at the wrong position, and reports
-// whether the page is of that kind. Its content was once stored, but may not be the newest version,
-// so its rows are treated as unused.
+// handleMisplaced handles a misplaced page, which is valid but stored at the position of another
+// page, and reports whether the page is of that kind. Such a page is genuine, but may not be the
+// newest version of the page that it claims to be, so its rows are treated as rows in unused space.
 func (s *scan) handleMisplaced(no page.No, cause error) (bool, error) {
 	checksumErr, ok := errors.AsType[*page.ChecksumError](cause)
 	if !ok || checksumErr.Reason != page.WrongNumber || checksumErr.Got == 0 || checksumErr.Got > pageNumberMax {
@@ -328,7 +331,8 @@ func (s *scan) handleMisplaced(no page.No, cause error) (bool, error) {
 	return true, err
 }
 
-// reportTruncated reports the pages from end on that are missing from a truncated file.
+// reportTruncated reports the pages that are missing from a truncated file: the pages between the
+// end of the scan and s.nextPage, unless they are known to be unused.
 func (s *scan) reportTruncated(end page.No) {
 	for no := max(end, s.runEnd); no < s.nextPage; no++ {
 		if s.usage.classify(no, nil) != unused {

@@ -35,7 +35,7 @@ func (s *scan) scanDataPage(no page.No, data []byte, usage pageUsage) error {
 	for rest := range p.Remnants([]byte(row.Magic)) {
 		r, _, err := row.Decode(rest)
 		if err != nil {
-			continue // only the row marker or a part of the row is left
+			continue // only row.Magic or a part of the row is left
 		}
 		if err := s.handleRow(no, &r, unused); err != nil {
 			return err
@@ -44,7 +44,8 @@ func (s *scan) scanDataPage(no page.No, data []byte, usage pageUsage) error {
 	return nil
 }
 
-// scanCell handles a cell, which should hold exactly one row.
+// scanCell handles a cell, which is the content of a slot or of an overflow run, and should hold
+// exactly one row.
 func (s *scan) scanCell(no page.No, cell []byte, usage pageUsage) error {
 	r, rest, err := row.Decode(cell)
 	if err != nil || len(rest) > 0 {
@@ -52,7 +53,7 @@ func (s *scan) scanCell(no page.No, cell []byte, usage pageUsage) error {
 			s.report.Rows.Malformed++
 			s.report.addDamagedValue(ValueDamage{ID: unverifiedID(cell), Page: no, Reason: "the row is not what its checksum says"})
 		}
-		return nil // a cell without the row marker does not belong to a table
+		return nil // a cell that does not start with row.Magic does not belong to a table
 	}
 	return s.handleRow(no, &r, usage)
 }
@@ -112,8 +113,8 @@ func (s *scan) reportMalformed(no page.No, r *row.Row, reason string) {
 	s.report.addDamagedValue(ValueDamage{ID: unverifiedID(r.Bytes()), Page: no, Reason: reason})
 }
 
-// validateRow returns the reason why a row with a valid checksum is not a valid document or
-// tombstone, or "".
+// validateRow returns the reason why a row with a valid checksum is not a valid document,
+// tombstone, revision or conflicting version, or "".
 func (s *scan) validateRow(r *row.Row) string {
 	fields := docrow.DocumentFields
 	if r.Kind() == docrow.TombstoneKind {

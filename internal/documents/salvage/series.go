@@ -23,8 +23,11 @@ type seriesWriter struct {
 	listed  bool // the document lists the series
 	item    item.Series
 	out     *output
-	pending []segment // segments with the same start time
-	current *segment  // held back until the start of the next segment is known
+	// segments with the same start time; an incremental series can have several, whose keys differ
+	// in the tag
+	pending []segment
+	current *segment // held back until the start of the next segment is known
+	// written is true once an item of the series has been written to out.
 	written bool
 }
 
@@ -109,7 +112,8 @@ func (w *seriesWriter) end() error {
 	return w.flush()
 }
 
-// write writes the live entries of a segment that precede until, or all of them if until is nil.
+// write writes the live entries of a segment whose keys are less than endKey, or all live entries
+// if endKey is nil.
 func (w *seriesWriter) write(s *segment, until *timeseries.Key) error {
 	c := s.Cursor()
 	for c.Next() {

@@ -28,7 +28,7 @@ type versionResolver struct {
 type versionEntry struct {
 	id   xxh3.Uint128 // hash of the lowercase ID
 	etag int64
-	bits uint64 // the row's ordinal shifted left by flagBits, plus the flag bits such as tombstoneBit
+	bits uint64 // the row's ordinal shifted left by flagBitCount, plus the flag bits such as tombstoneBit
 }
 
 const (
@@ -72,7 +72,8 @@ func conflictBits(r *row.Row) uint64 {
 	return bits
 }
 
-// idHash returns the hash of the lowercase ID of a row's document.
+// idHash returns the hash of the lowercase ID of a row's document. In the key of a conflicting
+// version, that ID is followed by a zero byte.
 func idHash(r *row.Row) xxh3.Uint128 {
 	key := r.Field(docrow.FieldKey)
 	if r.Kind() == docrow.ConflictKind {
@@ -95,15 +96,15 @@ func (r *versionResolver) spill() error {
 	return r.temp.write(block, r.temp.reserve(len(block)))
 }
 
-// resolve decides the disposition of each row. rows is the total number of rows. For the rows of
-// one ID, the rules are:
+// resolve decides the disposition of each row. For the rows of one ID, the rules are:
 //
 //   - Of the documents in use, the one with the highest etag is written. If a tombstone has a
 //     higher etag, that document is possibly deleted instead.
 //   - Of the documents in unused space, the one with the highest etag is possibly deleted, unless a
 //     document in use is newer.
-//   - Conflicting versions that are in use, and newer than all of the above, are all written: one
-//     as the document, and the others as conflicts.
+//   - If a conflicting version in use is newer than all documents in use and all tombstones, the
+//     document is in conflict. All conflicting versions in use are then written instead of a
+//     document in use: one as the document, and the others as conflicts.
 //   - All other rows are superseded.
 //
 // Apart from its conflicting versions, an ID is therefore written at most once to each file.
@@ -116,7 +117,8 @@ func (r *versionResolver) resolve(rows int64) (dispositions, error) {
 	if err := r.spill(); err != nil {
 		return nil, err
 	}
-	parts := uint64(r.spilledRows/r.inMemoryMax + 1) // partition the IDs, so that the rows of one partition fit into memory
+	// partition the IDs, so that the rows of one partition fit into memory
+	parts := uint64(r.spilledRows/r.inMemoryMax + 1)
 	for part := range parts {
 		if err := r.loadPartition(part, parts); err != nil {
 			return nil, err
@@ -194,7 +196,8 @@ func decideID(rows []versionEntry, result dispositions) {
 }
 
 // decideConflict sets the dispositions for the versions of a document in conflict, which are sorted
-// newest first. The version that is written as the document is chosen as in docstore.MainVersion.
+// newest first. As in docstore.MainVersion, the version that is written as the document is the one
+// that lists extensions, or else the oldest one that is not a deletion.
 func decideConflict(rows []versionEntry, result dispositions) {
 	var versions []versionEntry
 	main := -1

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/salvage"
 )
 
-// resolveNaively returns the disposition of each version, by applying the rules literally.
+// resolveNaively returns the disposition of each version, by applying literally the rules in the
+// comment of versionResolver.resolve, except for the rule for conflicts.
 func resolveNaively(versions []salvage.Version) []string {
 	results := make([]string, len(versions))
 	isNewer := func(i, best int) bool { return best < 0 || versions[i].Etag > versions[best].Etag }

@@ -88,8 +88,9 @@ func newDeletionFilter(tombstones []rangeTombstone) func(timeseries.Entry) bool 
 	}
 }
 
-// mergeVectors merges vector into the change vectors of the segments between two keys. It reports
-// whether any of them has changed.
+// mergeVectors merges vector into the change vectors of the segments that cover the keys from first
+// to last, starting with the segment at or before first. It reports whether any of these vectors
+// has changed.
 func (s *Store) mergeVectors(tx *storage.WriteTx, id SeriesID, first, last timeseries.Key, vector []byte) (changed bool, err error) {
 	w := s.resetWriter(tx, id)
 	w.remoteVector = vector
@@ -114,7 +115,11 @@ func (s *Store) mergeVectors(tx *storage.WriteTx, id SeriesID, first, last times
 
 // ApplyDeletedRange applies a deleted range from another replica. The row must have passed
 // seriesrow.DeletedProblem. The range is also stored, because entries in it may still arrive from a
-// third replica. If a stored range already covers it, only their change vectors are merged.
+// third replica.
+//
+// If a stored range already covers the incoming one, only their change vectors are merged. If the
+// incoming range is also from another cluster, nothing is written, for the same reason as in
+// ApplySegment.
 func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, r *table.Row, collection string) (WriteResult, error) {
 	seriesKey := bytes.Clone(r.Field(seriesrow.FieldSeriesKey))
 	document, name, _ := seriesrow.SplitSeriesKey(seriesKey)
@@ -171,6 +176,9 @@ func (s *Store) ApplyDeletedRange(tx *storage.WriteTx, r *table.Row, collection 
 // MergeName records the casing of a series' name on another replica, since segment rows hold only
 // the lowercase name. Replicas converge on the casing that sorts first. MergeName reports whether
 // the local series was renamed.
+//
+// It also stores collection in the series' record. If the series has no record yet, the name is
+// kept in a note until the first segment arrives.
 func (s *Store) MergeName(tx *storage.WriteTx, document []byte, collection, name string) (renamed bool, err error) {
 	seriesKey := seriesrow.AppendSeriesKey(nil, document, name)
 	r, exists, err := s.loadRecord(tx, seriesKey)

@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// rangeTombstone is a deleted range. It deletes the entries in its span whose round is at most its
-// own.
+// rangeTombstone is a deleted range, called a tombstone in this package. It deletes each entry in
+// its span whose round is not higher than the tombstone's round.
 type rangeTombstone struct {
 	span
 	round  uint32
@@ -25,9 +25,9 @@ func (t *rangeTombstone) covers(o *rangeTombstone) bool {
 	return t.from <= o.from && t.to >= o.to && t.round >= o.round
 }
 
-// addTombstone stores a range that was deleted on this replica, replacing the recent tombstones
-// that it covers. The range does not affect entries that are written afterwards, because they have
-// a later round.
+// addTombstone stores a range that was deleted on this replica. Of the series' newest
+// rangesMergedMax tombstones, it replaces the ones that the new range covers. The range does not
+// affect entries that are written afterwards, because they have a later round.
 func (s *Store) addTombstone(tx *storage.WriteTx, seriesKey []byte, deleted span, round uint32, stamp Stamp) error {
 	etag, vector, err := stamp(tx)
 	if err != nil {
@@ -124,7 +124,8 @@ func (s *Store) HasPurgeable(tx storage.Tx, upTo int64, canPurge func(vector []b
 }
 
 // PurgeRanges removes up to limit deleted ranges whose etag is at most upTo and whose change vector
-// canPurge accepts. It returns the number removed.
+// canPurge accepts. It returns the number removed. After the last range of a series, it also
+// removes the round from the note of that series; see purgeRound.
 func (s *Store) PurgeRanges(tx *storage.WriteTx, upTo int64, limit int, canPurge func(vector []byte) (bool, error)) (int, error) {
 	list, err := s.listPurgeable(tx, upTo, limit, canPurge)
 	if err != nil {

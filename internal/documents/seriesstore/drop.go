@@ -8,9 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Drop deletes all series of a document that is being deleted. It stores a deleted range for the
-// entries of each series, so that other replicas learn which entries the deletion has seen. These
-// ranges remain, like tombstones, and get their etags from stamp.
+// Drop deletes all series of a document that is being deleted. For each series it stores a deleted
+// range that spans the current entries, so that other replicas learn which entries were deleted
+// with the document. These ranges outlive the document, as its tombstone does, and get their etags
+// from stamp.
 func (s *Store) Drop(tx *storage.WriteTx, document []byte, stamp Stamp) error {
 	var records []Record // collected first, because the tree must not change during iteration
 	for r, err := range s.Records(tx, document) {
@@ -56,7 +57,8 @@ func (s *Store) DropEmptyRecords(tx *storage.WriteTx, document []byte) error {
 	return nil
 }
 
-// removeSeries deletes a whole series without decoding its entries.
+// removeSeries deletes a whole series without decoding its entries. It stores no deleted range: if
+// one is needed, the caller stores it.
 func (s *Store) removeSeries(tx *storage.WriteTx, w *segmentWriter, r *Record, mode writeMode) (WriteResult, error) {
 	_, vector, err := s.stamp(tx)
 	if err != nil {
@@ -69,10 +71,12 @@ func (s *Store) removeSeries(tx *storage.WriteTx, w *segmentWriter, r *Record, m
 	return result, s.finishEmptySeries(tx, w.seriesKey, r, mode)
 }
 
-// finishEmptySeries cleans up a series that has no live entries left. It keeps the record until the
-// deletion has been propagated to the rollups if two conditions hold: the entries were deleted, as
-// opposed to removed by retention or repair; and the series was rolled up, either here or on the
-// replica that it came from.
+// finishEmptySeries cleans up a series that has no live entries left. It deletes the segments, and
+// normally the record too. If both of these conditions hold, it keeps the record until the deletion
+// has been propagated to the rollups:
+//   - The entries were deleted, as opposed to removed by retention or repair.
+//   - The series has been rolled up. Either this replica did that, so that the record has the
+//     fingerprint of a rule, or another replica did, so that a rollup series exists.
 func (s *Store) finishEmptySeries(tx *storage.WriteTx, seriesKey []byte, r *Record, mode writeMode) error {
 	if err := s.dropSegments(tx, seriesKey); err != nil {
 		return err
@@ -91,8 +95,8 @@ func (s *Store) finishEmptySeries(tx *storage.WriteTx, seriesKey []byte, r *Reco
 	return s.putRecord(tx, seriesKey, r)
 }
 
-// hasRollups reports whether any rollup of a series exists. Rollup keys start with the series' own
-// name.
+// hasRollups reports whether any rollup of a series has a record. The name of a rollup is the name
+// of the series, a separator and the name of a policy, so one prefix finds them all.
 func hasRollups(tx storage.Tx, seriesKey []byte) (bool, error) {
 	tree, ok := tx.Tree(recordsTree)
 	if !ok {

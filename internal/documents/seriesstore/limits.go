@@ -1,9 +1,9 @@
 package seriesstore
 
-// These limits bound the work of one transaction, so that other writes wait only for milliseconds.
-// Longer work continues in the next transaction.
+// These limits bound the time and the memory that one write transaction needs.
 const (
-	// removeSegmentsMax limits the segments that retention removes at once.
+	// removeSegmentsMax limits the segments that retention removes in one transaction, so that
+	// other writes wait only for milliseconds. Longer work continues in the next transaction.
 	removeSegmentsMax = 512
 	// dropRowsBatch is how many keys are held in memory while the rows of a document are deleted.
 	dropRowsBatch = 1024

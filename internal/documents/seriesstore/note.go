@@ -12,7 +12,10 @@ import (
 // therefore no Record.
 type note struct {
 	round uint32 // round for new entries, higher than the round of any deleted range
-	name  string // the name as the document lists it, until the series' first segment arrives from another replica
+	// name is the name of the series in the casing in which its document lists it. It is set only
+	// while a replicated document has arrived before the first segment of the series, because
+	// segments hold only the lowercase name.
+	name string
 }
 
 // The notes tree maps a series key to this value:
@@ -29,6 +32,7 @@ const (
 	noteHeaderBytes = 4
 )
 
+// allSeriesKey is the key of the note that holds the initial round for all series.
 var allSeriesKey = []byte{0}
 
 // loadNote returns the note of a series, with its round raised to the initial round for all series.
@@ -46,6 +50,7 @@ func loadNote(tx storage.Tx, seriesKey []byte) (note, error) {
 	return n, err
 }
 
+// readStoredNote returns the note under key as it is stored, or the zero note if there is none.
 func readNote(tx storage.Tx, key []byte) (note, error) {
 	tree, ok := tx.Tree(notesTree)
 	if !ok {

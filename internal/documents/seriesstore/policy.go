@@ -9,8 +9,8 @@ import (
 )
 
 // IsDue reports whether ApplyPolicy would have work to do for r's series at time now. The record of
-// a series without entries is due if its deletion can be rolled up now, or if the series has no
-// rollup, so that the record can be dropped.
+// a series without entries is due if its deletion can be rolled up now, or if config does not roll
+// up the series, so that the record can be dropped.
 func (r *Record) IsDue(config *timeseries.CollectionConfiguration, now timeseries.Instant) bool {
 	rule, ok := config.Rule(r.Name)
 	if !ok || r.Entries == 0 {
@@ -19,7 +19,9 @@ func (r *Record) IsDue(config *timeseries.CollectionConfiguration, now timeserie
 	return r.needsRollup(rule, now) || r.Start < rule.Cutoff(now)
 }
 
-// needsRollup reports whether a frame that has ended by now has changed since it was rolled up.
+// needsRollup reports whether the rule rolls up the series, and some time frame that is already
+// over has changed since it was last rolled up. The frame that contains the given time is not over
+// yet.
 func (r *Record) needsRollup(rule timeseries.Rule, now timeseries.Instant) bool {
 	pending := r.pendingRollup(rule)
 	return rule.Target != "" && !pending.empty() && pending.from < rule.Frame.Start(now)
@@ -43,7 +45,8 @@ type PolicyResult struct {
 
 // ApplyPolicy rolls up a series into the series of the next policy, if config has one, and then
 // removes the entries that have exceeded their retention. It does a bounded amount of work. Entries
-// are removed only after their rollup has been written.
+// are removed only after their rollup has been written. The record of a series without entries is
+// dropped once nothing is left to roll up.
 func (s *Store) ApplyPolicy(
 	tx *storage.WriteTx, id SeriesID, config *timeseries.CollectionConfiguration, now timeseries.Instant,
 ) (PolicyResult, error) {
@@ -84,7 +87,9 @@ func (s *Store) ApplyPolicy(
 }
 
 // rollUp computes the rollup entries for the changed range of r's series, and shrinks
-// r.changedSinceRollup by the part that it has completed.
+// r.changedSinceRollup by the part that it has completed. The result describes the net effect on
+// the target series: a target that was deleted for a new rule and then written again counts as
+// neither removed nor created.
 func (s *Store) rollUp(tx *storage.WriteTx, id SeriesID, r *Record, rule timeseries.Rule, now timeseries.Instant) (WriteResult, error) {
 	pending := r.pendingRollup(rule)
 	source, next := s.View(tx, id.Document, id.Name), pending.from

@@ -10,7 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// SegmentProbe is a segment that one replica compares with the series of another.
+// SegmentProbe is a segment that one replica sends to another, to ask whether the other replica
+// still has its entries. A replica that was disconnected finds the deletions that it has missed in
+// this way; see bundle.Probe.
 type SegmentProbe struct {
 	Document []byte // lowercase ID
 	Name     string // in lowercase
@@ -18,10 +20,12 @@ type SegmentProbe struct {
 	Missing  []byte `json:",omitempty"` // set in the response; see timeseries.View.Missing
 }
 
-// SettledSegments reads up to segmentsMax segments, starting at the key from, and returns the
-// segments that have live entries and are settled, which means that the vector settled includes all
-// of their writes in this cluster. It also returns the key to continue at, or nil at the end.
+// SettledSegments reads up to segmentsMax segments, starting at the given row key, and returns the
+// segments that have live entries and are settled. It also returns the key to continue at, or nil
+// at the end.
 //
+// A segment is settled if settledVector includes all of its writes in this cluster. The other
+// replica must have had the entries of such a segment, so an entry that it lacks now was deleted.
 // Entries have no change vectors of their own. One write that is not settled therefore excludes its
 // entire segment.
 func (s *Store) SettledSegments(
@@ -54,12 +58,12 @@ func (s *Store) SettledSegments(
 	return probes, nil, nil
 }
 
-// RemoveMissing removes the entries of a settled segment that another replica lacks; see
-// timeseries.Series.RemoveMissing.
+// RemoveMissing removes the entries of a settled segment that another replica lacks. bitmap is the
+// SegmentProbe.Missing of that replica's response; see timeseries.Series.RemoveMissing.
 //
-// It adds no write to change vectors and stores no deleted range, which would also delete
-// concurrent entries. Rollups are not computed again: the other replica may have removed the
-// entries for their age, and the segments of rollups are probed like any others.
+// RemoveMissing adds no write to change vectors. It stores no deleted range either, because a range
+// would also delete concurrent entries. Rollups are not computed again: the other replica may have
+// removed the entries for their age, and the segments of rollups are probed like any others.
 func (s *Store) RemoveMissing(tx *storage.WriteTx, id SeriesID, probed timeseries.Segment, bitmap []byte) (WriteResult, error) {
 	if _, exists, err := s.Record(tx, id.Document, id.Name); err != nil || !exists {
 		return WriteResult{Name: id.Name}, err
@@ -75,9 +79,9 @@ func (s *Store) RemoveMissing(tx *storage.WriteTx, id SeriesID, probed timeserie
 	})
 }
 
-// rewriteAround rewrites the segments in a span and the segment before it. If there is none before
-// it, it starts at the first segment of the series. Indexes notice a removed segment only when its
-// neighbor gets a new etag.
+// rewriteAround rewrites the segments in a span, and the last segment before the span. If no
+// segment precedes the span, rewriteAround starts at the first segment of the series. Indexes
+// notice a removed segment only when its neighbor gets a new etag.
 func (w *segmentWriter) rewriteAround(within span) error {
 	key, segment, err := w.Before(timeseries.Key{At: within.from})
 	if err == nil && segment == nil {

@@ -144,7 +144,7 @@ func (s *Store) SegmentRows(tx storage.Tx, after int64) (table.Sequence, error) 
 	return s.segments.Sequence(tx, etagIndex, uint64(after)+1)
 }
 
-// DeletedRows is like SegmentRows, for deleted ranges.
+// DeletedRangeRows is like SegmentRows, for deleted ranges.
 func (s *Store) DeletedRows(tx storage.Tx, after int64) (table.Sequence, error) {
 	return s.deletedRanges.Sequence(tx, etagIndex, uint64(after)+1)
 }

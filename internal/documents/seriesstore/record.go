@@ -16,7 +16,8 @@ type Record struct {
 	Collection string // lowercase collection of the document
 	// number of distinct times with a live entry; 0 if the series was deleted and its rollups still
 	// need updating
-	Entries    int
+	Entries int
+	// Start and End are the times of the first and the last live entry.
 	Start, End timeseries.Instant
 
 	changedSinceRollup span   // the range that has changed since the last rollup
@@ -108,8 +109,8 @@ func (s *Store) AllRecords(tx storage.Tx, last *Record) iter.Seq2[Record, error]
 	return s.scanRecords(tx, from, true, func(*Record) bool { return true })
 }
 
-// scanRecords yields records from the series key from on, as long as inRange accepts them. It skips
-// series without entries unless includeEmpty is set.
+// scanRecords yields the records whose series keys are at least startKey, as long as inRange
+// accepts them. It skips series without entries unless includeEmpty is set.
 func (s *Store) scanRecords(tx storage.Tx, from []byte, includeEmpty bool, inRange func(*Record) bool) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
 		tree, ok := tx.Tree(recordsTree)

@@ -10,15 +10,15 @@ import (
 
 // ChangedSpan is a changed segment, together with the inclusive time range from the end of the
 // previous segment to the start of the next. The range of a series' first segment starts at
-// InstantMin.
+// InstantMin, and the range of its last segment ends at InstantMax.
 type ChangedSpan struct {
 	SegmentInfo
 	From, To timeseries.Instant
 }
 
 // SpansSince is like Since, but also yields the time range around each segment. Outside of these
-// ranges, a series that still exists has the same entries as at the etag, even if some entries were
-// removed without a deleted range.
+// ranges, a series that still exists has the same entries as it had at the given etag, even if some
+// entries were removed without a deleted range.
 func (s *Store) SpansSince(tx storage.Tx, after int64) iter.Seq2[ChangedSpan, error] {
 	return func(yield func(ChangedSpan, error) bool) {
 		for info, err := range s.Since(tx, after) {

@@ -49,8 +49,9 @@ type WriteResult struct {
 	Changed bool // something was written
 	Created bool // the series did not exist before
 	Removed bool // the series no longer exists
-	Name    string
-	Vector  string // change vector of the last row written
+	// Name is the name of the series, in its stored casing if the write has read the record.
+	Name   string
+	Vector string // change vector of the last row written
 }
 
 // Append writes entries to a plain series, replacing any entries at the same times. If it rejects
@@ -59,8 +60,9 @@ func (s *Store) Append(tx *storage.WriteTx, id SeriesID, entries []timeseries.En
 	return s.add(tx, id, entries, func(series *timeseries.Series) (timeseries.Change, error) { return series.Append(entries) })
 }
 
-// Increment adds entries to a replica's share of an incremental series. It returns the same errors
-// as Append.
+// Increment adds the values of entries to an incremental series. Each replica has its own entries
+// there, and only the entries of the named replica change. Increment returns the same errors as
+// Append.
 func (s *Store) Increment(tx *storage.WriteTx, id SeriesID, replica string, entries []timeseries.Entry) (WriteResult, error) {
 	return s.add(tx, id, entries, func(series *timeseries.Series) (timeseries.Change, error) { return series.Increment(replica, entries) })
 }
@@ -99,7 +101,8 @@ func (s *Store) Delete(tx *storage.WriteTx, id SeriesID, from, to timeseries.Ins
 // changeFunc applies a change to a series.
 type changeFunc func(*timeseries.Series) (timeseries.Change, error)
 
-// writeMode is the reason why a series is being changed, which determines what a changeFunc may do.
+// writeMode is the reason why a series is being changed. It shows applyChange what the changeFunc
+// may do to the entries.
 type writeMode uint8
 
 const (
@@ -114,10 +117,13 @@ const (
 // keepsRollups reports whether the change leaves the rollups of the series as they are.
 func (m writeMode) keepsRollups() bool { return m == modeRetention || m == modeRepair }
 
+// clearsSpan reports whether the change removes all entries in its span, and adds none.
 func (m writeMode) onlyRemoves() bool { return m == modeDelete || m == modeRetention }
 
-// applyChange calls fn to change a series within the span touched, and updates the series' record
-// to match.
+// applyChange calls fn to change the entries of a series within affectedSpan, and updates the
+// series' record to match. If the mode clears that span, and the span covers the whole series,
+// applyChange removes the series without calling fn. A series that is left without live entries
+// loses its segments; see finishEmptySeries.
 func (s *Store) applyChange(tx *storage.WriteTx, id SeriesID, touched span, mode writeMode, fn changeFunc) (WriteResult, error) {
 	w := s.resetWriter(tx, id)
 	n, err := loadNote(tx, w.seriesKey)
@@ -217,7 +223,7 @@ func countLiveTimes(v timeseries.View, kind timeseries.Kind, within span) (int, 
 	return v.Count(within.from, within.to)
 }
 
-// updateBounds updates Start and End after a change within touched.
+// updateBounds updates Start and End after a change within affectedSpan.
 func (r *Record) updateBounds(v timeseries.View, touched span, mode writeMode) error {
 	if mode == modeAppend {
 		r.Start, r.End = min(r.Start, touched.from), max(r.End, touched.to)
@@ -277,7 +283,7 @@ type segmentWriter struct {
 }
 
 // Put stores a segment with a new etag. Its change vector is the merge of the replaced segment's
-// vector and the vector of this write.
+// vector and either remoteVector or, if that is nil, the vector of this local write.
 func (w *segmentWriter) Put(key timeseries.Key, segment []byte) error {
 	etag, vector, err := w.store.stamp(w.writeTx)
 	if err != nil {

@@ -9,7 +9,9 @@ import (
 // Sample is an entry as the input of a query.
 type Sample struct {
 	Entry
-	IsRollup bool // the entry has six values for each raw value; see Rollup
+	// the entry is from a rollup, and has six summary values for each column of the raw series; see
+	// Rollup
+	IsRollup bool
 }
 
 // Samples converts a sequence of entries to samples.
@@ -29,7 +31,7 @@ type Query struct {
 	ByTag    bool  // create a bucket for each tag in a frame
 	Measures []Measure
 	Scale    float64 // factor for every value; 0 means 1
-	Fill     Fill    // interpolation of empty frames between others; not allowed with ByTag
+	Fill     Fill    // how to interpolate the empty frames between frames with samples; not allowed with ByTag
 }
 
 func (q Query) scale() float64 {
@@ -75,6 +77,7 @@ type Bucket struct {
 	// bucket
 	Entries int
 	Counts  []int // for each column, the number of entries that have it
+	// Results[m][c] is the result of Query.Measures[m] for column c.
 	Results [][]float64
 }
 

@@ -36,8 +36,10 @@ func naiveColumns(entries []timeseries.Entry) timeseries.Columns {
 	return columns
 }
 
-// drawIntegerEntries returns entries that span several segments. Their values are integers, so sums
-// do not depend on the order of addition.
+// drawIntegerEntries returns n entries in time order, up to 100 seconds apart. Their values are
+// integers, so sums do not depend on the order of addition. They have 40 random bits and compress
+// badly, so a few hundred entries span several segments. Only the seed is drawn from rapid; a
+// xorshift generator derives the entries from it.
 func drawIntegerEntries(t *rapid.T, n int) []timeseries.Entry {
 	seed := rapid.Uint64().Draw(t, "seed") | 1
 	randomBelow := func(below uint64) uint64 {
@@ -219,6 +221,9 @@ func TestAggregate_WithoutFramesIsOneBucket(t *testing.T) {
 	}
 }
 
+// The values of each rollup entry are first, last, min, max, sum and count. The results are in the
+// order of allMeasures. The scale of -1 negates all but the count, and so swaps the minimum and the
+// maximum.
 func TestAggregate_MergesRollupEntries(t *testing.T) {
 	q := timeseries.Query{Frame: timeseries.Frame{Months: 1}, Measures: allMeasures[:7], Scale: -1}
 	got := collectBuckets(t, q, true,
@@ -232,6 +237,8 @@ func TestAggregate_MergesRollupEntries(t *testing.T) {
 	}
 }
 
+// The frames of seconds 0, 4 and 5 have the maximums 10, 30 and 0, and the three frames after
+// second 0 are empty. Each case lists the expected maximum of every bucket.
 func TestAggregate_FillsGaps(t *testing.T) {
 	wantResults := func(mode timeseries.Fill, want ...float64) {
 		t.Helper()
@@ -259,6 +266,8 @@ func TestAggregate_FillsGaps(t *testing.T) {
 	wantResults(timeseries.FillNext, 10, 30, 30, 30, 30, 0)
 }
 
+// The first cases ask for measures that need raw entries, on rollup entries. The last case would
+// fill the gap between 1970 and 2024 with one-second frames, which exceeds BucketsMax.
 func TestAggregate_RejectsInvalidQueries(t *testing.T) {
 	hour := timeseries.Frame{Millis: 3600 * second}
 	wantError := func(q timeseries.Query, isRollup bool, want fault.Kind) {

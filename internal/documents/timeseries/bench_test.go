@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// shapes are generators of typical series.
+// seriesGenerators generate the values of typical series. Benchmarks that need only one series use
+// the random walk, at index 1.
 var shapes = []struct {
 	name     string
 	generate func(r *rand.Rand, i int, prev []float64) []float64
@@ -82,8 +83,9 @@ func BenchmarkAppend(b *testing.B) {
 	}
 }
 
-// BenchmarkPlain is the baseline. It writes and reads the random walk uncompressed, as 8 bytes of
-// time and 8 of value.
+// BenchmarkPlain is the baseline for the compressed format. It writes and reads the random walk
+// uncompressed, as 8 bytes of time and 8 of value. "Plain" here means uncompressed, not the kind of
+// series.
 func BenchmarkPlain(b *testing.B) {
 	list := generateEntries(10_000, shapes[1].generate)
 	var buf []byte
@@ -141,8 +143,8 @@ func BenchmarkRead(b *testing.B) {
 	}
 }
 
-// BenchmarkSeriesAppend adds one entry at a time through the in-memory store, which copies each
-// segment twice.
+// BenchmarkSeriesAppend adds one entry at a time to a series in a memoryStore. The times include
+// the store's own work: it copies a segment on every read and on every write.
 func BenchmarkSeriesAppend(b *testing.B) {
 	for _, position := range []string{"end", "middle"} {
 		b.Run("to="+position, func(b *testing.B) {

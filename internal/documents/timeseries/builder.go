@@ -46,13 +46,17 @@ func (b *Builder) Resume(s Segment) {
 // Len returns the number of entries in b, including dead ones.
 func (b *Builder) Len() int { return b.header.entries }
 
-// Bytes returns the current encoded size of the segment.
+// SizeBytes returns the current encoded size of the segment.
 func (b *Builder) Bytes() int {
 	return b.header.bytes() + len(b.columns)*columnBytes + b.tagsLen + len(b.bits.buf)
 }
 
 // Append adds e, which must have passed Entry.check and must sort after all previous entries. It
 // reports whether e fits. If it does not, b is unchanged. Any entry fits into an empty builder.
+//
+// The exact size of an entry is known only once it is encoded. Near the size limit, Append
+// therefore saves a copy of b, encodes e, and restores the copy if the segment has become too
+// large.
 func (b *Builder) Append(e Entry) bool {
 	if b.header.entries == 0 {
 		b.header.start = e.At
@@ -152,8 +156,9 @@ func (b *Builder) add(e Entry, tag int, tagFound bool) {
 }
 
 // writeRound writes a round marker if round differs from the previous entry's. The marker has the
-// form of a shape, with roundCode in place of the number of values. A round of longRound or more
-// follows it in 32 bits.
+// form of a shape (see writeShape), with roundCode in place of the number of values, and the round
+// in place of the tag index. If the round is longRound or more, the marker holds longRound, and the
+// round follows in 32 bits.
 func (b *Builder) writeRound(round uint32) {
 	if round == b.header.lastRound {
 		return
@@ -165,8 +170,8 @@ func (b *Builder) writeRound(round uint32) {
 	b.header.hasRounds, b.header.lastRound, b.header.maxRound = true, round, max(b.header.maxRound, round)
 }
 
-// writeShape writes the entry's number of values and its tag index, or a single zero bit if both
-// equal the previous entry's.
+// writeShape writes the entry's shape, which is its number of values and its tag index, or a single
+// zero bit if both equal the previous entry's.
 func (b *Builder) writeShape(values, tag int) {
 	if values == b.header.lastValues && tag == b.header.lastTag {
 		b.bits.write(0, 1)
@@ -176,9 +181,9 @@ func (b *Builder) writeShape(values, tag int) {
 	b.header.lastValues, b.header.lastTag = values, tag
 }
 
-// writeTime writes the difference between this entry's time step and the previous step: a zero bit
-// if there is none, and otherwise a prefix that selects the smallest sufficient width in timeBits,
-// followed by the difference.
+// writeTime encodes the entry's step, which is the time since the previous entry, as its difference
+// from the previous step. It writes a zero bit if there is no difference, and otherwise a prefix
+// that selects the smallest sufficient width in timeBits, followed by the difference.
 func (b *Builder) writeTime(at Instant) {
 	step := int64(at - b.header.end())
 	invariant.Assert(step >= 0, "entries of a segment are out of order")
@@ -201,8 +206,17 @@ func (b *Builder) writeTime(at Instant) {
 	b.bits.write(uint64(deltaOfDelta), timeBits[class])
 }
 
-// writeValue encodes a value relative to the previous value of its column. It chooses the cheapest
-// of three forms: the XOR within the current window, the XOR with a new window, or a decimal step.
+// writeValue encodes the bits of a value relative to the previous value of its column. An unchanged
+// value is a single zero bit. Otherwise writeValue chooses among three forms, each with its own
+// prefix:
+//   - 10: the bits of the XOR of the two values that are in the column's current window. The window
+//     is a range of bit positions, and must include all bits in which the values differ.
+//   - 110: a new window, followed by the bits of the XOR in that window.
+//   - 111: a decimal step, which is the difference between the values in units of their last
+//     decimal.
+//
+// It takes the cheapest form, except that it tries a decimal step only if the XOR costs more than
+// cheapWindowBits.
 func (b *Builder) writeValue(state *columnState, value uint64) {
 	prev := state.previous
 	xor := value ^ prev
@@ -233,6 +247,8 @@ func (b *Builder) writeValue(state *columnState, value uint64) {
 	b.bits.write(xor>>(64-w.leading-w.width), w.width)
 }
 
+// writeDecimal writes a decimal step: the prefix 111, the number of decimals, the index in unitBits
+// of the width that the units need, and the units.
 func (b *Builder) writeDecimal(s decimalStep) {
 	b.bits.write(0b111<<(decimalsBits+unitClassBits)|uint64(s.decimals)<<unitClassBits|uint64(s.class), 3+decimalsBits+unitClassBits)
 	b.bits.write(uint64(s.units), unitBits[s.class])

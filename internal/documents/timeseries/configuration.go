@@ -27,17 +27,19 @@ type Configuration struct {
 type CollectionConfiguration struct {
 	Disabled  bool      // disables both rollups and retention
 	Policies  []Policy  // sorted by aggregation time, shortest first, after Normalize
-	RawPolicy RawPolicy // the zero value keeps raw entries forever; Normalize makes that explicit
+	RawPolicy RawPolicy // the zero value keeps raw entries forever; Normalize replaces it with defaultRawPolicy
 }
 
-// Policy defines the frames into which a series is rolled up, and how long the rollups are kept.
+// Policy defines one level of rollups. Time is divided into frames of length AggregationTime, and
+// the entries of each frame are summarized in one rollup entry, which is kept for RetentionTime.
 type Policy struct {
 	Name            string
 	RetentionTime   TimeValue
 	AggregationTime TimeValue
 }
 
-// RawPolicy defines how long raw entries are kept.
+// RawPolicy defines how long raw entries are kept. Raw entries are the original data points of a
+// series, as opposed to the rollup entries that summarize them.
 type RawPolicy struct {
 	Name            string
 	RetentionTime   TimeValue

@@ -24,8 +24,8 @@ func policy(name string, retention, aggregation timeseries.TimeValue) timeseries
 	return timeseries.Policy{Name: name, RetentionTime: retention, AggregationTime: aggregation}
 }
 
-// newConfiguration returns a configuration for one collection. A zero raw retention omits the raw
-// policy.
+// newConfiguration returns a configuration for the collection Users, in which raw entries have the
+// retention raw. If raw is zero, the raw policy is left unset.
 func newConfiguration(raw timeseries.TimeValue, policies ...timeseries.Policy) *timeseries.Configuration {
 	c := &timeseries.CollectionConfiguration{Policies: policies}
 	if raw != (timeseries.TimeValue{}) {
@@ -34,6 +34,8 @@ func newConfiguration(raw timeseries.TimeValue, policies ...timeseries.Policy) *
 	return &timeseries.Configuration{Collections: map[string]*timeseries.CollectionConfiguration{"Users": c}}
 }
 
+// The input differs from the expected output in one place: the raw policy's AggregationTime is
+// null, which must be accepted, and encoded as the zero TimeValue.
 func TestConfiguration_RoundTripsClientJSON(t *testing.T) {
 	const text = `{"Collections":{"Users":{"Disabled":false,` +
 		`"Policies":[{"Name":"ByHour","RetentionTime":{"Value":2592000,"Unit":"Second"},"AggregationTime":{"Value":3600,"Unit":"Second"}},` +
@@ -205,6 +207,8 @@ func TestTimeValue_Before(t *testing.T) {
 	wantBefore(timeseries.Unlimited(), "2024-01-01T00:00:00", "0001-01-01T00:00:00")
 }
 
+// The input is TimeSpan.MaxValue of .NET, which does not fit into a time.Duration. It is reduced to
+// timespan.Max.
 func TestInterval_Saturates(t *testing.T) {
 	var i timeseries.Interval
 	must(t, json.Unmarshal([]byte(`"10675199.02:48:05.4775807"`), &i))

@@ -10,14 +10,16 @@ type columnState struct {
 
 // Cursor decodes the entries of a segment in order.
 type Cursor struct {
-	segment     Segment
-	bits        bitReader
-	tags        []string
-	columns     [ValuesMax]columnState
-	values      [ValuesMax]float64
-	entry       Entry
-	tag         int
-	valueCount  int // number of values in the entry; 0 if it is dead
+	segment Segment
+	bits    bitReader
+	tags    []string
+	columns [ValuesMax]columnState
+	values  [ValuesMax]float64
+	entry   Entry
+	// tagIndex is the 1-based index in tags of the entry's tag, or 0 if the entry has no tag.
+	tag        int
+	valueCount int // number of values in the entry; 0 if it is dead
+	// step is the number of milliseconds from the previous entry to the current one.
 	step        int64
 	entriesRead int
 	err         error
@@ -80,6 +82,9 @@ func (c *Cursor) Next() bool {
 // incremental series. In a plain series all times differ, so the tag does not matter.
 func (c *Cursor) key() Key { return Key{At: c.entry.At, Tag: c.entry.Tag} }
 
+// readShape decodes the shape of the next entry: its number of values and its tag. A zero bit means
+// that both equal the previous entry's. If the round changes at this entry, a round marker precedes
+// the shape. The marker looks like a shape with roundCode as its number of values.
 func (c *Cursor) readShape() {
 	if !c.bits.readBit() {
 		return
@@ -106,12 +111,16 @@ func (c *Cursor) readShape() {
 	}
 }
 
+// readRound sets the current round from the tag field of a round marker. The field holds the round
+// itself, or longRound if the round follows in 32 bits.
 func (c *Cursor) readRound(round int) {
 	if c.entry.Round = uint32(round); round == longRound {
 		c.entry.Round = uint32(c.bits.read(32))
 	}
 }
 
+// readTime decodes the time of the next entry. The stream holds the difference between this entry's
+// step and the previous step, in the width that the prefix selects from timeBits.
 func (c *Cursor) readTime() {
 	class := 0 // number of leading one bits, at most four
 	for class < len(timeBits) && c.bits.readBit() {
@@ -146,6 +155,8 @@ func (c *Cursor) readValue(state *columnState) float64 {
 	return math.Float64frombits(state.previous)
 }
 
+// readXORBits reads as many bits as the column's window is wide, and XORs them into the column's
+// previous value at the window's position.
 func (c *Cursor) readWindow(state *columnState) {
 	if state.width == 0 || state.leading+state.width > 64 {
 		c.fail("window of a value")

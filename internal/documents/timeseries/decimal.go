@@ -6,18 +6,19 @@ import (
 )
 
 // Prices and measurements have few decimals, but their binary representations differ widely: 0.1
-// and 0.2 share no run of bits that would make XOR encoding worthwhile. For two numbers with at
-// most three decimals, the encoder therefore stores their difference in units of the last decimal.
-// It immediately decodes each such step and compares the result bit for bit, so correctness does
-// not depend on any assumption about decimals.
+// and 0.2 share no run of bits that would make XOR encoding worthwhile. For two consecutive numbers
+// with at most three decimals, the encoder can therefore store a decimal step: their difference in
+// units of the last decimal. It immediately decodes each step and compares the result bit for bit,
+// so correctness does not depend on any assumption about decimals.
 
-// decimalMax limits the numbers that are encoded as decimal steps. Expressed in thousandths, they
-// are integers that a float64 holds exactly.
+// decimalMax limits the magnitude of the numbers that are encoded as decimal steps. Expressed in
+// thousandths, such numbers are integers that a float64 holds exactly.
 const decimalMax = 1e12
 
 // cheapWindowBits is the cost in bits up to which XOR encoding is used without trying a decimal
-// step. A new window also benefits the values that follow, which a step never does. With this
-// threshold, integers near 70 take 1.0 bytes each, and without it 1.3.
+// step, even though the step might be shorter. The reason is that the values that follow can reuse
+// a new XOR window, whereas a step saves bits only once. For example, a series of integers near 70,
+// such as a heart rate, takes 1.0 bytes per entry with this threshold, and 1.3 without it.
 const cheapWindowBits = 24
 
 // powersOfTen holds the power of ten for each number of decimals.
@@ -30,7 +31,7 @@ type decimalStep struct {
 	class    int // index into unitBits
 }
 
-// cost returns the encoded size of the step in bits.
+// cost returns the encoded size of the step in bits, including its prefix of three bits.
 func (s decimalStep) cost() int { return 3 + decimalsBits + unitClassBits + unitBits[s.class] }
 
 // apply returns the number that results from applying the step to before, whose magnitude must be

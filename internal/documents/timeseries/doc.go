@@ -1,5 +1,5 @@
-// Package timeseries stores entries, each a time with up to 32 numbers, in compressed segments of
-// at most 2 KiB.
+// Package timeseries stores entries, each a time with up to 32 numbers and an optional text tag, in
+// compressed segments of at most 2 KiB. The numbers at the same index in all entries form a column.
 //
 // Start at Series.Append (series.go) and View.Range (view.go). A series is an ordered list of
 // segments in a Store, each under the key of its first entry. The Store may be a table, or a map in

@@ -57,6 +57,8 @@ func compareValues(a, b []float64) int { return slices.CompareFunc(a, b, compare
 // negative numbers, -0, 0, positive numbers, Inf, NaN.
 func compareBits(a, b float64) int { return cmp.Compare(orderBits(a), orderBits(b)) }
 
+// orderBits maps v to an unsigned integer that sorts in the order of compareBits. It inverts all
+// bits of a negative number, and sets the sign bit of any other.
 func orderBits(v float64) uint64 {
 	bits := math.Float64bits(v)
 	if bits&signBit != 0 {

@@ -1,7 +1,8 @@
 package timeseries
 
-// Layout holds the offset of each field, for the test that compares them with
-// docs/format/timeseries.md.
+// Layout holds the offset of each field of the header and of a column block, and the sizes of those
+// parts. The keys are the names that docs/format/timeseries.md uses, and
+// TestFormat_MatchesDocumentation compares the two.
 var Layout = map[string]int{
 	"version": versionOff, "columns": columnsOff, "entries": entriesOff, "live": liveOff, "start": startOff, "span": spanOff,
 	"step": stepOff, "last values": lastValuesOff, "last tag": lastTagOff, "tags": tagsOff, "bits": bitsOff, "head": headerBytes,
@@ -10,5 +11,6 @@ var Layout = map[string]int{
 	"values": countOff, "leading": leadingOff, "width": widthOff, "column": columnBytes,
 }
 
-// Widths holds the bit widths of time and decimal steps, keyed by their names in that document.
+// Widths holds the bit widths of time steps and decimal steps, keyed by their names in
+// docs/format/timeseries.md.
 var Widths = map[string][]int{"time": timeBits[:], "units": unitBits[:]}

@@ -58,8 +58,10 @@ func fillGap(before, after Bucket, q Query, yield func(Bucket, error) bool) (boo
 	return true, nil
 }
 
-// interpolate returns the results at step i of steps between a and b. Columns that only one side
-// has are omitted, and a Count measure is 0.
+// interpolate returns the results of measure m, one per column, for an empty frame. before and
+// after are the results of the non-empty frames around the gap, which are distance frames apart.
+// The empty frame comes i frames after the earlier of the two. Columns that only one side has are
+// omitted, and a Count measure is 0.
 func interpolate(a, b []float64, i, steps int, m Measure, mode Fill) []float64 {
 	list := make([]float64, min(len(a), len(b)))
 	for j := range list {

@@ -6,7 +6,8 @@ import (
 )
 
 // A segment consists of a header, a summary block for each column, the tags, and a bit stream.
-// Numbers are little-endian. See also docs/format/timeseries.md.
+// Column i consists of value i of every entry that has such a value. Numbers are little-endian. See
+// also docs/format/timeseries.md. The tables give the offset and size of each field in bytes.
 //
 //	 0  1  version: 1, or 2 if any entry has a round above 0
 //	 1  1  columns: the largest number of values in an entry, 0 to 32
@@ -22,7 +23,9 @@ import (
 //	27  4  version 2 only: round of the last entry
 //	31  4  version 2 only: highest round
 //
-// Each column block summarizes the live entries:
+// Each column block summarizes the live entries. It also holds the column's latest window, so that
+// a Builder can append without decoding the stream. A window is the range of bits that the stream
+// stores of the XOR of two consecutive values; the other bits of the XOR are zero.
 //
 //	 0  8  first value
 //	 8  8  last value
@@ -36,9 +39,10 @@ import (
 // Each tag is a length byte followed by its bytes. The stream comes last, padded with zero bits.
 //
 // For each entry the stream holds a shape (the number of values and the tag), a time and the
-// values, each relative to the previous entry. Before the first entry, the time is start, the step
-// is 0, the shape has no values and no tag, the round is 0, and each column's previous value is its
-// first value.
+// values, each relative to the previous entry. An entry's step is the number of milliseconds since
+// the previous entry. It is unrelated to a decimal step, which is a difference between two values
+// (see decimal.go). Before the first entry, the time is start, the step is 0, the shape has no
+// values and no tag, the round is 0, and each column's previous value is its first value.
 //
 //	shape   0                  same as the previous entry
 //	        1 vvvvvv ttttttt   number of values (0 means dead), tag
@@ -102,26 +106,30 @@ const (
 	leadingBits   = 5
 	widthBits     = 6
 	newWindowBits = leadingBits + widthBits
+	// valueBitsMax is the size of the largest value: the prefix 110, a new window, and 64 bits.
 	valueBitsMax  = 3 + newWindowBits + 64
 	decimalsBits  = 2
 	unitClassBits = 2
-	timeBitsMax   = 4 + 32
+	// timeBitsMax is the size of the largest time: the prefix 1111 and 32 bits.
+	timeBitsMax = 4 + 32
 
 	// entryBitsMin is the size of the smallest entry: a dead one with the same shape and step as
 	// the previous entry.
 	entryBitsMin = 2
 )
 
-// timeBits are the widths for differences between steps. Each width has one more leading one bit in
-// its prefix. The milliseconds of clock jitter fit into 7 bits, network jitter into 12, and a gap
-// of a few minutes into 20.
+// timeBits are the widths in bits for the difference between two time steps. A prefix with i+1 one
+// bits selects timeBits[i]. The milliseconds of clock jitter fit into 7 bits, network jitter into
+// 12, and a gap of a few minutes into 20.
 var timeBits = [4]int{7, 12, 20, 32}
 
-// unitBits are the widths of a decimal step, which suffice for a change in one, two, three and five
-// digits.
+// unitBits are the widths in bits for the number of units in a decimal step. They hold any number
+// of one, two, three and five decimal digits, respectively.
 var unitBits = [1 << unitClassBits]int{5, 8, 12, 18}
 
-// header is the decoded header of a segment.
+// header is the decoded header of a segment. The table at the top of this file describes its
+// fields. In particular, lastValues is the number of values in the last entry, and lastTag is the
+// 1-based index of that entry's tag.
 type header struct {
 	columnCount, entries, live int
 	start                      Instant

@@ -16,7 +16,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// The offsets and widths in docs/format/timeseries.md match the code.
+// The offsets and widths in docs/format/timeseries.md match the code. The regular expression
+// matches the table rows "| offset | bytes | field | meaning |". A row without a field marks the
+// end of a part, such as "end of the column", and its offset is the size of that part.
 func TestFormat_MatchesDocumentation(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/format/timeseries.md")
 	must(t, err)
@@ -39,8 +41,8 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 	}
 }
 
-// TestFormat_Bytes pins the encoding of a segment that uses every code of the stream. If it fails,
-// existing databases can no longer be read.
+// TestFormat_Bytes pins the encoding of a version 1 segment that has a tag, a dead entry, and times
+// and values of several widths. If it fails, existing databases can no longer be read.
 func TestFormat_Bytes(t *testing.T) {
 	data := buildSegment(t,
 		timeseries.Entry{At: 0, Values: []float64{1}},
@@ -61,7 +63,8 @@ const segmentHex = "0101060005000000000000000000a1bb0d00010000000000010a01" +
 	"026162" +
 	"820082071f47009998490fdaa22168db067d84bdef000db3ced2078003fffc930c80"
 
-// TestFormat_BytesOfRounds is like TestFormat_Bytes, for version 2.
+// TestFormat_BytesWithRounds is like TestFormat_Bytes, for version 2. Round 2 fits into the round
+// marker, and round 300 needs the 32-bit form.
 func TestFormat_BytesOfRounds(t *testing.T) {
 	data := buildSegment(t,
 		timeseries.Entry{At: 0, Values: []float64{1}},
@@ -75,6 +78,8 @@ func TestFormat_BytesOfRounds(t *testing.T) {
 
 const roundsHex = "0201030002000000000000000000d0070000e80300000000006c002c0100002c010000000000000000f03f000000000000f03f000000000000f03f000000000000f03f0000000000000040020000008200fe098fa1fff8000009640000"
 
+// The test also checks that DecodeKey rejects keys that are too short, too long or after
+// InstantMax, and that an Instant is formatted as clients expect.
 func TestKey_EncodingPreservesOrder(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	keys := []timeseries.Key{{At: timeseries.InstantMin}, {At: -1}, {At: 0}, {At: 0, Tag: "a"}, {At: 0, Tag: "b"}, {At: timeseries.InstantMax}}

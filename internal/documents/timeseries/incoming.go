@@ -6,12 +6,12 @@ import (
 	"slices"
 )
 
-// Incoming is a segment from another replica, in which the entries that were deleted here are
-// marked as dead.
+// Incoming is a segment from another replica, in which the entries that this replica has deleted
+// are marked as dead. The marks are only in the field entries: the embedded Segment is unchanged.
 type Incoming struct {
 	Segment
 	key     Key     // key of the first entry
-	entries []Entry // nil if no entry had to be marked
+	entries []Entry // all entries, with the deleted ones marked as dead; nil if no entry had to be marked
 }
 
 // OpenIncoming opens a segment that another replica has stored under key. isDeleted, if not nil,
@@ -45,10 +45,12 @@ func (in *Incoming) Keys(kind Kind) (first, last Key) {
 	return in.key, foundSegment{segment: in.Segment}.lastKey(kind)
 }
 
-// MergeIncoming is like Merge, for the entries of in. Two cases need no decoding, provided that no
-// entry of in was marked as dead. If the local segment with the same key already starts with all
-// entries of in, nothing is written. If in extends that segment or overlaps none, and does not
-// reach the next segment, it is stored as it is.
+// MergeIncoming is like Merge, for the entries of an incoming segment. Two cases need no decoding,
+// provided that OpenIncoming marked no entry as dead:
+//   - If the local segment with the same key already starts with all incoming entries, nothing is
+//     written.
+//   - The incoming segment is stored unchanged if it ends before the next local segment starts, and
+//     either extends the local segment with the same key or overlaps no local segment.
 func (s *Series) MergeIncoming(in *Incoming) (Change, error) {
 	first, last := in.Keys(s.kind)
 	target, err := seekSegment(s.store, first)
@@ -113,8 +115,9 @@ func (s Segment) extends(old Segment) bool {
 	return restBits == 0 || (old.stream[fullBytes]^s.stream[fullBytes])>>(8-restBits) == 0
 }
 
-// DeleteUpToRound is like Delete, for a range that another replica has deleted. Entries with a
-// higher round are kept.
+// DeleteUpToRound is like Delete, for a range that another replica has deleted. round is the
+// highest round that the deletion covers. Entries with a higher round win against the deletion, and
+// are kept.
 func (s *Series) DeleteUpToRound(from, to Instant, round uint32) (Change, error) {
 	return s.edit(from, to, func(entries []Entry) []Entry {
 		for i, e := range entries {

@@ -8,8 +8,13 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// Storing segments as they arrive yields the same series as merging their entries. The replicas
-// have diverged, and the times are so far apart that few fit into one segment.
+// MergeIncoming, which can store a segment unchanged, yields the same series as MergeSegment, which
+// always merges entry by entry. The two replicas share some entries, and then diverge. Times are
+// multiples of six days, so SpanMax allows at most five entries in a segment, and the replicas'
+// segments have different bounds.
+//
+// A segment that is stored unchanged counts as one written segment, so the test requires at least
+// one call with that result.
 func TestMergeIncoming_MatchesMerge(t *testing.T) {
 	const day = 24 * 3600 * second
 	batch := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) timeseries.Entry {

@@ -17,8 +17,9 @@ const (
 	sumTag       = "TC:INC" // tag of the sums that readers see
 )
 
-// splitIncrement splits e into the decrement and increment entries of a replica. It omits an entry
-// that would have no values of its sign.
+// splitIncrement splits e into a replica's decrement entry, which gets the negative values, and its
+// increment entry, which gets all others. Each of the two has zeros in place of the other's values,
+// and is omitted if it gets no value.
 func splitIncrement(replica string, e Entry) []Entry {
 	positive, negative := make([]float64, len(e.Values)), make([]float64, len(e.Values))
 	hasNegative, hasPositive := false, false

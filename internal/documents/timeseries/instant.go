@@ -49,7 +49,8 @@ func (k Key) Compare(o Key) int {
 // keyTimeBytes is the size of the time in an encoded key. The tag follows it.
 const keyTimeBytes = 8
 
-// signBit is flipped in encoded keys, so that negative times sort first in byte order.
+// signBit is the sign bit of an int64 or a float64. It is flipped in encoded keys, so that negative
+// times sort first in byte order.
 const signBit = 1 << 63
 
 // AppendKey appends an encoding of k whose byte order matches Key.Compare.

@@ -7,9 +7,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/timespan"
 )
 
-// Interval is a non-negative period, with a precision of 100 ns. In JSON it has the clients' time
-// span format, such as "1.02:03:04.5000000", where days and fractions appear only if they are not
-// zero. 0 is encoded as null, and selects the default.
+// Interval is a non-negative duration, with a precision of 100 ns. It is the type of
+// Configuration.PolicyCheckFrequency. In JSON it has the clients' time span format, such as
+// "1.02:03:04.5000000", where days and fractions appear only if they are not zero. 0 means that the
+// interval is not set, and is encoded as null.
 type Interval time.Duration
 
 func (i Interval) String() string { return timespan.Format(time.Duration(i)) }
@@ -22,7 +23,8 @@ func (i Interval) MarshalJSON() ([]byte, error) {
 	return json.Marshal(i.String())
 }
 
-// UnmarshalJSON decodes the output of MarshalJSON. The error is an *InvalidError.
+// UnmarshalJSON decodes the output of MarshalJSON. It reduces a time span above timespan.Max to
+// that limit. The error is an *InvalidError.
 func (i *Interval) UnmarshalJSON(data []byte) error {
 	if string(data) == "null" {
 		*i = 0

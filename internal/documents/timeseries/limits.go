@@ -20,8 +20,8 @@ const (
 	TagsMax = 127
 	// TagBytesMax limits the length of a tag, which is stored in one byte.
 	TagBytesMax = 255
-	// NameBytesMax limits the name of a series. It equals the limit for a document ID, with which
-	// the name shares a key.
+	// NameBytesMax limits the name of a series. It equals the limit for a document ID. The name and
+	// the ID must fit together into the key of a table row.
 	NameBytesMax = 512
 
 	// RollupValuesMax is how many of an entry's values are rolled up. Each becomes six values, and
@@ -36,8 +36,9 @@ const (
 	// rollupReadEntriesMax is how many entries a rollup reads before it lets other writes run.
 	// Reading them takes a few milliseconds. A frame is never split, so a rollup may read more.
 	rollupReadEntriesMax = 1 << 17
-	// PolicyNameBytesMax limits the name of a policy, which must fit into a key together with a
-	// series name and a document ID.
+	// PolicyNameBytesMax limits the name of a policy, which becomes part of the name of a rollup
+	// series. It must fit into the key of a table row together with a series name and a document
+	// ID.
 	PolicyNameBytesMax = 128
 	// BucketsMax limits the buckets that interpolation creates for one gap. It rules out, for
 	// example, filling a year with seconds.
@@ -45,6 +46,7 @@ const (
 	// SamplesMax limits the values that one bucket keeps for a percentile, which needs all of them.
 	// That is 8 MiB per column.
 	SamplesMax = 1 << 20
-	// GroupsMax limits the tags by which one frame is grouped, each of which needs its own sums.
+	// GroupsMax limits the distinct tags in one frame of a query that groups by tag. Each tag needs
+	// its own accumulator in memory.
 	GroupsMax = 1 << 14
 )

@@ -8,8 +8,8 @@ import (
 // MeasureKind is an aggregate function, which is computed for each column of a bucket.
 type MeasureKind uint8
 
-// The aggregate functions. Min to Count can also be computed from rollups. The others need raw
-// entries.
+// The aggregate functions. The constants from Min through Count can also be computed from rollup
+// entries. The others need raw entries. Total is the sum.
 const (
 	Min MeasureKind = iota
 	Max
@@ -51,6 +51,7 @@ func (m Measure) needsRawEntries() bool { return m.Kind >= Percentile }
 
 // group accumulates the values of one bucket.
 type group struct {
+	// key is the bucket's tag if the query groups by tag, and empty otherwise.
 	key      string
 	entries  int // number of raw entries
 	columns  Columns
@@ -78,8 +79,8 @@ func (s *rawStats) add(at Instant, v float64, n int, keepValues bool) {
 	}
 }
 
-// add adds a sample. It returns an *InvalidError for a rollup if a measure needs raw entries, and a
-// *LimitError if a percentile has too many values.
+// add adds a sample. It returns an *InvalidError if the sample is a rollup entry and one of q's
+// measures needs raw entries, and a *LimitError if a percentile has too many values.
 func (g *group) add(s Sample, q Query) error {
 	if s.IsRollup {
 		if q.needsRawEntries() {

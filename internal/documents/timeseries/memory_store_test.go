@@ -17,12 +17,13 @@ type row struct {
 }
 
 // memoryStore is a Store that keeps its rows sorted by key. It returns copies of segments, and
-// overwrites them at the next change, to expose callers that retain them for too long.
+// overwrites these copies with garbage at the next Put or Delete, to expose callers that retain
+// them for too long.
 type memoryStore struct {
 	rows   []row
 	copies [][]byte
 	puts   int
-	failAt int // number of the call that fails, from 1; 0 for none
+	failAt int // 1-based number of the Store call that returns a storeError; 0 for none
 	calls  int
 }
 
@@ -30,6 +31,7 @@ type storeError struct{}
 
 func (storeError) Error() string { return "the store failed" }
 
+// countCall counts a call of a Store method, and returns a storeError if it is call number failAt.
 func (m *memoryStore) countCall() error {
 	if m.calls++; m.calls == m.failAt {
 		return storeError{}
@@ -43,6 +45,8 @@ func (m *memoryStore) find(key timeseries.Key) (int, bool) {
 	})
 }
 
+// copyRow completes a read: it counts the call, and returns the key of row i and a copy of its
+// segment. The segment is nil if i is out of range.
 func (m *memoryStore) copyRow(i int) (timeseries.Key, []byte, error) {
 	if err := m.countCall(); err != nil {
 		return timeseries.Key{}, nil, err
@@ -75,6 +79,8 @@ func (m *memoryStore) After(key timeseries.Key) (timeseries.Key, []byte, error) 
 	return m.copyRow(i)
 }
 
+// invalidateCopies completes a write: it fills all copies that were returned so far with an
+// arbitrary byte, and counts the call.
 func (m *memoryStore) invalidateCopies() error {
 	for _, b := range m.copies {
 		for i := range b {

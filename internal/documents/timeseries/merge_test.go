@@ -81,6 +81,8 @@ func TestMerge_IsCommutativeAssociativeAndIdempotent(t *testing.T) {
 	}
 }
 
+// In each case the second entry wins, in either merge order. All entries are in round 0. NaN sorts
+// after +Inf, and the greater tag decides if the values are equal.
 func TestMerge_PicksWinner(t *testing.T) {
 	live := func(tag string, values ...float64) timeseries.Entry {
 		return timeseries.Entry{At: start, Values: values, Tag: tag}
@@ -100,14 +102,14 @@ func TestMerge_PicksWinner(t *testing.T) {
 	wantWinner(live("", 9), live("", 1, 1))                 // more values
 	wantWinner(live("", 1, 9), live("", 2, 0))              // greater first value
 	wantWinner(live("", 2, 0), live("", 2, 1))              // then the next value
-	wantWinner(live("", math.Copysign(0, -1)), live("", 0)) // values are compared bit for bit
+	wantWinner(live("", math.Copysign(0, -1)), live("", 0)) // 0 is greater than -0
 	wantWinner(live("", math.Inf(1)), live("", math.NaN()))
 	wantWinner(live("a", 1), live("b", 1))
-	wantWinner(live("z", 9, 9), timeseries.Entry{At: start, Dead: true}) // a deletion beats any live entry
+	wantWinner(live("z", 9, 9), timeseries.Entry{At: start, Dead: true}) // a dead entry beats a live one
 }
 
-// The last write on one node wins on all others, whatever they hold and in whatever order the
-// states arrive. That includes a deletion, and a write after a deletion.
+// One node overwrites an entry repeatedly. Its last write wins on another node, even if the earlier
+// versions arrive there after it. That includes a deletion, and a write after a deletion.
 func TestMerge_LastWriteWinsEverywhere(t *testing.T) {
 	store, other := &memoryStore{}, &memoryStore{}
 	s := timeseries.NewSeries(store, timeseries.Plain)
@@ -168,7 +170,8 @@ func TestIncrement_AfterDeleteCountsEverywhere(t *testing.T) {
 }
 
 // Two nodes write and exchange their segments in both directions. They must read the same sums as a
-// model.
+// model. In the replica names "A-x" and "B-y", the first letter is the node tag, and the last is
+// the database ID.
 func TestIncrement_AddsUpAcrossNodes(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		stores := map[string]*memoryStore{"A-x": {}, "B-y": {}}
@@ -218,6 +221,8 @@ func replicate(t *rapid.T, from *memoryStore, into ...*memoryStore) {
 	}
 }
 
+// wantSums checks the results of Sums, Stats and Last against want, which holds the net values by
+// time and then by node tag.
 func wantSums(t *rapid.T, v timeseries.View, want map[timeseries.Instant]map[string][]float64) {
 	t.Helper()
 	n := 0
@@ -255,7 +260,8 @@ func wantSums(t *rapid.T, v timeseries.View, want map[timeseries.Instant]map[str
 	}
 }
 
-// One time can have more entries than fit into a segment.
+// One time can have more entries than fit into a segment. Node n, counted from 1, adds 3*n to the
+// first value, so the first sum is 3*(1+2+...+60).
 func TestIncrement_ManyNodesAtOneTime(t *testing.T) {
 	store := &memoryStore{}
 	s := timeseries.NewSeries(store, timeseries.Incremental)

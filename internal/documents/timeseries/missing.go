@@ -5,8 +5,12 @@ import "slices"
 // Missing returns a bitmap of the live entries in another replica's segment that this series lacks,
 // or nil if it lacks none. Entry i of the segment is bit i%8 of byte i/8.
 //
-// An entry counts as present if this series has a live entry with the same key that merging the two
-// would not change.
+// An entry counts as present if this series has a live entry with the same key, and merging the two
+// would leave the local entry unchanged.
+//
+// Missing and RemoveMissing let a replica that was disconnected find the deletions that it has
+// missed. That replica sends segments that this replica must once have had, so any entry that is
+// missing here has been deleted. See bundle.Probe.
 func (v View) Missing(other Segment) ([]byte, error) {
 	entries, err := other.decode()
 	if err != nil {
@@ -48,7 +52,8 @@ func (k Kind) search(entries []Entry, key Key) (int, bool) {
 	return slices.BinarySearchFunc(entries, key, func(e Entry, key Key) int { return k.key(e).Compare(key) })
 }
 
-// supersedes reports whether a is live, and merging it with b yields a. b then adds nothing to a.
+// supersedes reports whether entry b adds nothing to entry a: the latter is live, and merging the
+// two leaves it unchanged.
 func (k Kind) supersedes(a, b Entry) bool {
 	merge := winner
 	if k == Incremental {
@@ -57,8 +62,10 @@ func (k Kind) supersedes(a, b Entry) bool {
 	return !a.Dead && merge(a, b).Equal(a)
 }
 
-// RemoveMissing removes the entries of probed that are set in a bitmap from Missing, and leaves no
-// dead entries in their place. An entry that has changed since probed was read stays.
+// RemoveMissing removes the entries that another replica lacks, and leaves no dead entries in their
+// place. The argument sent is the copy of a local segment that this replica has sent to the other
+// one, and bitmap is the other replica's result of Missing for that copy. An entry that has changed
+// since the copy was made is kept.
 func (s *Series) RemoveMissing(probed Segment, bitmap []byte) (Change, error) {
 	entries, err := probed.decode()
 	if err != nil {

@@ -9,9 +9,11 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// The replica sends copies of its segments (probes) to the source. It then removes the entries that
-// the source lacks, unless it has changed them since it made the copy. Times are so far apart that
-// the two replicas have different segment bounds.
+// One replica sends copies of its segments (probes) to another replica, the source. It then removes
+// the entries that the source lacks, unless it has changed them since it made the copies.
+//
+// Entries are written at numbered times (slots), six days apart. SpanMax then allows at most five
+// entries in a segment, so the segments of the two replicas have different bounds.
 func TestRemoveMissing_KeepsSharedAndLaterEntries(t *testing.T) {
 	const day = 24 * 3600 * second
 	slots := rapid.SliceOfN(rapid.IntRange(0, 12), 0, 10)

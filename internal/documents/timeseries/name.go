@@ -26,8 +26,9 @@ func CheckWritable(name string) error {
 	return CheckName(policy)
 }
 
-// CheckRolledUp returns an *InvalidError unless the number of values in each entry is a multiple of
-// six, as a rollup series requires.
+// CheckRolledUp complements CheckWritable: it validates the entries that a client writes under the
+// name of a rollup series. It returns an *InvalidError unless the number of values in each entry is
+// a multiple of six (see rollupFields).
 func CheckRolledUp(entries []Entry) error {
 	for _, e := range entries {
 		if len(e.Values)%rollupFields != 0 {
@@ -38,9 +39,10 @@ func CheckRolledUp(entries []Entry) error {
 	return nil
 }
 
-// CheckName validates the name of a raw series or a policy. It rejects a name that is empty, longer
-// than NameBytesMax, or not UTF-8, or that contains control characters or "@", which is reserved
-// for rollups. The error is an *InvalidError or a *LimitError.
+// CheckName validates the name of a raw series or a policy. It rejects a name that is blank, longer
+// than NameBytesMax, not UTF-8, or nothing but the prefix "INC:". It also rejects control
+// characters and "@", which is reserved for rollups. The error is an *InvalidError or a
+// *LimitError.
 func CheckName(name string) error {
 	switch {
 	case strings.TrimSpace(name) == "":

@@ -4,14 +4,18 @@ package timeseries
 // data from a series, such as an index, stores that data per piece, and recomputes a piece whenever
 // its segment is written.
 type Piece struct {
-	Key      Key
-	From, To Instant // inclusive range of the entries; From is after To if earlier pieces cover all of them
+	Key Key
+	// inclusive range of times; empty (From > To) if Shared is set and all of the segment's entries
+	// have the same time
+	From, To Instant
 	// Before and After are the keys of the neighboring segments, or nil if there are none. Data
 	// derived from any other piece between them belongs to a segment that no longer exists.
 	Before, After *Key
-	// Shared reports that the segment's first time belongs to the previous piece, which sums the
-	// entries of both segments at that time, and so must be recomputed too. This happens only in
-	// incremental series.
+	// Shared reports that the previous segment ends at the time at which this segment starts. That
+	// happens only in an incremental series, where one time has several entries. The shared time
+	// belongs to the earlier piece, so From is one millisecond later. The earlier piece sums the
+	// entries of both segments at that time, and must therefore be recomputed together with this
+	// one.
 	Shared bool
 }
 

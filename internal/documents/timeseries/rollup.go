@@ -61,9 +61,11 @@ func (r Rule) Fingerprint() uint32 {
 }
 
 // Cutoff returns the time before which entries have exceeded their retention at time now. A rollup
-// entry, whose time is the start of its frame, is kept until the whole frame is too old. Entries
-// are also kept until their target frame has ended, which matters if a retention in days is shorter
-// than the current month.
+// entry, whose time is the start of its frame, is kept until the whole frame is too old.
+//
+// Entries are also kept until the target frame that contains them has ended, because they cannot be
+// rolled up earlier. This matters, for example, for a retention of 30 days with monthly rollups, in
+// a month of 31 days.
 func (r Rule) Cutoff(now Instant) Instant {
 	if r.Retention.Unit == None {
 		return InstantMin
@@ -78,8 +80,9 @@ func (r Rule) Cutoff(now Instant) Instant {
 	return cutoff
 }
 
-// FirstCompleteFrame returns the start of the first target frame from which retention has removed
-// no entries at time now.
+// FirstCompleteFrame returns the start of the first target frame that begins at or after
+// Cutoff(now). Retention has removed no entries from that frame or from later ones, whereas earlier
+// frames may have lost some.
 func (r Rule) FirstCompleteFrame(now Instant) Instant {
 	complete := r.Cutoff(now)
 	if start := r.Frame.Start(complete); start < complete {
@@ -90,13 +93,16 @@ func (r Rule) FirstCompleteFrame(now Instant) Instant {
 
 // RollupResult is the result of one call to Rule.Run.
 type RollupResult struct {
-	Change         // the change to the target series
-	Next   Instant // changes from this time on are still to be rolled up, either now or when their frame has ended
+	Change // the change to the target series
+	// start of the part of the changed range that is still to be rolled up: where the batch ended
+	// or, if no ended frame remains, the start of the current frame
+	Next Instant
 }
 
-// Run recomputes a bounded number of the target's frames that overlap the changed range of source
-// between from and to, and that have ended by now. A frame without live entries is deleted from
-// target.
+// Run updates the rollup series target after the entries of source have changed in the inclusive
+// range [from, to]. It recomputes the frames that overlap this range and have ended by now, but
+// only a bounded number of them; RollupResult.Next says where to continue. A frame without live
+// entries is deleted from target.
 //
 // A frame that starts before the retention cutoff may have lost entries. If target already has a
 // rollup for such a frame, that rollup is the best information available, and it is kept. Otherwise
@@ -122,7 +128,7 @@ func (r Rule) Run(source View, target *Series, from, to, now Instant) (RollupRes
 	gapStart := max(from, firstComplete)
 	// Write only after all reading, because both series may share a store. First delete the
 	// target's frames in the gaps between the new entries: they have no live source entries left.
-	// The extra entry at end closes the last gap.
+	// The entry that is appended to the batch here is a sentinel, which closes the last gap.
 	for _, e := range append(batch, Entry{At: end}) {
 		if gapStart < e.At {
 			change, err := target.Delete(gapStart, e.At-1)
@@ -138,8 +144,9 @@ func (r Rule) Run(source View, target *Series, from, to, now Instant) (RollupRes
 	return result, err
 }
 
-// rollUpBatch rolls up frames from the time from up to, but excluding, end. It stops early to bound
-// its memory and the time that other writes must wait, and returns the time that it has reached.
+// rollUpBatch rolls up the frames in the range [from, end). It may stop early, to bound its memory
+// and the time that other writes must wait. The result until is the exclusive end of the range that
+// batch covers.
 func (r Rule) rollUpBatch(source View, from, end Instant) (batch []Entry, until Instant, err error) {
 	entriesRead := 0
 	counted := func(yield func(Entry, error) bool) {

@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Rolling up by minute and then by hour yields the same result as rolling up the raw entries by
-// hour, whichever entries change in between.
+// Rolling up the series HR (a heart rate) by minute and then by hour yields the same result as
+// rolling up its raw entries directly, even if entries are added and deleted between the runs.
 func TestRollup_ChainedRollupsMatchDirectRollup(t *testing.T) {
 	c := &timeseries.CollectionConfiguration{Policies: []timeseries.Policy{
 		policy("ByHour", timeseries.Unlimited(), seconds(3600)), policy("ByMinute", days(365), seconds(60)),
@@ -34,7 +34,8 @@ func TestRollup_ChainedRollupsMatchDirectRollup(t *testing.T) {
 				name = rule.Target
 			}
 		}
-		// Start without some of the entries, and with an extra one that is deleted again.
+		// Start without every fifth entry, and with an extra entry, 90 minutes after the first,
+		// that is deleted again.
 		for i, e := range list {
 			if i%5 != 0 {
 				appendAll(t, series["HR"], e)
@@ -93,6 +94,8 @@ func appendAll(t *rapid.T, s *timeseries.Series, entries ...timeseries.Entry) {
 	}
 }
 
+// The expected values come in groups of six per column: first, last, min, max, sum and count. The
+// sixth and seventh columns exceed RollupValuesMax, and are dropped.
 func TestRollup_AggregatesFirstFiveValues(t *testing.T) {
 	entries := []timeseries.Entry{
 		{At: parseInstant(t, "2024-02-03T04:05:06"), Values: []float64{1, 2, 3, 4, 5, 6, 7}, Tag: "t"},
@@ -114,7 +117,9 @@ func TestRollup_AggregatesFirstFiveValues(t *testing.T) {
 	}
 }
 
-// Entries that retention has removed from the source still count in the target.
+// Entries that retention has removed from the source still count in the target. The rule rolls up
+// by minute, and retains entries for 90 seconds. The arguments of write and run are seconds after
+// midnight, and wantCounts lists the count (value 5) of each rollup entry in time order.
 func TestRule_KeepsRollupsAfterRetention(t *testing.T) {
 	source, target := timeseries.NewSeries(&memoryStore{}, timeseries.Plain), timeseries.NewSeries(&memoryStore{}, timeseries.Plain)
 	rule := timeseries.Rule{Target: "x", Frame: seconds(60).Frame(), Retention: seconds(90)}
@@ -186,10 +191,11 @@ func TestConfiguration_DerivesRulesAndCutoffs(t *testing.T) {
 	wantRule("HR", minute, "2024-05-06T00:00:00", "2024-05-05T23:58:30")
 	month := timeseries.Rule{Retention: days(30), IsRollup: true, SourceFrame: minute.Frame, Target: "HR@ByMonth", Frame: timeseries.Frame{Months: 1}}
 	wantRule("HR@byminute", month, "2024-05-06T00:00:00", "2024-04-06T00:00:00")
-	// the last second of the minute that starts at the cutoff is not too old yet, so that minute's
-	// rollup is kept
+	// The retention ends 59 seconds into a minute. That minute's rollup is kept until the whole
+	// minute is too old, so the cutoff is rounded down.
 	wantRule("HR@byminute", month, "2024-05-06T00:00:59", "2024-04-06T00:00:00")
-	wantRule("HR@byminute", month, "2024-05-31T12:00:00", "2024-05-01T00:00:00") // the month is not over yet
+	// entries of May are kept beyond 30 days, until May can be rolled up
+	wantRule("HR@byminute", month, "2024-05-31T12:00:00", "2024-05-01T00:00:00")
 	wantRule("HR@ByMonth", timeseries.Rule{}, "", "")
 	wantRule("HR@Gone", timeseries.Rule{}, "", "")
 	other := minute

@@ -40,7 +40,7 @@ func (s Segment) Entries() int { return s.header.entries }
 // Live returns the number of entries that are not dead.
 func (s Segment) Live() int { return s.header.live }
 
-// Round returns the highest round of the segment's entries.
+// MaxRound returns the highest round of the segment's entries.
 func (s Segment) Round() uint32 { return s.header.maxRound }
 
 // Columns returns the stored summary of the live entries, without decoding them.

@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 )
 
+// second is one second in milliseconds, the unit of timeseries.Instant.
 const second = 1000
 
 // start is the time at which the tests' series begin: 2024-01-02T03:04:05.678Z. None of its parts,
@@ -62,6 +63,9 @@ func TestSegment_KeepsEveryBitOfValues(t *testing.T) {
 	wantEntries(t, readSegment(t, buildSegment(t, want...)), want)
 }
 
+// Every value is encoded after every other, in segments of 100 entries. The values include the edge
+// cases of decimal steps: magnitudes around decimalMax (1e12), the largest step of 18 bits
+// (131.071) and one beyond it, and numbers with more than three decimals.
 func TestSegment_KeepsEveryBitOfDecimals(t *testing.T) {
 	values := []float64{
 		0, math.Copysign(0, -1), 0.1, 0.2, 0.30000000000000004, 0.3, -0.001, 999_999_999_999.999, 1e12, -1e12, 1e12 - 1,
@@ -81,6 +85,8 @@ func TestSegment_KeepsEveryBitOfDecimals(t *testing.T) {
 	}
 }
 
+// Round 126 is the highest that fits into a round marker. From 127 on, the round follows in 32
+// bits.
 func TestSegment_KeepsRounds(t *testing.T) {
 	want := []timeseries.Entry{
 		{At: start, Values: []float64{1}},
@@ -128,7 +134,8 @@ func TestSegment_KeepsDifferentShapes(t *testing.T) {
 	}
 }
 
-// drawEntries returns sorted entries of all shapes, with steps of all widths.
+// drawEntries returns sorted entries that vary in their number of values, tag and round, with time
+// steps of all encoded widths.
 func drawEntries(t *rapid.T) []timeseries.Entry {
 	at := timeseries.Instant(rapid.Int64Range(-1e12, 1e12).Draw(t, "start"))
 	decimal := rapid.Custom(func(t *rapid.T) float64 {
@@ -174,6 +181,8 @@ func TestBuilder_ResumeYieldsSameBytes(t *testing.T) {
 }
 
 // No segment exceeds the size limit, a rejected entry leaves no trace, and little space is wasted.
+// The values are random bits, which do not compress. The test allows 12 unused bytes per column, a
+// little more than one such value takes.
 func TestBuilder_FillsUpToSizeLimit(t *testing.T) {
 	for _, columns := range []int{1, 5, timeseries.ValuesMax} {
 		var b timeseries.Builder
@@ -208,6 +217,8 @@ func TestBuilder_FitsLargestEntry(t *testing.T) {
 	wantEntries(t, readSegment(t, buildSegment(t, e)), []timeseries.Entry{e})
 }
 
+// The limits are SpanMax, TagsMax and SegmentBytesMax. Dead entries at regular times take two bits
+// each, so about 8,000 of them fill a segment.
 func TestBuilder_RejectsEntriesBeyondLimits(t *testing.T) {
 	var b timeseries.Builder
 	b.Append(timeseries.Entry{At: start, Values: []float64{1}})
@@ -309,7 +320,8 @@ func TestCursor_StopsAtCorruptStream(t *testing.T) {
 	}
 }
 
-// Changes of the step are tested at and around the limit of each width.
+// A time is stored as the difference between consecutive time steps, in one of several bit widths.
+// The test uses differences at and around the largest that each width can hold.
 func TestSegment_KeepsStepsOfAllWidths(t *testing.T) {
 	for _, width := range []int{1, 7, 12, 20, 31} {
 		for offset := timeseries.Instant(-2); offset <= 2; offset++ {

@@ -10,8 +10,10 @@ import (
 // run each call in a transaction, because after an error the store may hold part of the change.
 type Series struct {
 	View
-	// Round is the lowest round for newly written entries. The caller sets it above the round of
-	// every deleted range, because the series may no longer have dead entries for these ranges.
+	// MinRound is the lowest round for newly written entries. The caller sets it above the round of
+	// every range that was deleted from the series, so that a new entry wins against those
+	// deletions. The series cannot derive this round itself, because it may no longer have dead
+	// entries for the deleted ranges.
 	Round   uint32
 	store   Store
 	builder Builder
@@ -27,7 +29,8 @@ func NewSeries(store Store, kind Kind) *Series {
 type Change struct {
 	Live     int // net change in the number of live entries
 	Segments int // number of segments written or removed; 0 if nothing has changed
-	// Round is the highest round among the entries that a Delete has found.
+	// MaxRound is set only by Delete. It is the highest round among the entries in the deleted
+	// range, including entries that were already dead.
 	Round uint32
 }
 
@@ -72,7 +75,7 @@ func (s *Series) Append(entries []Entry) (Change, error) {
 	return s.write(s.setRounds(slices.Clone(entries)), lastWins, overwrite)
 }
 
-// setRounds sets the round of locally written entries to s.Round.
+// setRounds sets the round of locally written entries to s.MinRound.
 func (s *Series) setRounds(entries []Entry) []Entry {
 	for i := range entries {
 		entries[i].Round = s.Round
@@ -121,6 +124,8 @@ func (s *Series) Merge(entries []Entry) (Change, error) {
 	return s.write(slices.Clone(entries), winner, winner)
 }
 
+// checkMergeInput validates an entry that was passed to Merge or Restore. Such an entry may be
+// dead, but its tag must be valid for the kind of the series.
 func (s *Series) checkMerged(e Entry) error {
 	if s.kind == Plain && e.Dead && e.Tag != "" {
 		return invalidf("the dead entry at %s has a tag", e.At)
@@ -146,8 +151,9 @@ func (s *Series) MergeSegment(segment []byte) (Change, error) {
 }
 
 // Delete turns the entries between from and to, inclusive, into dead entries. These still take
-// space, and win against the copies on other replicas. Entries that exist only on another replica
-// are not affected, so that replica needs the deleted range itself.
+// space, and win against the copies on other replicas. An entry that exists only on another replica
+// gets no dead entry here. The caller must therefore also replicate the deleted range, which the
+// other replica applies with DeleteUpToRound.
 func (s *Series) Delete(from, to Instant) (Change, error) {
 	maxRound := uint32(0)
 	change, err := s.edit(from, to, func(entries []Entry) []Entry {
@@ -227,8 +233,8 @@ func (s *Series) countForSegment(target foundSegment, batch []Entry) (int, error
 	return n, nil
 }
 
-// keyOrNil converts a result of Source to a key that is nil if there is no segment. It does not
-// decode the segment.
+// keyOrNil takes the results of a method of Source, and returns them with the key as a pointer,
+// which is nil if there is no segment. It does not decode the segment.
 func keyOrNil(key Key, data []byte, err error) (*Key, []byte, error) {
 	if err != nil || data == nil {
 		return nil, nil, err
@@ -344,8 +350,9 @@ func (s *Series) writeSplit(entries []Entry) (segments int, err error) {
 	return 1, s.put(s.kind.key(entries[0]))
 }
 
-// edit applies change to the entries of each segment that overlaps the range between from and to,
-// and rewrites the segments that differ. change may modify its argument.
+// edit calls modify for each segment that overlaps the range between from and to, and rewrites the
+// segment if the returned entries differ. modify receives all entries of the segment, including
+// those outside the range, and may change them in place.
 func (s *Series) edit(from, to Instant, change func([]Entry) []Entry) (Change, error) {
 	var total Change
 	f, err := seekSegment(s.store, Key{At: from})

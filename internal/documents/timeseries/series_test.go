@@ -42,6 +42,7 @@ func drawTime(t *rapid.T, label string) timeseries.Instant {
 		})).Draw(t, label)
 }
 
+// drawRange returns a time range. It may have an open end, and is empty if from is after to.
 func drawRange(t *rapid.T) (from, to timeseries.Instant) {
 	from, to = drawTime(t, "from"), drawTime(t, "to")
 	switch rapid.IntRange(0, 5).Draw(t, "open") {
@@ -63,6 +64,8 @@ func drawBatch(t *rapid.T) []timeseries.Entry {
 	}), 0, 30).Draw(t, "batch")
 }
 
+// Random appends, deletes and removals have the same effect on a series and on the model. rapid
+// runs the action with the empty name after every other action, to check the invariants.
 func TestSeries_MatchesMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		store, want := &memoryStore{}, model{}
@@ -108,7 +111,8 @@ func TestSeries_MatchesMap(t *testing.T) {
 	})
 }
 
-// wantReads compares the results of all read methods with the model.
+// wantReads compares the results of Range, Page, Stats, First, Last and StartOfLastN with the
+// model.
 func wantReads(t *rapid.T, s *timeseries.Series, want model) {
 	t.Helper()
 	from, to := drawRange(t)
@@ -244,7 +248,8 @@ func TestSeries_PropagatesStoreErrors(t *testing.T) {
 	}
 }
 
-// exerciseSeries uses the store in every way, and returns the first error.
+// exerciseSeries makes writes and reads that together call every method of the store, and returns
+// the first error.
 func exerciseSeries(s *timeseries.Series) error {
 	if _, err := s.Append([]timeseries.Entry{{At: start + 1, Values: []float64{1}}, {At: start - 1, Values: []float64{1}}}); err != nil {
 		return err

@@ -74,7 +74,8 @@ func monthsBefore(at Instant, months int) Instant {
 	return InstantOf(firstOfMonth.AddDate(0, 0, min(t.Day(), daysMax)-1)) + at - InstantOf(midnight)
 }
 
-// bounds returns the minimum and maximum length of v in seconds.
+// bounds returns a lower and an upper bound for the length of v in seconds. They differ only if v
+// is in months, whose length varies.
 func (v TimeValue) bounds() (minSeconds, maxSeconds int64) {
 	switch v.Unit {
 	case Second:
@@ -88,7 +89,8 @@ func (v TimeValue) bounds() (minSeconds, maxSeconds int64) {
 }
 
 // compare returns -1, 0 or 1 if v is shorter than, equal to or longer than o. It returns an
-// *InvalidError for months and seconds of about the same length.
+// *InvalidError if one value is in months, the other is in seconds, and their bounds overlap, as
+// for one month and 30 days.
 func (v TimeValue) compare(o TimeValue) (int, error) {
 	if v.Unit == o.Unit && v.Unit != None {
 		return cmp.Compare(v.Value, o.Value), nil
@@ -107,10 +109,12 @@ func (v TimeValue) compare(o TimeValue) (int, error) {
 }
 
 // coversFrame reports whether a retention of v keeps entries until a frame of the given length can
-// be rolled up. For a frame in months, a retention in days is enough if it is as long as the
-// shortest possible frame, because in longer months the entries are kept until the frame ends
-// (Rule.Cutoff). A retention in months is compared strictly with a frame in days, as clients
-// expect, and can cause the same error as compare.
+// be rolled up. That usually means that v is at least as long as the frame.
+//
+// For a frame in months, a retention in seconds only has to reach the frame's lower bound, such as
+// 28 days for one month. In a longer month, Rule.Cutoff keeps the entries until the frame ends. The
+// opposite case, a retention in months and a frame in seconds, has no such allowance: if their
+// bounds overlap, coversFrame returns the error of compare, as clients expect.
 func (v TimeValue) coversFrame(frame TimeValue) (bool, error) {
 	if v.Unit == Second && frame.Unit == Month {
 		minSeconds, _ := frame.bounds()

@@ -6,6 +6,8 @@ import (
 	"strings"
 )
 
+// normalize does the work of Configuration.Normalize for one collection: it fills in defaults,
+// sorts the policies, and validates each policy and the chain that they form.
 func (c *CollectionConfiguration) normalize() error {
 	if c.Policies == nil {
 		c.Policies = []Policy{} // clients expect a list, not null
@@ -123,7 +125,8 @@ func checkDivides(short, long Policy) error {
 		long.Name, b, short.Name, a)
 }
 
-// checkNames validates NamedValues: no series may have more than ValuesMax names, or an empty one.
+// checkValueNames validates NamedValues: no series may have more than ValuesMax value names, or an
+// empty value name.
 func (c *Configuration) checkNames() error {
 	for collection, series := range c.NamedValues {
 		for name, values := range series {

@@ -129,9 +129,10 @@ func (v View) Count(from, to Instant) (int, error) {
 	return n, nil
 }
 
-// BatchEnd splits work on the entries before until into batches. It returns the time at which the
-// first batch of about the given number of segments ends, exclusively, or until if there are no
-// more segments than that.
+// BatchEnd splits work on the entries before until into batches. It returns the exclusive end of
+// the first batch, which has about the given number of segments, or until if there are no more
+// segments than that. The batch is extended while its segments all start at the same time, which is
+// possible in an incremental series, so that its time range is never empty.
 func (v View) BatchEnd(until Instant, segments int) (Instant, error) {
 	first, n := until, 0
 	for f, err := range v.segments(InstantMin, until-1) {
@@ -212,8 +213,12 @@ func (v View) Last() (Entry, bool, error) {
 }
 
 // StartOfLastN returns the time at which the last n entries start, or the time of the first entry
-// if there are fewer. It returns false if the series is empty. It reads segments from the end. In a
-// plain series without dead entries, it decodes only the segment that contains the result.
+// if there are fewer. It counts distinct times with a live entry, and treats an n below 1 as 1. It
+// returns false if the series has no live entries.
+//
+// It reads segments backward, from a key that sorts after all others (the tag "\xff" at
+// InstantMax). In a plain series without dead entries, it decodes only the segment that contains
+// the result.
 func (v View) StartOfLastN(n int) (Instant, bool, error) {
 	var at Instant
 	remaining := max(n, 1)
@@ -232,8 +237,9 @@ func (v View) StartOfLastN(n int) (Instant, bool, error) {
 	return at, err == nil && remaining < max(n, 1), err
 }
 
-// countBackward counts up to remaining distinct times of live entries, from the end of s. at is the
-// time counted last, unless noneCounted is set. It returns the updated at and remaining.
+// countBackward counts up to remaining distinct times of live entries, from the end of s. earliest
+// is the earliest time counted so far, which is not counted again; it is meaningless if noneCounted
+// is set. countBackward returns the updated values of earliest and remaining.
 func (v View) countBackward(s Segment, at Instant, remaining int, noneCounted bool) (Instant, int, error) {
 	entries, err := s.decode()
 	if err != nil {
@@ -255,8 +261,8 @@ type Stats struct {
 	Start, End Instant
 }
 
-// Stats reads the header of each segment. It decodes a segment only if it has dead entries or the
-// series is incremental.
+// Stats returns the statistics of the whole series. It reads the header of each segment, and
+// decodes a segment only if the segment has dead entries or the series is incremental.
 func (v View) Stats() (Stats, error) {
 	var st Stats
 	for f, err := range v.segments(InstantMin, InstantMax) {

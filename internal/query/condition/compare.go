@@ -5,7 +5,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// compare returns the predicate for "Left Op Right", where Left is a field.
+// compare returns the predicate for "Left Op Right", where Left is a field. The operator != holds
+// if the field exists and none of its values is equal, so it never matches a missing field.
 func (b *builder) compare(c *rql.Compare) predicate {
 	f := b.operand(c.Left)
 	if isField(c.Right) {
@@ -51,8 +52,9 @@ func (b *builder) comparisonRange(f field, op rql.CompareOp, v jsondoc.Value, at
 	return rng
 }
 
-// bound returns v as a bound. It returns nil for an unbounded end, which is written as null or as
-// the string unbounded. Clients send "*" for no lower bound and "NULL" for no upper bound.
+// bound returns v as a bound of a range. It returns nil if v is null or a string equal to
+// noBoundMarker, both of which leave that end of the range open. Clients send the marker "*" for no
+// lower bound and "NULL" for no upper bound.
 func (b *builder) bound(v jsondoc.Value, at rql.Value, unbounded string, inclusive bool) *bound {
 	switch v.Kind() {
 	case jsondoc.Null:
@@ -90,6 +92,9 @@ func kindName(v jsondoc.Value) string {
 	return "text"
 }
 
+// in returns the predicate for "field in (…)", which holds if the field has any of the listed
+// values, or for "field all in (…)", which holds if it has all of them. An array in the list counts
+// as its items.
 func (b *builder) in(c *rql.In) predicate {
 	f := b.operand(c.Operand)
 	var list []jsondoc.Value
@@ -120,7 +125,9 @@ func appendFlattened(dst []jsondoc.Value, v jsondoc.Value) []jsondoc.Value {
 }
 
 // compareFields returns a predicate that holds if some value of f and some value of g satisfy op.
-// Only the filter clause supports this, because no index holds pairs of fields.
+// The operator != follows the same rule as in builder.compare, and an object in g is neither less
+// nor greater than anything. Only the filter clause can compare two fields, because no index holds
+// pairs of fields.
 func (b *builder) compareFields(f field, op rql.CompareOp, g field) predicate {
 	anyPair := func(matches func(v, other jsondoc.Value) bool) predicate {
 		return func(ec *evalContext) bool {

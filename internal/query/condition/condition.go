@@ -14,8 +14,8 @@ type Condition struct{ predicate predicate }
 type Scope struct {
 	Alias  string      // the document's alias in the from clause; empty if there is none
 	Params jsondoc.Doc // an object with the values of the query parameters, or nil
-	// Call compiles a condition that calls a declared function. If Call is nil, such conditions are
-	// rejected.
+	// Call compiles a condition that calls a declared function, which is a JavaScript function that
+	// the query defines with "declare function". If Call is nil, such conditions are rejected.
 	Call func(*rql.Test) (CallFunc, error)
 }
 
@@ -73,7 +73,9 @@ func (b *builder) condition(c rql.Condition) predicate {
 		return never
 	case *rql.And:
 		return allOf(b.conditions(c.Terms))
-	case *rql.Intersect: // without an index a document is a single entry, so intersect is the same as "and"
+	case *rql.Intersect:
+		// In an index, each term of intersect(…) may match a different entry of the same document.
+		// Here a document has no separate entries, so intersect(…) is the same as "and".
 		return allOf(b.conditions(c.Terms))
 	case *rql.Or:
 		return anyOf(b.conditions(c.Terms))
@@ -81,7 +83,7 @@ func (b *builder) condition(c rql.Condition) predicate {
 		return not(b.condition(c.Term))
 	case *rql.Exact:
 		return b.exactCondition(c)
-	case *rql.Boost: // a boost only affects the order of results
+	case *rql.Boost: // a boost only affects the order of results, so its factor is merely validated
 		b.number(c.Factor, 0, math.MaxFloat64, "the factor")
 		return b.condition(c.Term)
 	case *rql.Exists:
@@ -165,6 +167,7 @@ func not(pred predicate) predicate {
 	return func(ec *evalContext) bool { return !pred(ec) }
 }
 
+// fail records err, which may be nil, unless an error has been recorded already.
 func (b *builder) fail(err error) {
 	if b.err == nil {
 		b.err = err
@@ -178,7 +181,8 @@ func (b *builder) check(err error) {
 	}
 }
 
-// reject records an *InvalidError that describes the problem and what to write instead.
+// reject records an *InvalidError that describes the problem and what to write instead. It returns
+// a predicate that never holds, for the caller to return as a placeholder.
 func (b *builder) reject(at rql.Pos, what, instead string) predicate {
 	b.fail(&InvalidError{at, what, instead})
 	return never

@@ -94,6 +94,9 @@ func TestHolds_Strings(t *testing.T) {
 	check(no, "Name = $p", `{"p":["Ärger am See"]}`)
 }
 
+// A date with a time is compared in its canonical form, in UTC. Three fields have no canonical form
+// and are compared as plain strings: Day has no time, Odd is February 30, and Early would be before
+// the year 0 in UTC.
 func TestHolds_Dates(t *testing.T) {
 	check := newChecker(t, `{"At":"2024-03-08T10:00:00+01:00","Day":"2024-03-08","Odd":"2024-02-30T10:00:00","Early":"0000-01-01T00:00:00+01:00"}`)
 	check(yes, "At = '2024-03-08T09:00:00' and At = '2024-03-08T09:00:00.000Z' and At = '2024-03-08t11:00:00.00000001+02:00'")
@@ -106,6 +109,7 @@ func TestHolds_Dates(t *testing.T) {
 	check(yes, "Early = '0000-01-01T00:00:00+01:00'")
 }
 
+// In the document, None is null, Nothing is an empty array, and Gone is missing.
 func TestHolds_NullMissingAndArrays(t *testing.T) {
 	check := newChecker(t, `{"None":null,"Nothing":[],"Tags":["a",["B",3],null],"Lines":[{"Product":"p/1","N":1},{"Product":"p/2","N":9},{}]}`)
 	check(yes, "exists(None) and None = null and exists(Nothing) and Nothing != 'x' and not exists(Nothing[].A) and not exists(Gone)")
@@ -123,6 +127,9 @@ func TestHolds_NullMissingAndArrays(t *testing.T) {
 	check(no, "Tags all in ('a', 4)")
 }
 
+// A bound of null leaves its end of a range open. So do the strings '*' as a lower bound and 'NULL'
+// as an upper bound; at the opposite end they are ordinary strings. With both ends open, a range
+// matches any field that exists. The field Gone is missing from the document.
 func TestHolds_OpenRanges(t *testing.T) {
 	check := newChecker(t, `{"Total":5,"None":null}`)
 	check(yes, "Total between null and 5 and Total between 5 and null and Total between '*' and 5 and Total between 5 and 'NULL'")

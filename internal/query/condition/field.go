@@ -7,9 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/query/rql"
 )
 
-// field is the subject of a condition: the values at a path, or the document ID.
+// field is the subject of a condition: the values at a path or, if mode is asID, the document ID.
 type field struct {
-	path string // in the syntax of jsondoc.Value.Walk
+	path string // in the syntax of jsondoc.Value.Walk; unused for the document ID
 	mode compareMode
 }
 

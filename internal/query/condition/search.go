@@ -76,8 +76,8 @@ func hasPhrase(tokens []token, phrase []text.Term) bool {
 	})
 }
 
-// proximity returns a predicate that holds if one value of the field contains all search terms
-// within the given distance.
+// proximity returns a predicate that holds if one value of the field contains all search terms, in
+// any order, with at most c.Distance other words between the first and the last of them.
 func (b *builder) proximity(c *rql.Proximity) predicate {
 	f := b.field(c.Term.Field)
 	distance := b.number(c.Distance, 0, math.MaxInt32, "the distance")

@@ -13,7 +13,7 @@ type compareMode uint8
 const (
 	ignoreCase compareMode = iota // lowercased
 	matchCase                     // unchanged; used inside exact(…)
-	asID                          // lowercased, and only strings have a text
+	asID                          // for id(): lowercased, and only strings have a text
 )
 
 // Text returns the text by which conditions and orderings compare v. ok is false if v has none.
@@ -121,8 +121,8 @@ func (b *bound) admits(v jsondoc.Value, mode compareMode, sign int) bool {
 	return ok && (c == sign || c == 0 && b.inclusive)
 }
 
-// compare compares v with w, a value from the query: as numbers if w is a number, and as text
-// otherwise. ok is false if they are not comparable.
+// compare compares v with w, the right operand of the condition: as numbers if w is a number, and
+// as text otherwise. ok is false if they are not comparable.
 func compare(v, w jsondoc.Value, mode compareMode) (c int, ok bool) {
 	if want, isNumber := toNumber(w); isNumber {
 		got, ok := toNumber(v)

@@ -35,7 +35,9 @@ func unwrapLongitudes(path []Point) (_ []Point, crosses bool) {
 	var out []Point
 	for i := 1; i < len(path); i++ {
 		dx := path[i].X - path[i-1].X
-		if math.Abs(dx) > 180 && math.Abs(dx) < 360 { // 360 spans the globe, as in a box around the whole Earth
+		// a segment from -180 to 180, as in a box around the whole Earth, is meant to span the
+		// globe
+		if math.Abs(dx) > 180 && math.Abs(dx) < 360 {
 			if out == nil {
 				out = slices.Clone(path)
 			}
@@ -136,6 +138,7 @@ func (s Space) BoundingShape(shape *Shape) *Shape {
 	return out
 }
 
+// part returns b as a polygon.
 func (b Box) part() part {
 	return part{area: true, points: []Point{{b.MinX, b.MinY}, {b.MaxX, b.MinY}, {b.MaxX, b.MaxY}, {b.MinX, b.MaxY}, {b.MinX, b.MinY}}}
 }

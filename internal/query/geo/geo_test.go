@@ -38,6 +38,8 @@ func TestParse_RejectsInvalidWKT(t *testing.T) {
 	wantError("POLYGON ((0 0, 1 0, 1 1, 0 0)", "shape, character 30: want )")
 }
 
+// The last two arguments of wantRelations are whether a is within b, and whether they intersect.
+// house is a square from 0 to 10 with a square hole from 4 to 6.
 func TestSpace_Relations(t *testing.T) {
 	earth := geo.Space{}
 	const house = "POLYGON ((0 0, 10 0, 10 10, 0 10, 0 0), (4 4, 6 4, 6 6, 4 6, 4 4))"
@@ -81,7 +83,9 @@ func TestSpace_Relations(t *testing.T) {
 	wantRelations("ENVELOPE (1, 2, 2, 1)", "CIRCLE (1.5 1.5 d=100)", true, true)
 }
 
-// A segment that spans more than 180 degrees crosses the antimeridian.
+// A segment that spans more than 180 degrees crosses the antimeridian. fiji is a box from 175 east
+// to 175 west, with a hole that also crosses the antimeridian. The last two arguments of
+// wantRelations are whether a is within b, and whether they intersect.
 func TestShape_OnGlobe(t *testing.T) {
 	wantRelations := func(a, b string, wantWithin, wantIntersects bool) {
 		t.Helper()
@@ -132,7 +136,7 @@ func TestSpace_Distance(t *testing.T) {
 }
 
 // Every point of a shape is in the cells from Cover and in the cells from CellsAround. The test
-// draws a circle and a point near its center; 111.19 converts kilometers to degrees.
+// draws a circle and a random point inside it. One degree of latitude is 111.19 km.
 func TestGrid_CoversTheShape(t *testing.T) {
 	longitude, latitude := rapid.Float64Range(-180, 180), rapid.Float64Range(-90, 90)
 	rapid.Check(t, func(t *rapid.T) {

@@ -78,9 +78,12 @@ func (g Grid) CellsAround(b Box) []Cell {
 // outside the shape, but each costs a range scan.
 const coverMax = 24
 
-// Cover returns disjoint cells that together cover all boxes, sorted by number. The boxes are
-// expanded by epsilon, because the spatial relations treat points that close to a border as being
-// on it.
+// Cover returns disjoint cells that together cover all boxes, sorted by number. Starting with the
+// whole grid, it subdivides the cells that overlap a box without being inside one, until none is
+// left or there are coverMax cells.
+//
+// The boxes are first expanded by epsilon, because the spatial relations treat a point within that
+// distance of a border as being on the border.
 func (g Grid) Cover(boxes []Box) []Cell {
 	var areas [][4]uint64 // leaf cell indexes of each box: first x, last x, first y, last y
 	for _, b := range boxes {

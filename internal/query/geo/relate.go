@@ -45,8 +45,9 @@ func (s Space) partWithin(p, q *part) bool {
 	if slices.ContainsFunc(p.points, func(pt Point) bool { return !q.contains(pt) }) {
 		return false
 	}
-	// All vertices of p are in q, but an edge of p may still leave q: by crossing its boundary, or
-	// between two points on the boundary, which the test of the midpoint looks for.
+	// All vertices of p are in q, but an edge of p may still leave q. Either it crosses the
+	// boundary of q, or it runs outside q from one point on the boundary to another. Testing the
+	// midpoint of the edge is meant to detect the second case.
 	for a, b := range p.segments() {
 		if !q.contains(Point{(a.X + b.X) / 2, (a.Y + b.Y) / 2}) {
 			return false
@@ -154,8 +155,8 @@ func isOnSegment(pt, a, b Point) bool {
 		pt.Y >= min(a.Y, b.Y)-epsilon && pt.Y <= max(a.Y, b.Y)+epsilon
 }
 
-// orientation returns a value whose sign indicates on which side of the line from a to b the point
-// is.
+// orientation returns a positive value if pt is to the left of the line from a to b, a negative
+// value if it is to the right, and 0 if it is on the line.
 func orientation(a, b, pt Point) float64 { return (b.X-a.X)*(pt.Y-a.Y) - (b.Y-a.Y)*(pt.X-a.X) }
 
 // segmentsCross reports whether the segments ab and cd properly cross. Touching does not count.
@@ -185,7 +186,7 @@ func (s Space) distanceToBoundary(pt Point, q *part) float64 {
 // point of the segment is found in a planar projection around the given point, which is accurate
 // nearby. The distance to that nearest point is then computed exactly.
 func (s Space) distanceToSegment(pt, a, b Point) float64 {
-	lngScale := 1.0 // a degree of longitude is shorter than a degree of latitude
+	lngScale := 1.0 // length of a degree of longitude, relative to a degree of latitude
 	if !s.Plane {
 		lngScale = math.Cos(pt.Y * degree)
 	}

@@ -14,7 +14,7 @@ type Box struct{ MinX, MinY, MaxX, MaxY float64 }
 // Shape is a set of one or more points, lines, polygons and circles.
 type Shape struct {
 	parts               []part
-	crossesAntimeridian bool // some parts continue across the antimeridian
+	crossesAntimeridian bool // OnGlobe has split a part at the antimeridian
 }
 
 // part is one element of a Shape: a circle, or a path through points.
@@ -23,7 +23,7 @@ type part struct {
 	area   bool      // the path is a closed ring, and its interior belongs to the part
 	holes  [][]Point // rings whose interior does not belong to the part
 
-	circle bool // a circle around the only point
+	circle bool // the part is a circle, and points holds only its center
 	radius float64
 }
 
@@ -44,8 +44,8 @@ func (s *Shape) Point() (p Point, ok bool) {
 	return s.parts[0].points[0], true
 }
 
-// InUnits returns s with the radius of each circle converted to kilometers, given the number of
-// kilometers in the unit that the radius is written in.
+// WithRadiiInKM returns s with the radius of each circle converted to kilometers, given the number
+// of kilometers in the unit that the radius is written in.
 func (s *Shape) InUnits(kmPerUnit float64) *Shape {
 	parts := slices.Clone(s.parts)
 	for i := range parts {
@@ -54,7 +54,9 @@ func (s *Shape) InUnits(kmPerUnit float64) *Shape {
 	return &Shape{parts, s.crossesAntimeridian}
 }
 
-// Center returns the center of the bounding box of s.
+// Center returns the center of the bounding box of the points of s; a circle counts as its center.
+// If s crosses the antimeridian, the parts with negative longitudes are first moved east by 360
+// degrees, so that the box spans the antimeridian and not the rest of the globe.
 func (s *Shape) Center() Point {
 	first := s.parts[0].points[0]
 	box := Box{first.X, first.Y, first.X, first.Y}
@@ -92,7 +94,7 @@ const (
 	earthRadius = 6371.0087714 // mean radius in kilometers
 	degree      = math.Pi / 180
 	degreeKM    = earthRadius * degree
-	MileKM      = 1.609344 // kilometers per mile
+	MileKM      = 1.609344 // kilometers per statute mile
 	boxSlack    = 1e-9     // in degrees; absorbs rounding errors
 	// epsilon is the distance within which points count as equal, or as being on an edge.
 	epsilon = 1e-12
@@ -137,7 +139,8 @@ func (s Space) circleBoxes(center Point, radius float64) []Box {
 	if box.MinY == -90 || box.MaxY == 90 { // the circle contains a pole, and therefore every longitude
 		return []Box{box}
 	}
-	// A circle spans the most longitude at a latitude closer to the pole than its center.
+	// dLng is half the width of the box. It exceeds dLat/cos(center.Y), because meridians converge,
+	// so that a circle spans the most longitude at a latitude closer to the pole than its center.
 	dLng := math.Asin(math.Min(1, math.Sin(dLat*degree)/math.Cos(center.Y*degree)))/degree + boxSlack
 	box.MinX, box.MaxX = center.X-dLng, center.X+dLng
 	switch {

@@ -85,6 +85,9 @@ func (p *parser) word() string {
 	return strings.ToUpper(p.text[start:p.pos])
 }
 
+// shape parses one shape and appends its parts to s. depth is the number of geometry collections
+// around it. The keyword may be followed by EMPTY, which adds no parts, or by Z, M or ZM, which
+// announce additional coordinates and are ignored.
 func (p *parser) shape(s *Shape, depth int) {
 	if depth > depthMax {
 		p.fail("too many collections in each other")
@@ -196,6 +199,8 @@ func (p *parser) envelope() part {
 	return box
 }
 
+// circle parses the arguments of CIRCLE or of its synonym BUFFER: (x y d=radius). A comma may
+// follow y, and "d=" may be omitted or written as "distance=".
 func (p *parser) circle() part {
 	p.expect('(')
 	center := Point{p.number(), p.number()}

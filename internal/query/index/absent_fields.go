@@ -39,7 +39,9 @@ func (r Requirements) Without(paths []string) Requirements {
 }
 
 // FieldWatch detects whether auto-indexes process a document that has one of a set of paths. An
-// index that lacks a field can serve a query on that field as long as no indexed document has it.
+// index that lacks a field can serve a query on that field as long as no indexed document has it. A
+// document may gain the field after the query has found it absent, so the query keeps a watch from
+// before that check until it has opened its index snapshot.
 type FieldWatch struct {
 	set        *Set
 	collection string // lowercase; empty for all documents
@@ -86,7 +88,8 @@ func (s *Set) updateWatches(change func([]*FieldWatch) []*FieldWatch) {
 	s.watches.Store(new(change(watches)))
 }
 
-// notifyWatches checks a document that x is indexing against the watches.
+// notifyWatches is called for each document that x maps. If x is an auto-index, it marks the paths
+// that the document has as seen, in every watch on the collection of x.
 func (x *Index) notifyWatches(root jsondoc.Value) {
 	watches := x.set.watches.Load()
 	if watches == nil || len(*watches) == 0 || x.spec.Load().automatic == nil {

@@ -82,7 +82,8 @@ func (s *Set) resolveSpec(d *Definition) spec {
 	return s.analyzers.resolve(spec{static: d})
 }
 
-// assemblyError returns the error that rejects the first additional assembly. Clients match on the
+// assemblyError returns the error for a definition that has AdditionalAssemblies. These are .NET
+// libraries, which the server cannot load; the message names the first one. Clients match on the
 // prefixes of these messages.
 func (d *Definition) assemblyError() error {
 	var assembly struct{ AssemblyName, PackageName, PackageVersion string }
@@ -97,8 +98,9 @@ func (d *Definition) assemblyError() error {
 }
 
 // FilterChanged returns the definitions in list that must be written to the database record. It
-// omits a definition that is unchanged or whose lock mode ignores changes, and returns a
-// *LockedError for a change that the lock mode forbids.
+// omits a definition that equals the current one, and any definition of an index whose current lock
+// mode is LockIgnore. If the current lock mode is LockError, it omits a definition that produces
+// the same entries, and returns a *LockedError for any other.
 func (s *Set) FilterChanged(list []*Definition) (changed []*Definition, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -138,6 +140,10 @@ func (s *Set) Reset(name string) error { return s.reset(name, false) }
 // ResetSideBySide is like Reset, but the old index serves queries until the new one has caught up.
 func (s *Set) ResetSideBySide(name string) error { return s.reset(name, true) }
 
+// reset creates a new, empty index with the definition of the named one. With sideBySide, the new
+// index becomes the replacement of the named index, and an existing replacement is discarded; the
+// new index then takes its definition from that replacement. Otherwise the new index takes the
+// place of the named index at once.
 func (s *Set) reset(name string, sideBySide bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -168,8 +174,8 @@ func CheckDefinition(d *Definition, analyzers []byte, scripts *script.Engine) er
 	if len(d.AdditionalAssemblies) > 0 {
 		return d.assemblyError()
 	}
-	// The compiler requires compare-exchange values and an OutputWriter to be present, but never
-	// calls them.
+	// Set.compile rejects some definitions if Values or OutputWriter is nil, but never calls their
+	// methods, so empty stubs are enough.
 	s := &Set{opts: Options{Scripts: scripts, Values: struct{ CompareExchangeSource }{}, OutputWriter: struct{ OutputWriter }{}}}
 	s.list.Store(&indexList{})
 	_ = s.SetAnalyzers(analyzers) // an invalid analyzer is reported as missing if d uses it

@@ -42,7 +42,7 @@ func TestResetSideBySide_KeepsServingQueries(t *testing.T) {
 	must(t, old.Wait(t.Context()))
 	db.indexes.Pause() // also pauses the replacement, which is created afterwards
 	must(t, db.indexes.ResetSideBySide("a"))
-	must(t, db.indexes.ApplyDefinitions([]byte(record), nil)) // an equivalent record changes nothing
+	must(t, db.indexes.ApplyDefinitions([]byte(record), nil)) // applying the same definition again changes nothing
 	// A second reset discards the first replacement and starts another.
 	must(t, db.indexes.ResetSideBySide("a"))
 	current, err := db.indexes.Index("A")
@@ -72,6 +72,7 @@ func TestResetSideBySide_KeepsServingQueries(t *testing.T) {
 	db.wantLines(listedNames(t, list), "A", "ReplacementOf/A")
 }
 
+// listedNames returns the names in list, and checks that Stats and Definition agree on each.
 func listedNames(t *testing.T, list []index.Listed) (names []string) {
 	t.Helper()
 	for _, x := range list {

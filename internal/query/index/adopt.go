@@ -10,8 +10,10 @@ import (
 
 // Adopt reassigns the indexes in o.Dir to o.DatabaseID, after they were restored together with
 // their documents under a new database ID. No Set may be open on the directory, and o.Documents is
-// not used. Adopt removes damaged indexes. Whether an index is consistent with the documents is
-// checked later, when it is opened.
+// not used.
+//
+// Adopt removes the indexes that are damaged or have read compare-exchange values, so that they are
+// rebuilt. Whether an index is consistent with the documents is checked later, when it is opened.
 func Adopt(o Options) error {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)

@@ -80,8 +80,8 @@ func parseAnalyzers(object []byte) (customAnalyzers, error) {
 	return analyzers, errs
 }
 
-// analyzerKey returns the key of an analyzer in customAnalyzers. A definition may qualify the name
-// with a namespace before it and an assembly after it.
+// analyzerKey returns the key of an analyzer in customAnalyzers. A definition may write the name as
+// a qualified .NET type name: the key of "My.Namespace.Words, MyAssembly" is "words".
 func analyzerKey(name string) string {
 	name, _, _ = strings.Cut(name, ",")
 	return foldName(strings.TrimSpace(name[strings.LastIndexByte(name, '.')+1:]))

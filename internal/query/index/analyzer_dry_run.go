@@ -9,7 +9,7 @@ func DryRunAnalyzer(name, code, sample string, limit int) (terms []string, more 
 	if err != nil {
 		return nil, false, err
 	}
-	a, _ := text.Find(recipe) // cannot fail: compileRecipe has validated the recipe
+	a, _ := text.Find(recipe) // Find accepts a recipe in place of a name, and cannot fail on a validated one
 	terms = []string{}
 	for t := range a.Terms([]byte(sample)) {
 		if len(terms) == limit {

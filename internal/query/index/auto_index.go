@@ -35,9 +35,10 @@ func newAutoDefinition(req Requirements) *AutoDefinition {
 }
 
 // canonical returns r in a form in which equivalent requirements are identical: fields are sorted
-// by name and have no duplicates. A Search or Exact field also supports plain comparisons, so the
-// Plain field for the same path is dropped. Groups always get a Count field, which costs nothing
-// and may serve a later query.
+// by name and have no duplicates. A Search or Exact field, or a group by key, also supports plain
+// comparisons, so the Plain field for the same path is dropped, unless it is needed for
+// suggestions. Requirements with GroupBy always get a Count field, which costs nothing and may
+// serve a later query.
 func (r Requirements) canonical() Requirements {
 	c := Requirements{Collection: r.Collection, GroupBy: slices.Clone(r.GroupBy)}
 	if len(r.GroupBy) > 0 {
@@ -75,8 +76,8 @@ func (r *Requirements) add(f RequiredField) {
 	r.Fields = append(r.Fields, f)
 }
 
-// displayName returns the field as it appears in an index name: its name, with a function name
-// capitalized. A sum appears as its path.
+// displayName returns the field as it appears in an index name. That is f.Name(), except that
+// search(Notes) and the like are capitalized, as Search(Notes), and that a sum appears as its path.
 func (f RequiredField) displayName() string {
 	name := f.Name()
 	if f.Kind == Sum {
@@ -88,9 +89,10 @@ func (f RequiredField) displayName() string {
 	return name
 }
 
-// sortKey returns the key by which fields are sorted. It replaces the "|" between the two paths of
-// a point field with a space, which sorts before letters. If the first path of one point field is a
-// prefix of that of another, the shorter path therefore comes first.
+// sortKey returns the key by which fields are sorted: the lowercase display name, with a space in
+// place of the "|" between the two paths of a point field. A space sorts before letters and digits,
+// and "|" after them. The replacement thus makes Spatial.point(lat|lng) sort before
+// Spatial.point(lat2|lng2), just as lat sorts before lat2.
 func (f RequiredField) sortKey() string {
 	return strings.ReplaceAll(foldName(f.displayName()), "|", " ")
 }

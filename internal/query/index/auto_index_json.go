@@ -20,7 +20,7 @@ type autoDefinitionJSON struct {
 }
 
 // autoFieldJSON is a field or a group by key of an auto-index. Indexing lists all the ways in which
-// the values at one path are indexed.
+// the values at one path are indexed, separated by commas, as in "Exact, Search".
 type autoFieldJSON struct {
 	Storage              string
 	Indexing             string
@@ -37,7 +37,9 @@ type autoSpatialJSON struct {
 	MethodArguments []string
 }
 
-// Values of the properties of autoFieldJSON.
+// Values in autoFieldJSON. indexingPositions appears in Indexing, and corresponds to
+// RequiredField.Positions. The other two are values of GroupByArrayBehavior, and correspond to
+// GroupKey.Array being false and true.
 const (
 	indexingPositions = "Highlighting"
 	groupByItems      = "ByIndividualValues"
@@ -77,7 +79,7 @@ func (a *AutoDefinition) JSON() []byte {
 	return text
 }
 
-// AutoMapType returns the type of the auto-index for req.
+// AutoIndexType returns the type of the auto-index for req.
 func AutoMapType(req Requirements) Type {
 	if len(req.GroupBy) > 0 {
 		return TypeAutoMapReduce
@@ -120,8 +122,8 @@ func (f *autoFieldJSON) addIndexing(mode string) {
 	}
 }
 
-// ParseAutoDefinition parses the output of JSON, from this or another version. The error is a
-// *DefinitionError.
+// ParseAutoDefinition parses the output of AutoDefinition.JSON, which another version of the server
+// may have written. The error is a *DefinitionError.
 func ParseAutoDefinition(text []byte) (*AutoDefinition, error) {
 	var in autoDefinitionJSON
 	if err := json.Unmarshal(text, &in); err != nil {

@@ -24,8 +24,11 @@ type autoMap struct {
 	emptyArray [1]jsondoc.Value // the value of fields whose path holds an empty array
 }
 
-// autoMapPath is a document path with the field names under which its values are indexed: plain,
-// exact and full-text.
+// autoMapPath is a document path with the names of the fields under which its values are indexed:
+// the plain field, and the exact and full-text fields if they are required.
+//
+// A spatial field has an autoMapPath of its own, whose kind is Point or WKT; for all others, kind
+// is Plain. For a Point, path leads to the latitude, and longitude is the path of the longitude.
 type autoMapPath struct {
 	path         string
 	relativePath string // path relative to its root, which is the body or the metadata
@@ -90,8 +93,8 @@ func (m *autoMap) Fields() []string     { return m.names }
 func (m *autoMap) Dynamic() bool        { return false }
 func (m *autoMap) Close()               {}
 
-// Map returns one entry, even for a document that has none of the fields, because conditions with
-// not and exists must be able to match it.
+// Map returns one entry, even for a document that has none of the fields, because a condition such
+// as "not exists(Name)" must be able to match that document.
 func (m *autoMap) Map(_ context.Context, item entry.Item, mapCtx entry.MapContext) ([]entry.Entry, error) {
 	fields := m.row[0].Fields[:0]
 	m.values, m.points = m.values[:0], m.points[:0]

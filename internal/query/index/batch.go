@@ -34,7 +34,7 @@ type batch struct {
 	entries      []entry.Entry
 	failures     []Failure
 	references   []itemReferences  // references of the mapped items, if maps load other documents
-	remap        map[string]string // referenced IDs whose referrers must be mapped again; see references.go
+	remap        map[string]string // the position of each remap, by target; see setRemap
 	indexTx      *storage.ReadTx   // the state of the index before this batch
 	extensions   extensionState    // see extension_items.go
 	pipeline     pipelinedWriter   // see pipeline.go
@@ -80,8 +80,9 @@ func (b *batch) finalStats(err error) *BatchStats {
 	return &b.stats
 }
 
-// withSnapshots runs fn with one snapshot each of the index, the compare-exchange values and the
-// documents. The mapContext is valid while fn runs.
+// withSnapshots starts b.next as a copy of the index's progress, and runs fn with one snapshot each
+// of the index, the compare-exchange values and the documents. fn receives the snapshot of the
+// documents. The index's mapContext is valid while fn runs.
 func (b *batch) withSnapshots(fn func(tx *storage.ReadTx) error) error {
 	x := b.x
 	b.next = *x.progress
@@ -213,8 +214,9 @@ func (b *batch) mapChangedDocuments(ctx context.Context, tx *storage.ReadTx) err
 	return nil
 }
 
-// minIndexedEtag returns the etag that all of the remaining sources have reached. All tombstones
-// have been processed at this point.
+// minIndexedEtag returns the etag up to which all changes are indexed, for a batch that ends early.
+// remaining holds the sources whose documents the batch has not finished; the result is the lowest
+// etag that their cursors have reached. All tombstones have been processed at this point.
 func (b *batch) minIndexedEtag(remaining []*source) int64 {
 	etag := b.snapshotEtag
 	for _, source := range remaining {
@@ -258,8 +260,12 @@ func (b *batch) mapDocument(ctx context.Context, d docstore.Document) error {
 	return b.mapItem(ctx, d, itemReferences{id: d.ID}, d.Data.Root(), b.x.program.collectionMaps(d.Collection))
 }
 
-// mapItem rebuilds the entries of one item: a document or an extension item. refs gives the ID
-// under which the index knows the item.
+// mapItem rebuilds the entries of one item, by running maps on value. d is the item itself, or the
+// document that an extension item belongs to. refs gives the ID under which the index knows the
+// item.
+//
+// If a map fails for this item, mapItem records an indexing error, removes the item's entries, and
+// returns nil. An error that it returns ends the batch.
 func (b *batch) mapItem(ctx context.Context, d docstore.Document, refs itemReferences, value jsondoc.Value, maps []entry.Map) error {
 	x, mapCtx := b.x, &b.x.mapCtx
 	mapCtx.reset(d)
@@ -326,7 +332,8 @@ func (b *batch) recordFailure(id, action string, err error) {
 	})
 }
 
-// commit writes the buffered entries and the progress in one transaction.
+// commit writes the buffered entries and the progress in one transaction. It does nothing if
+// neither the entries nor the progress have changed.
 func (b *batch) commit(ctx context.Context) error {
 	defer b.pipeline.rollback()
 	x := b.x
@@ -341,7 +348,8 @@ func (b *batch) commit(ctx context.Context) error {
 		return err
 	}
 	if b.changed || b.stats.Bytes > 0 {
-		x.lastChangeTx.Store(uint64(tx.ID())) // must be set before any reader can see the commit
+		// Index.etag derives from this, so it must be set before any reader can see the commit.
+		x.lastChangeTx.Store(uint64(tx.ID()))
 	}
 	if err := x.sink.flush(ctx, tx, b); err != nil {
 		return fmt.Errorf("write rows: %w", err)

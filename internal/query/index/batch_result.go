@@ -57,8 +57,10 @@ func (x *Index) checkErrorRate(p *progress, complete bool) error {
 	return nil
 }
 
-// handleLoopError handles an error that is not specific to one document. It reports whether the
-// loop should retry; otherwise the index is marked as faulty.
+// handleLoopError handles an error that is not specific to one document, and reports whether the
+// loop should retry. After a temporary error, such as a full disk, it first waits for the backoff,
+// and returns false if ctx is canceled meanwhile. After any other error, it stops the index with a
+// *FaultyError and returns false.
 func (x *Index) handleLoopError(ctx context.Context, err error) (more bool) {
 	if fault.Of(err) == fault.Unavailable && x.env.Failed() == nil {
 		if x.backoff == 0 {

@@ -9,8 +9,9 @@ import (
 )
 
 // BenchmarkBuild builds an index on the same four fields in each language. It includes the cost of
-// reading documents and writing entries. The case "engine" is JavaScript with a local variable,
-// written so that it has to run in the script engine.
+// reading documents and writing entries. The map of the case "JavaScript" is simple enough to run
+// without the script engine. The case "engine" adds a local variable, written so that the map has
+// to run in the script engine.
 func BenchmarkBuild(b *testing.B) {
 	const documents = 20_000
 	db := openDatabase(b)

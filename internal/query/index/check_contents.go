@@ -76,8 +76,9 @@ func checkFailures(tx storage.Tx) iter.Seq[error] {
 	}
 }
 
-// checkLinks verifies that the referrers tree is the inverse of the links tree. If a referrer were
-// missing, its entries would stay outdated after the referenced document changes.
+// checkLinks verifies that referrersTree is the inverse of linksTree; references.go describes both.
+// If a referrer were missing, its entries would stay outdated after the referenced document
+// changes.
 func checkLinks(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		links, _ := tx.Tree(linksTree)

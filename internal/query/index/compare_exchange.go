@@ -24,7 +24,8 @@ import (
 // each value that maps have read against the number of the last change that was indexed.
 
 // CompareExchangeSource gives access to the compare-exchange values that the cluster stores for the
-// database. Changes have increasing numbers.
+// database. Changes have increasing numbers. The number of a change is its Raft log index, which is
+// why names in this package call it an "exchange index".
 type CompareExchangeSource interface {
 	// View runs fn on a snapshot.
 	View(fn func(CompareExchangeSnapshot) error) error
@@ -48,8 +49,8 @@ const exchangePrefix = "\x01"
 // which is stored in 8 bytes.
 var exchangeKey = []byte("exchange")
 
-// readsCompareExchange reports whether the source of the definition mentions compare-exchange
-// values.
+// readsCompareExchange reports whether the code of the maps or of the additional sources mentions a
+// function that reads compare-exchange values.
 func (d *Definition) readsCompareExchange() bool {
 	mentions := func(text string) bool {
 		return strings.Contains(text, "cmpxchg") || strings.Contains(text, "LoadCompareExchangeValue")
@@ -124,7 +125,8 @@ func (b *batch) findChangedValues(ctx context.Context, _ *storage.ReadTx) error 
 		if found == wasMissing || found && index > lastIndexed || lastIndexed > current {
 			b.setRemap(string(referenced), "")
 		}
-		ok = c.Seek(append(referenced, 1)) // skip the other referrers of this key
+		// Skip the other referrers of this key: their tree keys all continue with a zero byte.
+		ok = c.Seek(append(referenced, 1))
 	}
 	return c.Err()
 }
@@ -132,7 +134,7 @@ func (b *batch) findChangedValues(ctx context.Context, _ *storage.ReadTx) error 
 // CompareExchange returns the value for key and records the read as a reference.
 func (c *mapContext) CompareExchange(key string) (jsondoc.Value, bool, error) {
 	switch {
-	case c.exchange == nil: // readsCompareExchange found no mention in the source
+	case c.exchange == nil: // readsCompareExchange found no mention in the code of the definition
 		return jsondoc.Value{}, false, errors.New("a definition that looks at compare-exchange values has to " +
 			"name cmpxchg, or LoadCompareExchangeValue, in its text")
 	case key == "":
@@ -152,6 +154,8 @@ func (c *mapContext) CompareExchange(key string) (jsondoc.Value, bool, error) {
 	return object.Root(), true, nil
 }
 
+// getExchangeIndex returns the number of the last indexed compare-exchange change, or 0 if there is
+// none.
 func getExchangeIndex(tx storage.Tx) (uint64, error) {
 	value, err := getMeta(tx, exchangeKey)
 	if err != nil || value == nil {
@@ -163,6 +167,7 @@ func getExchangeIndex(tx storage.Tx) (uint64, error) {
 	return binary.BigEndian.Uint64(value), nil
 }
 
+// putExchangeIndex stores n as the number of the last indexed compare-exchange change.
 func putExchangeIndex(tx *storage.WriteTx, n uint64) error {
 	return putMeta(tx, exchangeKey, binary.BigEndian.AppendUint64(nil, n))
 }

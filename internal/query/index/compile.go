@@ -138,8 +138,9 @@ func (s *Set) selectCompiler(d *Definition) (compiler, error) {
 // kindNames names the kinds of items that maps read, for error messages.
 var kindNames = map[entry.Kind]string{entry.Documents: "documents", entry.Counters: "counters", entry.TimeSeries: "time series"}
 
-// resolveFieldOptions determines how each field of the definition is indexed. Fields of an index on
-// counters or time series are stored by default, because no document holds their values.
+// resolveFieldOptions determines how each field of the definition is indexed. In an index on
+// counters or time series that has no reduce, fields are stored by default, because no document
+// holds their values.
 func (p *program) resolveFieldOptions(sp spec) (err error) {
 	d := sp.static
 	for name, f := range d.Fields {

@@ -17,9 +17,14 @@ type Definition struct {
 	Fields        map[string]FieldOptions `json:",omitempty"`
 	Configuration map[string]string       `json:",omitempty"`
 	// AdditionalSources holds scripts with functions that the maps and the reduce can call.
-	AdditionalSources    map[string]string `json:",omitempty"`
+	AdditionalSources map[string]string `json:",omitempty"`
+	// AdditionalAssemblies lists .NET libraries. Set.Check rejects a definition that has any.
 	AdditionalAssemblies []json.RawMessage `json:",omitempty"`
 
+	// OutputReduceToCollection is the collection to which the reduce results are written as
+	// documents (output.go). The two Pattern fields give the IDs and the collection of the
+	// documents that list these results (output_references.go). ReduceOutputIndex is stored for
+	// clients, and only affects the fingerprint.
 	OutputReduceToCollection                     string `json:",omitempty"`
 	ReduceOutputIndex                            *int64 `json:",omitempty"`
 	PatternForOutputReduceToCollectionReferences string `json:",omitempty"`
@@ -49,7 +54,8 @@ type (
 	Priority string
 	// State is the operational state of an index.
 	State string
-	// DeploymentMode controls whether all nodes build the index at the same time.
+	// DeploymentMode specifies whether the nodes should build the index at the same time or one
+	// after another. It is stored for clients and has no effect: all nodes build at the same time.
 	DeploymentMode string
 	// Type is the kind of an index and the language of its definition.
 	Type string
@@ -104,7 +110,8 @@ func ParseDefinition(text []byte) (*Definition, error) {
 	return d, d.check()
 }
 
-// normalize fills in defaults, removes meaningless values, and derives Type and SourceType.
+// normalize fills in defaults, normalizes the white space around and in the code, drops null items
+// from AdditionalAssemblies, and derives Type and SourceType.
 func (d *Definition) normalize() {
 	setDefault(&d.LockMode, LockNone)
 	setDefault(&d.Priority, PriorityNormal)
@@ -118,6 +125,7 @@ func (d *Definition) normalize() {
 	d.Type, d.SourceType = deriveType(d)
 }
 
+// setDefault sets *value to fallback if it is unset, which a client may also write as "None".
 func setDefault[T ~string](value *T, fallback T) {
 	if *value == "" || *value == "None" {
 		*value = fallback
@@ -168,8 +176,8 @@ func (d *Definition) fingerprint() string {
 	}
 	for name, o := range canonical.Fields {
 		canonical.Fields[name] = o.canonical()
-		// canonical clears Storage "No" as the default. Restore it for counters and time series,
-		// whose fields are stored by default.
+		// FieldOptions.canonical has cleared Storage "No" as the default. Restore it for counters
+		// and time series, whose fields are stored by default.
 		if o.Storage == "No" && d.SourceType != SourceDocuments {
 			o = canonical.Fields[name]
 			o.Storage = "No"

@@ -23,7 +23,8 @@ func mustMarshal(v any) []byte {
 }
 
 // clientDefinition is a Definition in the form that clients expect. Unset strings are null, and
-// unset maps and lists are empty.
+// unset maps and lists are empty. CompoundFields and ArchivedDataProcessingBehavior have no
+// counterpart in Definition, and are always unset.
 type clientDefinition struct {
 	Name                 string
 	Maps                 []string

@@ -16,6 +16,7 @@ func mustParseDefinition(t *testing.T, text string) *Definition {
 	return d
 }
 
+// The last case checks that a name which merely starts with "from" is not taken for the C# keyword.
 func TestDefinition_DetectsTypeAndSource(t *testing.T) {
 	check := func(text string, wantType Type, wantSource SourceType) {
 		t.Helper()

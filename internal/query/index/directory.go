@@ -16,9 +16,10 @@ import (
 //	orders-bycompany-1f0c98d2a3b4c5d6.77aa2e09b1c3d5e7.3
 //	readable name    name hash        fingerprint hash generation
 //
-// The generation increases with every new directory, so no directory is ever renamed over another.
-// The highest generation with the desired fingerprint is the index, or will be once it has caught
-// up. Until then, an older directory with the same name hash serves queries.
+// The fingerprint identifies what the index contains; see spec.fingerprint. The generation
+// increases with every new directory, so no directory is ever renamed over another. The directory
+// with the desired fingerprint and the highest generation holds the current index, or will once
+// that has caught up. Until then, an older directory with the same name hash serves queries.
 type directory struct {
 	name            string // the full name of the directory
 	nameHash        string // hash of the index name
@@ -43,7 +44,8 @@ func shortHash(text string) string {
 func (s *Set) newDirectory(sp spec, generation int) directory {
 	d := directory{nameHash: shortHash(foldName(sp.name())), fingerprintHash: shortHash(sp.fingerprint()), generation: generation}
 	readable := ""
-	if s.opts.Encryption == nil { // for an encrypted database, the name would reveal what the documents contain
+	// in an encrypted database, a readable index name would reveal what the documents contain
+	if s.opts.Encryption == nil {
 		readable = readableName(sp.name()) + "-"
 	}
 	d.name = fmt.Sprintf("%s%s.%s.%d", readable, d.nameHash, d.fingerprintHash, generation)

@@ -5,6 +5,18 @@
 // record; at Set.Find (find.go), which picks the auto-index for a query; and at Index.OpenSnapshot
 // (snapshot.go), which reads an index.
 //
+// # Terms
+//
+// A user defines a static index, and the server defines an auto-index when a query needs one. The
+// definitions of both are in the database record, which is the database's configuration in the
+// cluster state. A spec is a definition of either kind, and a program is a compiled spec (spec.go).
+//
+// A definition has one or more maps. A map is a function that turns an item into index entries. An
+// item is a document, or an extension item: a counter or a time series segment. The items that a
+// map runs on, such as the documents of one collection, are its source. A map-reduce index also has
+// a reduce, which groups the output of the maps by key and combines each group into one result. Its
+// queries search these results.
+//
 // # Indexing
 //
 // Index.run (index.go) is the indexing loop. A batch (batch.go) takes a snapshot of the documents,
@@ -29,7 +41,8 @@
 // has caught up.
 //
 // Fields that no document has are kept out of auto-indexes (absent_fields.go), or get a short-lived
-// index on this node only (provisional.go).
+// provisional index on this node only (provisional.go). A temporary index is something else: an
+// ordinary auto-index that the cluster has not been able to commit yet (temporary.go).
 //
 // # Diagnostics
 //
@@ -40,8 +53,9 @@
 // # Concurrency
 //
 // Each index has one goroutine for its loop, and a large batch uses a second one to write entries
-// (pipeline.go). The Set has one maintenance goroutine, which swaps in finished replacements,
-// removes retired indexes and retries failed opens. Set.Close stops all of them and waits for them.
+// (pipeline.go). The Set has one maintenance goroutine (Set.runMaintenance), which swaps in
+// finished replacements, removes retired indexes and retries failed opens. Set.Close stops all of
+// them and waits for them.
 //
 // Set.mu is held while indexes are opened and closed, and so also while waiting for a loop to stop.
 // A loop must therefore never acquire it. Index.mu is acquired after Set.mu and held only briefly.

@@ -24,7 +24,7 @@ type DryRun struct {
 	FieldNames []string  // the fields that entries can have
 	Mapped     []MappedDocument
 	Reduced    [][]byte // reduce results as JSON
-	AllReduced bool     // Reduced is complete
+	AllReduced bool     // false if Reduced was cut off at dryRunBytesMax
 	Failures   []Failure
 }
 
@@ -79,7 +79,8 @@ type dryRunner struct {
 	bytes int // size of the collected entries
 }
 
-// run maps the sample and reduces the map results.
+// run maps the sample and commits the batch, which also runs the reduce. Each of the two steps may
+// take Options.DryRunTimeMax.
 func (r *dryRunner) run(ctx context.Context, sample Sample) error {
 	b := r.batch
 	b.onMapped = r.collect
@@ -98,6 +99,8 @@ func (r *dryRunner) run(ctx context.Context, sample Sample) error {
 	return err
 }
 
+// mapSample maps the documents of the sample. Reaching the time or size limit is not an error: it
+// stops the mapping and is recorded in r.End.
 func (r *dryRunner) mapSample(ctx context.Context, tx *storage.ReadTx, sample Sample) error {
 	documents := r.firstDocuments(tx, sample.Count)
 	if sample.IDs != nil {

@@ -20,7 +20,12 @@ func parseDefinition(t testing.TB, text string) *index.Definition {
 	return d
 }
 
-// dryRunLines returns the outcome of a dry run as lines of text.
+// dryRunLines returns the outcome of a dry run as lines of text, in this order:
+//
+//   - the number of mapped documents and the EndReason, as in "2 Done";
+//   - the document ID and the JSON of each entry;
+//   - the JSON of each reduce result;
+//   - the document ID, the action and the message of each failure.
 func (db *testDatabase) dryRunLines(d *index.Definition, sample index.Sample) (lines []string) {
 	db.t.Helper()
 	must(db.t, db.indexes.DryRun(db.t.Context(), d, sample, func(run *index.DryRun) error {

@@ -85,8 +85,8 @@ func extensionItemID(itemKey string) string {
 }
 
 // forEachIndexedItem yields the key and value of each item that the index had before this batch and
-// whose key starts with prefix, beginning at from. It yields nothing if this batch has already
-// removed all items of the document.
+// whose key starts with prefix, skipping the keys before startKey. It yields nothing if this batch
+// has already removed all items of the document.
 func (b *batch) forEachIndexedItem(prefix, from string, yield func(itemKey string, value []byte) (more bool)) error {
 	tree, ok := b.indexTx.Tree(extensionItemsTree)
 	if document, _, _ := strings.Cut(prefix, "\x00"); !ok || b.extensions.emptied[document] {
@@ -129,6 +129,7 @@ func (b *batch) removeItemsByPrefix(prefix string) (err error) {
 	return err
 }
 
+// removeExtensionItem removes the entries of one item, and also its key from extensionItemsTree.
 func (b *batch) removeExtensionItem(itemKey string) error {
 	b.extensions.changes = append(b.extensions.changes, itemChange{key: itemKey})
 	return b.removeItem(extensionItemID(itemKey))
@@ -151,9 +152,9 @@ func (p *program) extensionMaps(collection, name string) (maps []entry.Map) {
 	return maps
 }
 
-// mapChangedExtensions maps the counters or segments that were written since the last batch.
-// Counters and segments that were written before the first batch are mapped together with their
-// documents.
+// mapChangedExtensions maps the counters or segments that were written since the last batch. In the
+// first batch of an index, when it has no cursors yet, it only records the snapshot's etag:
+// counters and segments that were written before then are mapped together with their documents.
 func (b *batch) mapChangedExtensions(ctx context.Context, tx *storage.ReadTx) error {
 	store, kind := b.x.set.store, b.x.program.kind
 	switch {
@@ -239,8 +240,8 @@ func (b *batch) remapExtensionItem(ctx context.Context, id string) error {
 	return b.mapSegment(ctx, &s, &piece)
 }
 
-// etagRange is a range (from, to] in which no counter or time series write is relevant to the
-// index. Caching it means that writes to other collections are examined only once.
+// etagRange is a range of etags (from, to] in which no counter or time series write is relevant to
+// the index. Caching it means that writes to other collections are examined only once.
 type etagRange struct{ from, to int64 }
 
 // hasExtensionChangesAfter reports whether a counter or series that the program reads was written

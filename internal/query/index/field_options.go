@@ -22,26 +22,29 @@ type FieldOptions struct {
 type SpatialOptions struct {
 	Type     string `json:",omitempty"` // Geography, Cartesian
 	Strategy string `json:",omitempty"` // GeohashPrefixTree, QuadPrefixTree, BoundingBox
-	// 0 means the strategy's default; shapes are compared exactly at any level
+	// MaxTreeLevel is the depth of the strategy's tree of cells; 0 means the strategy's default. It
+	// does not affect results, because shapes are compared exactly at any level.
 	MaxTreeLevel int      `json:",omitempty"`
 	MinX         *float64 `json:",omitempty"`
 	MaxX         *float64 `json:",omitempty"`
 	MinY         *float64 `json:",omitempty"`
 	MaxY         *float64 `json:",omitempty"`
-	Units        string   `json:",omitempty"` // defaultUnits, Miles
+	Units        string   `json:",omitempty"` // Kilometers, Miles
 }
 
 // defaultUnits is the default of SpatialOptions.Units.
 const defaultUnits = "Kilometers"
 
-// Default tree levels of the strategies, which give cells of a few meters.
+// Values of SpatialOptions.MaxTreeLevel. The first two are the defaults of the strategies
+// GeohashPrefixTree and QuadPrefixTree, which give cells of a few meters.
 const (
 	geohashLevel = 9
 	quadLevel    = 23
 	levelMax     = 50 // highest MaxTreeLevel accepted; its cells are smaller than an atom
 )
 
-// canonical returns the options with default values replaced by zero values.
+// canonical returns the options in a form in which equivalent options are equal: default values are
+// replaced by zero values, except for MaxTreeLevel, whose default is filled in.
 func (o FieldOptions) canonical() FieldOptions {
 	clearDefault := func(value *string, fallback string) {
 		if *value == fallback {
@@ -69,6 +72,7 @@ func (o FieldOptions) canonical() FieldOptions {
 
 func (o FieldOptions) isDefault() bool { return o == FieldOptions{} }
 
+// level returns MaxTreeLevel or, if that is unset, the default of the strategy.
 func (s *SpatialOptions) level() int {
 	switch {
 	case s.MaxTreeLevel > 0:

@@ -38,9 +38,9 @@ func findCovering(indexes []*Index, req Requirements) (best *Index) {
 	return best
 }
 
-// compareSuitability returns a positive number if a is the better choice. It prefers an index that
-// is healthy and fully built, then the one with more fields, because a narrower index is removed
-// once a wider one supersedes it, and then the first by name.
+// compareSuitability returns a positive number if its first argument is the better choice for a
+// query. It prefers an index that is healthy and fully built, then the one with more fields,
+// because a narrower index is removed once a wider one supersedes it, and then the first by name.
 func compareSuitability(a, b *Index) int {
 	rank := func(x *Index) int {
 		status, _ := x.currentStatus()

@@ -10,8 +10,9 @@ type Follower struct {
 	Status string // Running, Paused, Disabled, or Error
 }
 
-// Followers returns the position of each index, sorted by name, relative to documents, which is a
-// snapshot of the document store. known is false until ApplyDefinitions has been called.
+// Followers returns the position of each index, sorted by name, relative to documentsTx, a snapshot
+// of the document store. Until ApplyDefinitions has been called, the set does not know its indexes,
+// and known is false.
 func (s *Set) Followers(documents storage.Tx) (list []Follower, known bool, err error) {
 	lastEtag, err := s.store.LastEtag(documents)
 	if err != nil {
@@ -37,15 +38,17 @@ func (s *Set) Followers(documents storage.Tx) (list []Follower, known bool, err 
 
 // tombstoneHorizon returns the etag after which the index still needs tombstones. It needs only the
 // unprocessed tombstones of the collections that it follows, so an idle or disabled index does not
-// hold back tombstones of other collections.
+// hold back tombstones of other collections. lastEtag is the last etag in documentsTx.
 //
-// The caller must have opened the snapshot documents before the call. A batch that starts
-// afterwards then has a snapshot that is at least as new, and so never needs an earlier tombstone.
+// The caller must have opened documentsTx before the call. A batch that starts afterwards then has
+// a snapshot that is at least as new, and so never needs an earlier tombstone.
 func (x *Index) tombstoneHorizon(documents storage.Tx, lastEtag int64) (int64, error) {
 	x.mu.Lock()
 	p, inBatch, indexedEtag := x.progress, x.inBatch, x.indexedEtag
 	x.mu.Unlock()
-	if p == nil || inBatch { // the running batch may start to follow more collections
+	// The cursors are unknown, or the running batch may add cursors for more collections. Hold back
+	// the unindexed tombstones of all collections.
+	if p == nil || inBatch {
 		return min(indexedEtag, lastEtag), nil
 	}
 	for _, c := range p.cursors {

@@ -31,8 +31,9 @@ func (d *interceptedDocuments) View(fn func(tx *storage.ReadTx) error) error {
 	return err
 }
 
-// A batch that loads a document from another collection for the first time must learn of its later
-// deletion, although nothing on disk records yet that the index follows that collection.
+// A batch loads a company for the first time, and the company is deleted before the batch commits.
+// The tombstone must be held back so that the index sees the deletion, although nothing on disk
+// records yet that the index follows Companies.
 func TestFollowers_HoldTombstonesDuringBatch(t *testing.T) {
 	followerEtag := make(chan int64, 1)
 	var db *testDatabase

@@ -22,6 +22,7 @@ type BatchStats struct {
 
 	FailedGroups int64 // groups whose reduce or output document failed
 
+	// Steps holds the time spent in each Step.
 	Steps [StepCount]time.Duration
 	End   EndReason
 	Err   error // set for EndError
@@ -30,7 +31,7 @@ type BatchStats struct {
 // Step is a phase of a batch.
 type Step uint8
 
-// The steps of a batch, in order.
+// The steps of a batch, in order. StepCount is their number.
 const (
 	StepRemove Step = iota // process tombstones
 	StepRefer              // find changed documents and compare-exchange values that maps have loaded
@@ -84,6 +85,8 @@ func (h *history) add(s *BatchStats) {
 	}
 }
 
+// seal appends the current record to the log, so that no more batches are merged into it. h.mu must
+// be held.
 func (h *history) seal() {
 	h.log.Add(h.current)
 	h.current = BatchStats{}
@@ -109,6 +112,9 @@ func (b *BatchStats) merge(next *BatchStats) bool {
 // Batches appends to dst at most limit records with sequence numbers greater than after, oldest
 // first. Sequence numbers restart at 1 each time the index is opened. lost is the number of
 // requested records that were already evicted.
+//
+// Batches first seals the record that batches are being merged into, so that the caller sees the
+// latest batches too.
 func (x *Index) Batches(after uint64, limit int, dst []BatchStats) (list []BatchStats, lost uint64) {
 	h := x.history
 	h.mu.Lock()

@@ -29,6 +29,8 @@ func runTwoBatches(db *testDatabase) *index.Index {
 	return x
 }
 
+// The clock advances on each read, so that every step takes some time, and the two batches together
+// take too long to be merged into one record.
 func TestHistory_RecordsBatchStats(t *testing.T) {
 	db := openDatabase(t)
 	db.clockStep.Store(int64(20 * time.Millisecond))
@@ -57,6 +59,7 @@ func TestHistory_RecordsBatchStats(t *testing.T) {
 	wantBatch(1, "0 mapped, 0 failed, 1 removed, 0 rows, 2 groups")
 }
 
+// The clock does not advance, so the two batches are merged into one record.
 func TestHistory_MergesSmallBatches(t *testing.T) {
 	db := openDatabase(t)
 	x := runTwoBatches(db)
@@ -97,7 +100,7 @@ func TestHistory_SlowMapsHitTimeLimit(t *testing.T) {
 		orders[fmt.Sprintf("o/%d", i)] = `{"N":1}`
 	}
 	db.put("Orders", orders)
-	db.clockStep.Store(int64(time.Second)) // on each read of the clock
+	db.clockStep.Store(int64(time.Second)) // each read of the clock advances it by a second
 	x := db.define("A", `{"Name":"A","Maps":["from o in docs.Orders select new { o.N }"]}`)
 	must(t, x.Wait(t.Context()))
 	x.Pause()

@@ -17,12 +17,12 @@ import (
 // date. It is safe for concurrent use.
 type Index struct {
 	set       *Set
-	spec      atomic.Pointer[spec] // only the priority, the lock mode and the state may change
+	spec      atomic.Pointer[spec] // replaced only by a spec with the same contentKey, as when the priority changes
 	dir       string
 	log       *slog.Logger
 	program   *program
 	env       *storage.Env
-	totals    *inverted.TotalCache // cache for env
+	totals    *inverted.TotalCache // caches the number of entries per term in env
 	createdAt time.Time            // when the index was created
 
 	openedAt  int64 // Unix nanoseconds
@@ -36,12 +36,13 @@ type Index struct {
 
 	// The following fields are used only by the loop.
 
-	sink                sink
-	mapCtx              mapContext
-	progress            *progress     // written with mu held, so other goroutines may read it under mu
-	hasReferences       bool          // the maps have loaded other documents
-	outputCleaned       bool          // see removeStaleOutput
-	storedExchangeIndex uint64        // number of the last indexed compare-exchange change, as committed to metaTree
+	sink          sink
+	mapCtx        mapContext
+	progress      *progress // written with mu held, so other goroutines may read it under mu
+	hasReferences bool      // the maps have loaded other documents
+	outputCleaned bool      // see removeStaleOutput
+	// number of the last indexed compare-exchange change, as committed to metaTree
+	storedExchangeIndex uint64
 	urgent              bool          // see setUrgent
 	backoff             time.Duration // see waitToRetry
 
@@ -52,7 +53,7 @@ type Index struct {
 	maxEntriesPerItem atomic.Int64 // the most entries that one item has produced
 	// irrelevantExtensions is the cache of hasExtensionChangesAfter.
 	irrelevantExtensions atomic.Pointer[etagRange]
-	lastChangeTx         atomic.Uint64 // the last transaction that changed entries, or is about to; see etag
+	lastChangeTx         atomic.Uint64 // the last transaction that changed entries, or is about to; see Index.etag
 
 	batchMu sync.Mutex // held during a batch, so that Pause can wait for it; acquired before mu
 

@@ -13,7 +13,13 @@ const (
 	cSharp
 )
 
-// Patterns for the start of a map, by which clients distinguish languages and sources.
+// Patterns that determine the language and the source of a map from how it starts, as clients do.
+//
+//   - commentPattern matches the comments, which are removed first.
+//   - cSharpPattern matches C#: "from o in docs.Orders …", "docs.Orders.Select(…)" and the like.
+//   - scriptMapPattern matches "counters.map(" and "timeSeries.map(", which are JavaScript although
+//     cSharpPattern matches them too.
+//   - sourcePattern captures "counters" or "timeSeries", in either language.
 var (
 	commentPattern   = regexp.MustCompile(`(?s)/\*.*?\*/|//[^\n]*`)
 	cSharpPattern    = regexp.MustCompile(`(?i)^(from\b|docs\b|timeseries\b|counters\b)`)

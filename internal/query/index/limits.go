@@ -10,9 +10,10 @@ const (
 	// a frequent term is written once for thousands of documents.
 	batchBytesMax = 16 << 20
 	// chunkDocuments is the number of documents in a chunk. The entries of one chunk are written
-	// while the next chunk is mapped (pipeline.go). The number equals the rows in a posting block,
-	// so that few blocks are written twice. If the size limit of a batch is small, a chunk has only
-	// one document for every chunkBytesPerDocument bytes of that limit.
+	// while the next chunk is mapped (pipeline.go). The number equals the number of entries that
+	// one block of a posting list covers (inverted/block.go), so that few blocks are written twice.
+	// If the size limit of a batch is small, a chunk has only one document for every
+	// chunkBytesPerDocument bytes of that limit.
 	chunkDocuments        = 8192
 	chunkBytesPerDocument = 256
 	// batchTimeMax limits how long a batch holds one snapshot of the documents, during which
@@ -27,9 +28,9 @@ const (
 	HistoryMax        = 256
 	mergedDurationMax = 100 * time.Millisecond
 
-	// dryRunsMax limits the number of concurrent dry runs; each uses a CPU and a few MiB.
-	// dryRunTimeMax limits the maps of a dry run, and separately its reduce. dryRunBytesMax limits
-	// the returned entries, and separately the returned reduce results.
+	// dryRunsMax limits the number of concurrent dry runs and point-in-time builds; a dry run uses
+	// a CPU and a few MiB. dryRunTimeMax limits the maps of a dry run, and separately its reduce.
+	// dryRunBytesMax limits the returned entries, and separately the returned reduce results.
 	dryRunsMax     = 2
 	dryRunTimeMax  = 5 * time.Second
 	dryRunBytesMax = 2 << 20
@@ -69,14 +70,15 @@ const (
 	failurePercentMax = 15
 	failureSampleMin  = 100
 
-	// retryMin and retryMax are the initial and the maximum backoff when the disk is full or memory
-	// for page versions is short.
+	// retryMin and retryMax are the initial and the maximum backoff after a temporary error, as
+	// when the disk is full, or an old reader retains too many pages in memory.
 	retryMin = time.Second
 	retryMax = 10 * time.Second
 
-	// An auto-index becomes idle when other indexes have been queried for idleAfter and it has not,
-	// and is deleted after deletedAfter. supersededGrace is how long it is kept after another index
-	// serves all of its queries. Clients depend on these durations.
+	// An auto-index becomes idle when another index is queried at least idleAfter after its own
+	// last query, and is deleted when that gap reaches deletedAfter; see Index.idleDuration.
+	// supersededGrace is how long an auto-index is kept after another index serves all of its
+	// queries. Clients depend on these durations.
 	idleAfter       = 30 * time.Minute
 	deletedAfter    = 72 * time.Hour
 	supersededGrace = 15 * time.Second

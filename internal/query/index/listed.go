@@ -7,8 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Listed is an index together with the unique name that it had when the list was taken. The index
-// itself may replace another one while the caller is using it, and then takes that index's name.
+// Listed is an index together with the unique name that it had when the list was taken. The name of
+// a replacement starts with ReplacementPrefix. The Index loses that prefix when it is swapped in,
+// which may happen while the caller is using the list, but the Listed keeps it.
 type Listed struct {
 	*Index
 	name string
@@ -64,7 +65,8 @@ func (x Listed) withListedName(st Stats, err error) (Stats, error) {
 	return st, err
 }
 
-// Failures returns the most recent indexing errors, oldest first.
+// Failures returns the most recent indexing errors, oldest first. It returns none, and no error,
+// for an index that was removed after it was listed.
 func (x Listed) Failures() ([]Failure, error) {
 	list, err := x.Index.Failures()
 	if _, closed := errors.AsType[*storage.ClosedError](err); closed {

@@ -18,7 +18,7 @@ import (
 type mapContext struct {
 	store *bundle.Store
 	tx    storage.Tx
-	item  docstore.Document // the document that is being mapped
+	item  docstore.Document // the document that is being mapped, or that owns the extension item being mapped
 
 	exchange CompareExchangeSnapshot // nil if no map reads compare-exchange values
 
@@ -26,13 +26,14 @@ type mapContext struct {
 	produces      func(collection string) bool
 	producesCache map[string]bool // results of produces in the current batch
 
-	loaded []reference // the references that the maps of item have loaded, without duplicates
-	// err is the first error that is not specific to the item.
+	loaded []reference // the references that the maps of the current item have loaded, without duplicates
+	// err is the first error that is not specific to the item, such as a failed read. It ends the
+	// batch, whereas other errors of a map become indexing errors of the item.
 	err error
 
 	parser      jsondoc.Parser
 	text        []byte
-	metadataBuf []byte // holds the metadata objects built for the maps of item
+	metadataBuf []byte // holds the metadata objects built for the maps of the current item
 }
 
 // reference is a document or a compare-exchange value that a map has loaded, whether or not it
@@ -63,8 +64,8 @@ func (c *mapContext) reset(d docstore.Document) {
 	}
 }
 
-// Load returns a document and records the reference. It rejects documents that derive from the
-// index's own output.
+// Load is like Peek, and also records the reference, so that the item is mapped again when the
+// document changes. It rejects documents that derive from the index's own output.
 func (c *mapContext) Load(id, collection string) (entry.Item, bool, error) {
 	if c.isOwnOutput(foldName(collection)) {
 		return entry.Item{}, false, fmt.Errorf("documents in %s are derived from this index, so it would depend "+
@@ -77,7 +78,8 @@ func (c *mapContext) Load(id, collection string) (entry.Item, bool, error) {
 	return c.Peek(id, collection)
 }
 
-// Peek returns a document without recording a reference.
+// Peek returns a document without recording a reference. If collection is not empty, a document in
+// another collection counts as missing.
 func (c *mapContext) Peek(id, collection string) (entry.Item, bool, error) {
 	if id == "" || len(id) > docstore.IDBytesMax {
 		return entry.Item{}, false, nil

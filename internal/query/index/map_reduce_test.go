@@ -24,7 +24,7 @@ import (
 // testDatabase is an in-memory database with a set of indexes.
 type testDatabase struct {
 	outputWrites chan int     // receives the number of documents in each output write
-	clockStep    atomic.Int64 // nanoseconds by which the clock advances on each read
+	clockStep    atomic.Int64 // nanoseconds by which the clock advances each time it is read
 	// nanoseconds by which the clock has advanced so far
 	elapsed atomic.Int64
 	t       testing.TB
@@ -165,6 +165,7 @@ func parseValue(t testing.TB, text string) jsondoc.Value {
 	return doc.Root()
 }
 
+// wantLines checks that got consists of exactly the lines in want. Without any, got must be empty.
 func (db *testDatabase) wantLines(got []string, want ...string) {
 	db.t.Helper()
 	if !slices.Equal(got, want) {
@@ -233,8 +234,8 @@ func testStaticMapReduce(t *testing.T, properties string) {
 }
 
 // totalsDefinition returns `"name":{definition}`, a property for a database record. The index sums
-// Total over the collection source, grouped by groupField, and writes the results to the collection
-// output.
+// Total over the documents of sourceCollection, grouped by groupField, and writes the results to
+// outputCollection.
 func totalsDefinition(name, source, groupField, output string) string {
 	return fmt.Sprintf(`"%s":{"Name":"%[1]s","OutputReduceToCollection":"%[4]s",
 		"Maps":["from o in docs.%[2]s select new { o.%[3]s, o.Total }"],
@@ -260,6 +261,8 @@ func TestMapReduce_OutputDocuments(t *testing.T) {
 	db.wantLines(db.collectionLines("Totals"), `{"City":null,"Total":3`+end)
 }
 
+// The existing indexes form the chain Orders → A → Days → B → Months. wantError cuts the property
+// name off the result of totalsDefinition to get the bare definition.
 func TestMapReduce_RejectsOutputCycles(t *testing.T) {
 	db := openDatabase(t)
 	must(t, db.indexes.ApplyDefinitions([]byte("{"+totalsDefinition("A", "Orders", "Day", "Days")+","+totalsDefinition("B", "Days", "Month", "Months")+"}"),

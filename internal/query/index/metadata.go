@@ -17,7 +17,7 @@ const (
 
 // Keys of metaTree.
 var (
-	specKey      = []byte("definition") // one byte for the kind, then JSON
+	specKey      = []byte("definition") // the output of spec.json
 	databaseKey  = []byte("database")   // ID of the database whose documents are indexed
 	createdAtKey = []byte("begun")      // Unix nanoseconds, 8 bytes
 	progressKey  = []byte("progress")   // see progress.go
@@ -26,7 +26,8 @@ var (
 	outputCleanedKey = []byte("tidy")
 )
 
-// Failure is an indexing error: a document that could not be indexed, and the reason.
+// Failure is an indexing error: what could not be indexed, and the reason. Document is empty if the
+// error concerns a group or the whole index.
 type Failure struct {
 	Timestamp time.Time
 	Document  string
@@ -109,7 +110,8 @@ func putFailures(tx *storage.WriteTx, failures []Failure) error {
 	return nil
 }
 
-// Failures returns the most recent indexing errors, oldest first.
+// Failures returns the most recent indexing errors, oldest first. If the index could not be opened,
+// it returns the reason as the only Failure.
 func (x *Index) Failures() (list []Failure, err error) {
 	if x.env == nil {
 		status, _ := x.currentStatus()

@@ -9,8 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/inverted"
 )
 
-// Missing fields can be indexed as null in both languages, including when entries share one backing
-// array.
+// Missing fields can be indexed as null in both languages. Of the four order lines, two lack B and
+// one has B = null. The first order has several entries, whose fields may share one backing array,
+// so adding a null to one entry must not overwrite a field of the next.
 func TestMissingFieldsAsNull(t *testing.T) {
 	db := openDatabase(t)
 	db.put("Orders", map[string]string{"o/1": `{"Lines":[{},{"A":1},{"B":2}]}`, "o/2": `{"Lines":[{"A":1,"B":null}]}`})
@@ -52,6 +53,7 @@ func TestEntriesWithoutFields(t *testing.T) {
 	}
 }
 
+// countHits waits for the index and returns the number of entries, not documents, that match q.
 func (db *testDatabase) countHits(x *index.Index, q inverted.Query) int {
 	db.t.Helper()
 	must(db.t, x.Wait(db.t.Context()))

@@ -6,8 +6,9 @@ import (
 
 // Obsolete returns the auto-indexes that are no longer needed: another index has served all of
 // their queries for a while, or they have not been queried for a long time although other indexes
-// have. The cluster created them, so the cluster must remove them. next is the time until the next
-// check, unless Built fires earlier.
+// have. Their definitions are in the database record, so the caller must propose their removal to
+// the cluster. The caller should call Obsolete again after the duration next, or earlier if
+// BuiltSignal fires.
 func (s *Set) Obsolete() (names []string, next time.Duration) {
 	next = idleAfter
 	now := s.opts.Now()
@@ -48,6 +49,6 @@ func (x *Index) supersededSince(indexes []*Index) (since time.Time, ok bool) {
 	return since, ok
 }
 
-// Built returns a channel that is signaled when an index finishes its initial build, which may soon
-// make others obsolete.
+// BuiltSignal returns a channel that is signaled when an index finishes its initial build, which
+// may soon make others obsolete. It is also signaled whenever the list of indexes changes.
 func (s *Set) Built() <-chan struct{} { return s.builtCh }

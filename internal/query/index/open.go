@@ -13,8 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A database has many small index environments, so each starts with little space and retains little
-// memory.
+// Values for the storage.Options of an index. A database has many small index environments, so each
+// starts with little space and retains little memory.
 const (
 	journalBytesMin = 64 << 10
 	journalBytesMax = 4 << 20
@@ -130,8 +130,8 @@ func (x *Index) loadOrInit(sp spec) error {
 }
 
 // loadState loads the state that the index had when it was closed. Documents may have been lost
-// since, if an operator opened a damaged journal. The index is then ahead of the documents, which
-// checkConsistency detects.
+// since, if an operator had the server open the database although its journal was damaged. The
+// index is then ahead of the documents, which checkConsistency detects.
 func (x *Index) loadState(tx *storage.ReadTx, sp spec) error {
 	createdAt, err := getMeta(tx, createdAtKey)
 	if err != nil || len(createdAt) != 8 {

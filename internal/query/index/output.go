@@ -33,19 +33,21 @@ type OutputWriter interface {
 type OutputDocument struct {
 	ID   string
 	Data jsondoc.Doc // nil means that the document is deleted
-	// Collection is the collection that the index writes this document to. If a user has written a
-	// document with the same ID, a delete removes it only if it is in Collection, and so never if
-	// Collection is empty.
+	// Collection is the collection that the index writes this document to. It matters only for a
+	// delete that finds a document written by a user rather than by an index: such a document is
+	// deleted only if it is in Collection. An empty Collection thus protects all documents of
+	// users.
 	Collection string
 	Err        error
 }
 
 const (
 	// outputTree maps the lowercase ID of each output document to the ID of the reference document
-	// that lists it, or to an empty value.
+	// that lists it (output_references.go), or to an empty value.
 	outputTree = "made"
 	// pendingOutputTree has a key for each document that has yet to be written or deleted. The key
-	// is the document's ID. The value is the name of its group, or empty for a reference document.
+	// is the document's ID. The value is the reduce.GroupID of its group as a string, or empty for
+	// a reference document.
 	pendingOutputTree = "made-due"
 
 	// outputBatchMax limits the number of documents in one write, which other writers have to wait
@@ -103,8 +105,8 @@ func putPendingOutput(tx *storage.WriteTx, pendingDocs []pendingOutput) error {
 	return err
 }
 
-// writePendingOutput writes one batch of pending output documents. more reports that further work
-// may remain.
+// writePendingOutput writes one batch of pending output documents or, if none are pending, calls
+// removeStaleOutput. more reports that further work may remain.
 func (x *Index) writePendingOutput(ctx context.Context) (more bool, err error) {
 	if x.program.output == "" || x.isReplacement.Load() {
 		return false, nil
@@ -177,8 +179,9 @@ func (x *Index) buildOutputDocument(results reduce.View, group reduce.GroupID) (
 	return finishOutputDocument(text[:len(text)-1], x.program.output)
 }
 
-// removeStaleOutput deletes the documents that earlier indexes wrote to the output collections and
-// that this index does not produce. It runs to completion once per index.
+// removeStaleOutput deletes one batch of the documents that previous indexes left in this index's
+// output collections and that this index does not produce. Once it finds none, it records
+// outputCleanedKey and does nothing from then on.
 func (x *Index) removeStaleOutput(ctx context.Context) (more bool, err error) {
 	if x.outputCleaned || !x.Built() {
 		return false, nil
@@ -209,8 +212,8 @@ func (x *Index) removeStaleOutput(ctx context.Context) (more bool, err error) {
 	return false, x.env.Update(func(tx *storage.WriteTx) error { return putMeta(tx, outputCleanedKey, []byte{1}) })
 }
 
-// findStaleOutput returns a batch of documents in the collection that were written by an index but
-// do not belong to this one.
+// findStaleOutput returns deletes for up to outputBatchMax documents in the collection that were
+// written by an index, but for which isOwn reports false.
 func (x *Index) findStaleOutput(collection string, isOwn func(id string) (bool, error)) (list []OutputDocument, err error) {
 	err = x.set.opts.Documents.View(func(tx *storage.ReadTx) error {
 		for d, err := range x.set.store.InCollection(tx, collection, 0) {

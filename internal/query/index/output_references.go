@@ -14,10 +14,11 @@ import (
 )
 
 // An index that writes its reduce results as documents can also maintain reference documents that
-// list them. For example, the pattern reports/{Day:yyyy-MM} gives one document per month, with the
-// IDs of the results for its days. Like the results themselves (output.go), the assignment of
-// results to reference documents is committed with the entries, and the reference documents are
-// written from it once it is durable.
+// list them. (These are unrelated to the documents that maps load, which references.go tracks.) For
+// example, the pattern reports/{Day:yyyy-MM} gives one document per month, with the IDs of the
+// results for its days. Like the results themselves (output.go), the assignment of results to
+// reference documents is committed with the entries, and the reference documents are written from
+// it once it is durable.
 
 // outputRefsTree has a key for each listed result: the lowercase ID of the reference document, a
 // zero byte, and the ID of the result. Its values are empty.
@@ -29,8 +30,8 @@ type outputRefPattern struct {
 	parts      []patternPart
 }
 
-// patternPart is a part of the ID of a reference document: either literal text or a formatted
-// field.
+// patternPart is a part of the ID of a reference document: either literal text, or a field of the
+// result with a .NET format such as yyyy-MM in layout; see linq.Format.
 type patternPart struct {
 	text          string
 	field, layout string

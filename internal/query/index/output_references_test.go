@@ -150,7 +150,7 @@ func TestMapReduce_CannotLoadOwnOutput(t *testing.T) {
 	db.put("Orders", map[string]string{"o/1": `{"Month":1}`})
 	x, err := db.indexes.Index("A")
 	must(t, err)
-	_ = x.Wait(t.Context()) // the index may have failed already
+	_ = x.Wait(t.Context()) // fails, because the failure of its only document puts the index in the Error state
 	failures, err := x.Failures()
 	must(t, err)
 	if len(failures) != 1 || !strings.Contains(failures[0].Error, "documents in Months are derived from this index") {

@@ -14,7 +14,8 @@ import (
 
 // pipelinedWriter holds the state of the writes that a batch makes before its commit.
 type pipelinedWriter struct {
-	tx    *storage.WriteTx // nil until the first write
+	tx *storage.WriteTx // nil until the first write
+	// chunk holds the entries that the second goroutine is writing, or wrote last.
 	chunk *inverted.Writer
 	bytes int // total size of all chunks
 
@@ -51,7 +52,9 @@ func (b *batch) flushChunk() (err error) {
 // if necessary.
 func (w *pipelinedWriter) transaction(env *storage.Env) (*storage.WriteTx, error) {
 	if w.writing.Wait(); w.panicked != nil {
-		panic(w.panicked) // re-panic in the batch's goroutine, which may be serving a request
+		// Re-panic in the batch's goroutine. If that serves a request, the panic then fails only
+		// the request and not the process.
+		panic(w.panicked)
 	}
 	if w.tx == nil && w.err == nil {
 		w.tx, w.err = env.Write()

@@ -10,7 +10,9 @@ import (
 )
 
 // openInMemory opens an in-memory index that is not listed in the set and has no indexing loop. It
-// reads from documents, which may be an older snapshot.
+// reads from documents, which may be an older snapshot. The index has a file system of its own, so
+// the name of its directory is arbitrary. s.mu is acquired because storageOptions uses
+// Options.Rand.
 func (s *Set) openInMemory(sp spec, documents DocumentSource) (*Index, error) {
 	private := &Set{opts: s.opts, store: s.store}
 	private.opts.Documents, private.opts.Changes = documents, nil
@@ -52,7 +54,7 @@ func (x *Index) OpenSnapshotAt(ctx context.Context, documents *storage.ReadTx) (
 }
 
 // snapshotIfUnchanged is like OpenSnapshot, but returns nil if any source of the index was written
-// after the etag last.
+// after lastEtag.
 func (x *Index) snapshotIfUnchanged(last int64) (*Snapshot, error) {
 	snapshot, err := x.OpenSnapshot()
 	if err != nil {
@@ -65,8 +67,7 @@ func (x *Index) snapshotIfUnchanged(last int64) (*Snapshot, error) {
 	return snapshot, nil
 }
 
-// sourcesChangedAfter reports whether anything that the index reads was written after the etag
-// last.
+// sourcesChangedAfter reports whether anything that the index reads was written after lastEtag.
 func (sn *Snapshot) sourcesChangedAfter(last int64) (changed bool, err error) {
 	x := sn.index
 	err = x.set.opts.Documents.View(func(tx *storage.ReadTx) error {
@@ -134,7 +135,7 @@ type fixedDocuments struct {
 }
 
 func (d fixedDocuments) View(fn func(tx *storage.ReadTx) error) error {
-	tx := d.tx.Clone() // a separate transaction releases the pages that each batch has read
+	tx := d.tx.Clone() // use a clone, so that closing it releases the pages that one batch has read
 	defer tx.Close()
 	return fn(tx)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// define applies one static definition and returns its index.
+// define makes text the only definition of the database, and returns its index.
 func (db *testDatabase) define(name, text string) *index.Index {
 	db.t.Helper()
 	must(db.t, db.indexes.ApplyDefinitions([]byte(`{"`+name+`":`+text+`}`), nil))

@@ -134,7 +134,9 @@ func (d *decoder) text() string {
 	return s
 }
 
-// ensureCursor returns a pointer to the cursor of a collection, adding the cursor if necessary.
+// ensureCursor returns a pointer to the cursor of a collection, adding the cursor if necessary. A
+// collection can have two cursors, one as a source of the maps and one for the documents that they
+// load; referenced selects the second.
 func (p *progress) ensureCursor(collection string, referenced bool) *cursor {
 	for i := range p.cursors {
 		if c := &p.cursors[i]; c.collection == collection && c.referenced == referenced {
@@ -145,7 +147,7 @@ func (p *progress) ensureCursor(collection string, referenced bool) *cursor {
 	return &p.cursors[len(p.cursors)-1]
 }
 
-// follows reports whether there is a cursor for the collection.
+// follows reports whether there is a cursor for the collection. referenced is as for ensureCursor.
 func (p *progress) follows(collection string, referenced bool) bool {
 	for _, c := range p.cursors {
 		if c.collection == collection && c.referenced == referenced {

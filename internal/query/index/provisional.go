@@ -7,10 +7,12 @@ import (
 	"time"
 )
 
-// Provisional returns an index for a query on a field that no document has, for cases where an
-// index without that field would not be worth keeping. The index exists only on this node, Find
-// ignores it, and DropProvisional removes it. Provisional returns nil if there are too many such
-// indexes.
+// Provisional returns an index that is needed only because a query uses a field that no document
+// has, which is probably a typo. This happens if the query groups by or sums that field, or uses no
+// other field and its collection has no auto-index; see docs/adr/0092-absent-fields.md.
+//
+// The index exists only on this node, Find ignores it, and DropUnusedProvisional removes it.
+// Provisional returns nil if there are too many such indexes.
 func (s *Set) Provisional(req Requirements) (*Index, error) {
 	a := newAutoDefinition(req)
 	a.Requirements.Collection = foldName(a.Requirements.Collection)
@@ -52,9 +54,9 @@ func (s *Set) provisionalSpecsLocked() map[string]spec {
 	return specs
 }
 
-// DropProvisional removes the provisional indexes that have not been queried for idleAfter. If an
-// index was dropped before and has been needed again, an application is using it and it is not a
-// typo, so it is kept for deletedAfter, like any other auto-index.
+// DropUnusedProvisional removes the provisional indexes that have not been queried for idleAfter.
+// If an index was dropped before and has been needed again, its query comes from an application and
+// not from a typo, so the index is kept for deletedAfter, like any other auto-index.
 func (s *Set) DropProvisional() error {
 	now := s.opts.Now().UnixNano()
 	return s.dropProvisionalIf(func(x *Index, name string) bool {

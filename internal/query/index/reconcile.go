@@ -105,14 +105,16 @@ func (s *Set) reconcileLocked() error {
 	return nil
 }
 
-// matchesSpec reports whether x was built from sp with the current entry.Version.
+// matchesSpec reports whether x was built from sp, and by a server with the current entry.Version,
+// which is part of the fingerprint.
 func (x *Index) matchesSpec(sp spec) bool {
 	d, ok := parseDirectory(x.dir)
 	return ok && d.fingerprintHash == shortHash(sp.fingerprint())
 }
 
-// ensureIndex makes sure that indexes contains an index for sp, creating it directly or as a
-// replacement, and returns the new list.
+// ensureIndex makes sure that indexes contains an index for sp, and returns the new list. name is
+// the lowercase name of sp. If an outdated index of that name exists, the new index is created as
+// its replacement.
 func (s *Set) ensureIndex(indexes []*Index, name string, sp spec) []*Index {
 	exists, satisfied := false, false
 	for _, x := range indexes {
@@ -120,10 +122,12 @@ func (s *Set) ensureIndex(indexes []*Index, name string, sp spec) []*Index {
 			continue
 		}
 		exists = true
-		// During a side-by-side reset, both the index and its replacement have this content key.
+		// Two indexes can pass this test, and both need the new settings: during a side-by-side
+		// reset, an index and its replacement have the same definition.
 		if x.spec.Load().contentKey() == sp.contentKey() {
 			x.updateSpec(sp)
-			// An index that another entry.Version built is rebuilt only once it is enabled.
+			// If only the entry.Version differs, the index needs a replacement, but not while it is
+			// disabled.
 			satisfied = satisfied || x.matchesSpec(sp) || sp.disabled()
 		}
 	}
@@ -196,8 +200,9 @@ func (s *Set) openExisting() ([]*Index, error) {
 	return indexes, nil
 }
 
-// openVersions opens the newest version that matches sp, and the newest of the other versions,
-// which serves queries until the first has caught up. It deletes all other versions.
+// openVersions takes the directories of one index name. It opens the newest one that matches sp,
+// and also the newest of the others, which serves queries until the matching index has caught up.
+// It deletes the remaining directories.
 func (s *Set) openVersions(sp spec, versions []directory) []*Index {
 	slices.SortFunc(versions, func(a, b directory) int { return b.generation - a.generation })
 	var current, old *Index

@@ -12,7 +12,7 @@ import (
 )
 
 // reduceSink is the sink of a map-reduce index. The entries that queries search are the reduce
-// results, each stored under the name of its group.
+// results. Each is indexed under its reduce.GroupID, as a string, in place of a document ID.
 type reduceSink struct {
 	groups     groupWriter
 	results    *inverted.Writer
@@ -48,6 +48,9 @@ func (s *reduceSink) remove(id string) error {
 
 func (s *reduceSink) bytes() int { return s.groups.Bytes() }
 
+// flush reduces the groups that the buffered map results change, and indexes their new results. If
+// the index has an output collection, it also queues the output documents. A group that fails is
+// recorded as an indexing error and does not fail the batch.
 func (s *reduceSink) flush(ctx context.Context, tx *storage.WriteTx, b *batch) error {
 	defer func() { s.pending = s.pending[:0] }()
 	fail := func(err error) { b.recordFailure("", actionReduce, err) }

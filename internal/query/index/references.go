@@ -15,11 +15,11 @@ import (
 //
 //	links      item → the IDs that its maps loaded; for an extension item, preceded by its key
 //	referrers  the inverse, as keys: loaded ID, a zero byte, item
-//	remap      unfinished work → the last referrer or segment that was mapped
+//	remap      target of unfinished work → the last referrer or segment that was mapped
 //
-// A key in the remap tree is a changed document whose referrers, or a time series whose segments,
-// did not fit into one batch. A document with a million referrers is thus processed over many
-// batches, and a crash repeats only one of them.
+// A target in the remap tree is a changed document or compare-exchange value whose referrers, or a
+// time series whose segments, did not fit into one batch. A document with a million referrers is
+// thus processed over many batches, and a crash repeats only one of them.
 const (
 	linksTree     = "links"
 	referrersTree = "referrers"
@@ -54,7 +54,9 @@ func (b *batch) recordReferences(refs itemReferences) {
 	}
 }
 
-// putLinks replaces the stored references of each item.
+// putLinks replaces the stored references of each item, in both linksTree and referrersTree. A
+// value in linksTree is a sequence of strings from appendString: the loaded IDs, preceded for an
+// extension item by its item key.
 func putLinks(tx *storage.WriteTx, links []itemReferences) error {
 	if len(links) == 0 {
 		return nil
@@ -107,6 +109,7 @@ func putLinks(tx *storage.WriteTx, links []itemReferences) error {
 	return nil
 }
 
+// appendString appends text with its length before it, as decoder.text reads it.
 func appendString(dst []byte, text string) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(text))), text...)
 }
@@ -117,7 +120,8 @@ func referrerKey(referenced, referrer string) []byte {
 	return append(append(append(make([]byte, 0, len(referenced)+1+len(referrer)), referenced...), 0), referrer...)
 }
 
-// findChangedReferences schedules the referrers of the loaded documents that have changed.
+// findChangedReferences finds the loaded documents that have changed, and schedules their referrers
+// to be mapped again.
 func (b *batch) findChangedReferences(ctx context.Context, tx *storage.ReadTx) error {
 	x := b.x
 	if !x.hasReferences {
@@ -169,9 +173,10 @@ func (b *batch) scheduleReferrers(id string) error {
 	return err
 }
 
-// setRemap records how far the remapping of target has come. target is a changed document or a
-// series. position is the last referrer or segment that has been mapped, "" if none has, or
-// remapDone.
+// setRemap records how far the remapping of target has come. target is the lowercase ID of a
+// changed document, the key of a changed compare-exchange value after exchangePrefix, or the key
+// prefix of a series. position is the last referrer or segment that has been mapped, "" if none
+// has, or remapDone.
 func (b *batch) setRemap(target, position string) {
 	if b.remap == nil {
 		b.remap = map[string]string{}
@@ -203,8 +208,8 @@ func nextReferrer(indexTx *storage.ReadTx, referenced, after string) (string, er
 	return string(c.Key()[len(prefix):]), nil
 }
 
-// processRemaps maps the referrers of changed documents, and the work that earlier batches left
-// unfinished.
+// processRemaps works through b.remap: the targets that this batch has scheduled, and the targets
+// that earlier batches left unfinished.
 func (b *batch) processRemaps(ctx context.Context, _ *storage.ReadTx) error {
 	for target := range b.remap {
 		if err := b.processRemap(ctx, target); err != nil || b.full {

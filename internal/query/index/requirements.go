@@ -3,8 +3,9 @@ package index
 // Requirements describes what a query needs from an index when the server chooses the index: either
 // an existing auto-index that covers it, or a new one.
 //
-// The field names of Requirements, RequiredField and GroupKey are part of the fingerprint of an
-// auto-index, which formats them with %+v. Renaming or adding a field rebuilds all auto-indexes.
+// The fingerprint of an auto-index formats its Requirements with %+v, and so contains the names of
+// the Go struct fields of Requirements, RequiredField and GroupKey. Renaming or adding a struct
+// field rebuilds all auto-indexes.
 type Requirements struct {
 	Collection string          // as written in the query; case-insensitive; empty for all documents
 	Fields     []RequiredField // no duplicate names; in query order
@@ -54,7 +55,7 @@ func (f RequiredField) Name() string {
 		return "spatial.wkt(" + f.Path + ")"
 	case Count:
 		return "Count"
-	case Sum: // the summed path may also be a key, so it needs a different name
+	case Sum: // the summed path may also be a group by key, whose field is named after the path
 		return "sum(" + f.Path + ")"
 	default:
 		return f.Path

@@ -11,7 +11,10 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// series is a time series whose segments are being mapped.
+// series is a time series whose segments are being mapped. The maps see a segment as a
+// timeseries.Piece: the time range of the series that the segment is responsible for. keyPrefix,
+// which parameters call seriesKey, is the common prefix of the item keys of its segments; see
+// makeItemKey.
 type series struct {
 	document docstore.Document
 	key      string
@@ -134,8 +137,9 @@ func (b *batch) mapNextSegment(ctx context.Context, seriesKey, after string) (st
 }
 
 // mapWrittenSegment maps a segment that was written, and removes the indexed segments that it has
-// replaced. If the segment shares its first time with the previous segment (see timeseries.Piece),
-// that segment is mapped again too. A series that is not indexed yet is mapped entirely.
+// replaced. If the segment's first timestamp also occurs in the previous segment (see
+// timeseries.Piece.Shared), the previous segment is mapped again too. A series that is not indexed
+// yet is mapped entirely.
 func (b *batch) mapWrittenSegment(ctx context.Context, seriesKey string, at timeseries.Key) error {
 	if b.extensions.fullyMapped[seriesKey] {
 		return nil
@@ -202,7 +206,7 @@ func (b *batch) removeReplacedSegments(s *series, p *timeseries.Piece) error {
 	return nil
 }
 
-// mapSegment rebuilds the entries of one segment.
+// mapSegment rebuilds the index entries of one segment.
 func (b *batch) mapSegment(ctx context.Context, s *series, p *timeseries.Piece) error {
 	value, err := segmentValue(s, p)
 	if err != nil {
@@ -210,14 +214,14 @@ func (b *batch) mapSegment(ctx context.Context, s *series, p *timeseries.Piece) 
 	}
 	itemKey, maps := s.key+string(timeseries.AppendKey(nil, p.Key)), s.maps
 	b.extensions.changes = append(b.extensions.changes, itemChange{itemKey, []byte{}})
-	if value == nil { // the segment has only deleted entries
+	if value == nil { // all time series entries of the segment are deleted
 		return b.removeItem(extensionItemID(itemKey))
 	}
 	return b.mapItem(ctx, s.document, itemReferences{id: extensionItemID(itemKey), itemKey: itemKey}, value.Root(), maps)
 }
 
 // segmentValue returns the value that maps receive for a segment, as described at entry.Item. It
-// returns nil if the segment has no entries.
+// returns nil if the segment has no time series entries.
 func segmentValue(s *series, p *timeseries.Piece) (jsondoc.Doc, error) {
 	if p.From > p.To {
 		return nil, nil

@@ -86,7 +86,7 @@ type Set struct {
 	watchesMu sync.Mutex // serializes changes to the watches field
 	watches   atomic.Pointer[[]*FieldWatch]
 
-	builtCh       chan struct{}   // capacity 1; see Built
+	builtCh       chan struct{}   // capacity 1; see BuiltSignal
 	ctx           context.Context //nolint:containedctx // Close cancels it to stop the goroutines
 	stop          context.CancelFunc
 	maintenance   sync.WaitGroup
@@ -98,7 +98,7 @@ type Set struct {
 	lastGeneration int             // the highest generation of any directory
 	retired        []*Index        // waiting to be deleted
 	desired        map[string]spec // by lowercase name
-	dropped        map[string]bool // provisional indexes that were dropped as unused
+	dropped        map[string]bool // lowercase names of the provisional indexes that were dropped as unused
 	analyzers      customAnalyzers
 }
 
@@ -145,7 +145,7 @@ func (s *Set) Close() {
 }
 
 // Notify wakes the indexes that depend on the given collections after a write. The names must be
-// lowercase; an empty name means all collections. Notify never blocks.
+// lowercase; if the first name is empty, all indexes are woken. Notify never blocks.
 func (s *Set) Notify(collections []string) {
 	l := s.list.Load()
 	if len(l.all) == 0 || len(collections) == 0 {
@@ -216,7 +216,7 @@ func (s *Set) publish(indexes []*Index) {
 		}
 	}
 	s.list.Store(l)
-	wakeUp(s.builtCh) // Signal Built, because an index may have finished building before it was listed.
+	wakeUp(s.builtCh) // Fire BuiltSignal, because an index may have finished building before it was listed.
 }
 
 // publishEvent publishes a change notification for the named index.

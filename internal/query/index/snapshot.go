@@ -13,7 +13,8 @@ import (
 
 // Snapshot is a consistent view of an index. The caller must close it.
 type Snapshot struct {
-	Name      string // name of the index
+	Name string // name of the index
+	// IndexedAt is the time of the last batch that was committed, or zero.
 	IndexedAt time.Time
 	Reader    *inverted.Reader
 	Etag      int64 // changes whenever the entries may have changed or the index was replaced
@@ -49,8 +50,8 @@ func (x *Index) OpenSnapshot() (*Snapshot, error) {
 // rather than documents.
 func (sn *Snapshot) IsMapReduce() bool { return sn.index.program.newGroupWriter != nil }
 
-// OnExtensions reports whether the entries come from counters or time series. A document then has
-// one hit for each entry of each of its counters or segments.
+// OnExtensions reports whether the entries come directly from counters or time series, without a
+// reduce. A document then has one hit for each entry of each of its counters or segments.
 func (sn *Snapshot) OnExtensions() bool {
 	return sn.index.program.kind != entry.Documents && !sn.IsMapReduce()
 }
@@ -151,7 +152,7 @@ func (x *Index) currentExchangeIndex() uint64 {
 }
 
 // waitFor blocks until the index has processed the writes up to etag and the compare-exchange
-// changes up to storedExchangeIndex.
+// changes up to the number exchangeIndex.
 func (x *Index) waitFor(ctx context.Context, etag int64, exchangeIndex uint64) error {
 	x.wake() // Writes to other collections do not wake the loop, so wake it here to advance indexedEtag past them.
 	for {

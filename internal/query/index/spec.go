@@ -10,7 +10,7 @@ import (
 )
 
 // spec is the desired form of an index: either a static or an automatic definition. The zero spec
-// means that it is not known yet.
+// means that the definition is not known yet, and has to be read from the index's files.
 type spec struct {
 	static      *Definition
 	automatic   *AutoDefinition
@@ -109,11 +109,11 @@ func parseSpec(text []byte) (s spec, err error) {
 type program struct {
 	kind           entry.Kind // the kind of items that all maps read
 	sources        []*source
-	options        map[string]entry.Options // options of the fields whose entries carry none
+	options        map[string]entry.Options // by field name; used unless an entry.Field has Options of its own
 	fields         []string                 // the fields that entries can have
 	dynamic        bool                     // entries can also have other fields
 	newGroupWriter func() groupWriter       // nil unless this is a map-reduce index
-	// set for an auto map-reduce index, whose groups store only totals
+	// set for an auto map-reduce index, whose groups store only counts and sums
 	totals *reduce.Totals
 	// additional names under which fields of reduce results are indexed
 	aliases              map[string][]string
@@ -159,7 +159,7 @@ func (p *program) add(m entry.Map) {
 }
 
 // collectionMaps returns the maps that run on the documents of a collection. Only the indexing loop
-// may call it.
+// may call it, because its cache has no lock.
 func (p *program) collectionMaps(collection string) []entry.Map {
 	if p.lastMaps != nil && p.lastCollection == collection {
 		return p.lastMaps

@@ -79,7 +79,7 @@ type Stats struct {
 	ReduceAttempts, ReduceFailures int64 // reductions of groups, counting repeats, and how many of them failed
 	StoredFailures                 int   // number of stored indexing errors
 	Entries                        int   // number of index entries
-	MaxEntriesPerDocument          int64 // the most entries that one document has produced
+	MaxEntriesPerDocument          int64 // the most entries that one item has produced since the index was opened
 	MappedPerSecond                float64
 	CreatedAt                      time.Time
 	IndexedAt                      time.Time // zero if never
@@ -170,7 +170,8 @@ func (x *Index) etag(tx *storage.ReadTx) int64 {
 	return int64(min(uint64(tx.ID()), x.lastChangeTx.Load())) ^ x.createdAt.UnixNano()
 }
 
-// collectionProgress returns the progress of the index in each of its collections.
+// collectionProgress returns the progress of the index in each of its collections. It counts the
+// unprocessed changes only if the caller has found the index to be stale; otherwise there are none.
 func (sn *Snapshot) collectionProgress(documents storage.Tx, stale bool) ([]CollectionProgress, error) {
 	store := sn.index.set.store
 	names, err := store.Collections(documents)
@@ -240,7 +241,9 @@ func (x *Index) idleDuration() time.Duration {
 	return time.Duration(x.set.queriedAt.Load() - last)
 }
 
-// Status returns the running status of the index as reported to clients.
+// Status reports to clients whether the index is indexing: "Running", "Paused" or "Disabled". An
+// index that has stopped with an error counts as paused. Clients receive this in addition to the
+// State.
 func (x *Index) Status() string {
 	status, _ := x.currentStatus()
 	switch {

@@ -7,7 +7,8 @@ import (
 )
 
 // CreateTemporary builds a temporary index: an auto-index that the cluster cannot commit at the
-// moment. The next ApplyDefinitions keeps it if the database record contains it by then.
+// moment. The next ApplyDefinitions keeps it if the database record contains it by then, and
+// removes it otherwise.
 func (s *Set) CreateTemporary(a *AutoDefinition) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -31,7 +32,8 @@ func (s *Set) Temporary() (list []*AutoDefinition) {
 	return list
 }
 
-// IsTemporary reports whether only this node has the index; see Set.CreateTemporary.
+// IsTemporary reports whether the index was created by Set.CreateTemporary and is not in the
+// database record yet.
 func (x *Index) IsTemporary() bool { return x.spec.Load().temporary }
 
 // IsTemporary reports whether the snapshot belongs to a temporary index.

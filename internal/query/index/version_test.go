@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// buildWithOtherVersion returns the files of a database whose index A appears to have been built by
-// another version.
+// buildWithOtherVersion returns the files of a closed database whose index A appears to have been
+// built by a server with another entry.Version. It also returns that index, which is closed too.
 func buildWithOtherVersion(t *testing.T) (*memfs.FS, *index.Index) {
 	t.Helper()
 	fs := memfs.New()
@@ -31,7 +31,8 @@ func buildWithOtherVersion(t *testing.T) (*memfs.FS, *index.Index) {
 	return fs, x
 }
 
-// A disabled index stays disabled, and is rebuilt once it is enabled.
+// An index of another entry.Version that is disabled stays disabled, and is rebuilt once it is
+// enabled.
 func TestOpen_KeepsIndexesOfOtherVersionsDisabled(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	fs, _ := buildWithOtherVersion(t)

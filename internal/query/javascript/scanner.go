@@ -21,12 +21,13 @@ type Scanner struct {
 	openBrackets []Bracket
 }
 
-// Bracket is an unclosed bracket or template literal.
+// Bracket is an unclosed bracket or template literal. Off is the byte offset of its opening
+// character.
 type Bracket struct {
 	Close byte // the closing character: ) ] } or `
 	Off   int
-	// the parenthesis after if, while or a similar keyword; a statement follows its ), so a slash
-	// there starts a regular expression
+	// controlHead is set for the parenthesis after a keyword such as "if" or "while". A statement
+	// follows the closing parenthesis, so a slash there starts a regular expression.
 	controlHead bool
 }
 
@@ -256,7 +257,8 @@ func nameLen(s string) int {
 
 func punctuatorLen(s string) int {
 	for _, p := range punctuators {
-		// In a ?.5 : b, the characters ?. are not optional chaining: the dot belongs to the number.
+		// In "x ?.5 : y", the characters "?." are not optional chaining: the dot belongs to the
+		// number.
 		if strings.HasPrefix(s, p) && (p != "?." || len(s) < 3 || !isDigit(s[2])) {
 			return len(p)
 		}

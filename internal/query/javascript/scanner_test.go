@@ -10,7 +10,8 @@ import (
 
 // formatTokens formats each token of text as kind:text. The kind is n for a name, d for a number, '
 // for a string, ` for a template, / for a regular expression and s for a punctuator. It is followed
-// by | if a line break precedes the token, and by ! if the token is invalid.
+// by | if a line break precedes the token, and by ! if the token is invalid. Of the final End
+// token, only these two flags are shown.
 func formatTokens(text string) string {
 	var all []string
 	for s := javascript.NewScanner(text); ; {

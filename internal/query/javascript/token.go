@@ -14,7 +14,7 @@ const (
 	Punctuator
 )
 
-// Token is a lexical token.
+// Token is a lexical token. Off is its byte offset in the scanned text.
 type Token struct {
 	Kind Kind
 	Text string // the source text
@@ -42,7 +42,8 @@ var punctuators = [...]string{
 	"=>", "==", "!=", "<=", ">=", "&&", "||", "??", "?.", "++", "--", "+=", "-=", "*=", "/=", "%=", "&=", "|=", "^=", "<<", ">>", "**",
 }
 
-// precedesValue reports whether word is a keyword that is followed by an expression or a statement.
+// isLeadingKeyword reports whether word is a keyword that introduces an operand, a statement or a
+// declaration, and so cannot end an expression.
 func precedesValue(word string) bool {
 	switch word {
 	case "return", "typeof", "instanceof", "in", "of", "new", "delete", "void", "throw", "case", "do", "else", "yield", "await", "if", "while", "for", "with",

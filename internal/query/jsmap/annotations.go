@@ -8,8 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// annotations holds the extra information that a definition attaches to a value. The functions of
-// library.js return it in a wrapper object whose property names start with $.
+// annotations holds the extra information that a definition attaches to a value: a field name and
+// options with createField, a boost with boost, and the spatial flag with createSpatialField. These
+// functions of library.js return the value in a wrapper object whose property names start with $.
 type annotations struct {
 	name    string
 	boost   float64
@@ -37,6 +38,8 @@ func unwrap(v jsondoc.Value) (jsondoc.Value, annotations, error) {
 	return v, annots, nil
 }
 
+// parseWrapper adds the annotations of one wrapper object to a. A field with a computed name always
+// gets options, even if they are empty, because dynamic fields must carry their own.
 func (a *annotations) parseWrapper(v jsondoc.Value) error {
 	if name, ok := v.Field("$name"); ok {
 		a.name = name.Str()
@@ -75,7 +78,8 @@ func (a *annotations) parseWrapper(v jsondoc.Value) error {
 }
 
 // addDynamicFields adds fields whose names are computed at run time to the entry whose fields begin
-// at b.fields[start]. v is one such field or an array of them.
+// at b.fields[start]. v is the value of the special property "_" of a map's result: one result of
+// createField, or an array of them.
 func (b *entryBuilder) addDynamicFields(start int, v jsondoc.Value) error {
 	if v.IsNull() {
 		return nil

@@ -14,8 +14,9 @@ type mapCall struct {
 	function []javascript.Token
 }
 
-// findMapCalls returns the map calls of a text. They must be at the top level and have string
-// literals as names, so that the sources of a definition are known before it runs.
+// findMapCalls returns the map calls of a text. They must be at the top level, and must give the
+// names of collections, counters and time series as string literals, so that it is known which
+// items a definition reads before it runs.
 func findMapCalls(text string) ([]mapCall, error) {
 	tokens := javascript.Tokens(text)
 	var calls []mapCall
@@ -58,7 +59,9 @@ func closingBracket(tokens []javascript.Token, i int) int {
 	return len(tokens)
 }
 
-// parseMapCall parses the call whose name is at index i.
+// parseMapCall parses the call whose token "map" is at index i. The arguments are the name of a
+// collection, for counters and time series optionally their name, and a function. The function is
+// either written in place, or is a single token such as the name of a function.
 func parseMapCall(text string, tokens []javascript.Token, i int) (mapCall, error) {
 	call := mapCall{}
 	if i > 1 && tokens[i-1].Is(".") {
@@ -88,7 +91,8 @@ func parseMapCall(text string, tokens []javascript.Token, i int) (mapCall, error
 		return call, newCompileError(text, tokens[i].Off, "map needs a function",
 			"functions are written document => ({ Name: document.Name })")
 	}
-	// Without a collection name, the map reads the counters or time series of all collections.
+	// With the name @all_docs, the map reads all collections. So does a map of counters or time
+	// series without a collection name.
 	if len(names) > 0 && names[0] != "@all_docs" {
 		call.source.Collection = names[0]
 	}
@@ -121,6 +125,9 @@ type resultShape struct {
 // inferResultShape collects the fields of all object literals that the function returns or adds to
 // its result. It is a heuristic on tokens: a literal counts if it follows =>, return, push, concat,
 // or the ? or : of a conditional. A brace directly after => starts a block, not a literal.
+//
+// A function that returns a variable may have any fields, unless it also calls push or map. The
+// variable is then assumed to be an array of the literals that were found.
 func inferResultShape(function []javascript.Token) resultShape {
 	s, returnsVariable, objectCount := resultShape{}, false, 0
 	for i := 0; i < len(function); i++ {

@@ -1,11 +1,15 @@
 // Package jsmap runs index definitions that are written in JavaScript.
 //
-// Start at Compile (map.go) and CompileReduce (reduce.go). An index must know the source and the
-// fields of a map before anything runs, so they are extracted from its text (calls.go). The text is
-// then rewritten to accept the lenient syntax that existing definitions rely on (rewrite.go).
-// Together with its additional sources and the functions that only definitions have (library.js),
-// it becomes one program of package script (program.go), which reads documents in place. The
-// program's return value is converted to index entries (map.go, annotations.go).
+// Start at Compile (map.go) and CompileReduce (reduce.go). A map reads items: the documents,
+// counters or time series of a collection (entry.Source). Before anything runs, an index must know
+// which items a map reads and which fields it returns, so both are extracted from the map's text
+// (static_analysis.go). The text is then rewritten to accept the lenient syntax that existing
+// definitions rely on (rewrite.go).
+//
+// The text becomes one program of package script (program.go), together with the functions that
+// only definitions have (library.js) and with the definition's additional sources, which are named
+// scripts with helper functions. The program reads documents without copying them. Its return value
+// is converted to index entries (map.go, annotations.go).
 //
 // Most definitions only select fields, and run on a native fast path without the script engine
 // (native.go, native_reduce.go). A document for which the fast path does not apply still goes to

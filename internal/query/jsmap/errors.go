@@ -38,7 +38,7 @@ func newCompileError(text string, off int, msg, hint string) *CompileError {
 	return &CompileError{Pos: pos, Msg: msg, Hint: hint, Source: text}
 }
 
-// MapError reports a document on which a definition failed.
+// MapError reports that a map failed for one item, or that a reduce failed for some rows.
 type MapError struct {
 	Position string // such as "line 3, column 14"; empty if unknown
 	Msg      string

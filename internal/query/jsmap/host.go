@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// host gives a script access to the entry.MapContext of the item that it maps.
+// host gives a script access to the entry.MapContext of the item that it maps. For a reduce, mapCtx
+// is nil, and no host function is available.
 type host struct {
 	mapCtx entry.MapContext
 	err    error // an error from mapCtx; Map returns it unchanged, whatever the script does
@@ -21,7 +22,9 @@ type mapContextError struct{ error }
 // Kind returns fault.Internal, so that scripts cannot catch the error.
 func (mapContextError) Kind() fault.Kind { return fault.Internal }
 
-// Call runs the host function with the given name.
+// Call runs the host function with the given name. Each function reads from the entry.MapContext,
+// and returns null if there is nothing to read. The first argument is a document ID or, for
+// cmpxchg, the key of a compare-exchange value.
 func (h *host) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
 	id := stringArg(args, 0)
 	var v script.Value
@@ -81,7 +84,8 @@ func loadedValue(item entry.Item, ok bool, err error) (script.Value, error) {
 	return script.Value{Doc: asDocument(item.Value), ID: item.ID}, nil
 }
 
-// asDocument returns v as a document, almost always without copying.
+// asDocument returns v as a document. It copies v only if v is not the root of its document, which
+// is rare.
 func asDocument(v jsondoc.Value) jsondoc.Doc {
 	if d, ok := v.EnclosingDoc(); ok {
 		return d

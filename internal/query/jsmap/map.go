@@ -13,7 +13,7 @@ import (
 
 // Options configures how definitions run. The zero value uses the defaults of package script.
 type Options struct {
-	Limits script.Limits // for each call; Indexing.MaxStepsForScript sets Limits.Steps
+	Limits script.Limits // for each call; the server's setting Indexing.MaxStepsForScript provides Limits.Steps
 }
 
 // Map is one map(…) of a definition. It implements entry.Map.
@@ -30,7 +30,8 @@ type Map struct {
 var _ entry.Map = (*Map)(nil)
 
 // Compile returns the maps in text, in order. sources holds the additional sources that they can
-// call, by name.
+// call, by name. Each map is a program of its own, which runs the whole text and then picks its
+// function from $maps, the list that the function map of library.js fills.
 //
 // An invalid text gives a *CompileError, and a text that is too long gives a *script.LimitError.
 func Compile(engine *script.Engine, sources map[string]string, text string, o Options) ([]entry.Map, error) {
@@ -49,7 +50,7 @@ func Compile(engine *script.Engine, sources map[string]string, text string, o Op
 	return maps, nil
 }
 
-// Source returns the items that the map reads.
+// Source describes which items the map reads.
 func (m *Map) Source() entry.Source { return m.source }
 
 // Fields returns the field names that appear literally in the map's text.
@@ -61,8 +62,8 @@ func (m *Map) Dynamic() bool { return m.shape.dynamic }
 // Close does nothing: runtimes belong to the engine.
 func (m *Map) Close() {}
 
-// epoch, the Unix epoch, is the current time as definitions see it, because an index must produce
-// the same entries for a document at any time.
+// fixedNow is the current time as definitions see it. It is always the Unix epoch, because an index
+// must produce the same entries for a document at any time.
 var epoch = time.Unix(0, 0)
 
 // Map returns the entries for item. An error that is specific to the item is a *MapError.
@@ -98,6 +99,8 @@ const internedNamesMax = 1024
 // errNotEntries reports that a map returned something other than entries.
 var errNotEntries = errors.New("a map returns an object with fields, or an array of such")
 
+// build returns the entries for the return value of a map, which is JSON text, or empty if the map
+// returned nothing. The entries are valid until b is used again.
 func (b *entryBuilder) build(returned []byte) ([]entry.Entry, error) {
 	b.entries, b.fields = b.entries[:0], b.fields[:0]
 	if len(returned) == 0 {

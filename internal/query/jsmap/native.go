@@ -22,8 +22,9 @@ type nativeMap struct {
 	fields    []nativeField
 }
 
-// nativeField is a field of the result. It is a constant or a path, which starts at the array item
-// or, if fromDocument is set, at the document.
+// nativeField is a field of the result. Its value is constant or, if constant is null, the value at
+// path. The path starts at the argument of the innermost function. In a map over an array, that is
+// the current element, and fromDocument is set for a path that starts at the document instead.
 type nativeField struct {
 	name         string
 	path         []string
@@ -100,7 +101,8 @@ func (p *nativeParser) expect(text string) {
 	}
 }
 
-// parseFunctionHead parses x =>, (x) => or function (x), and reports whether a block follows.
+// parseFunctionHead parses "x =>", "(x) =>" or "function (x)", and returns the name of the
+// parameter. If the body is a block, it also consumes the opening brace and sets hasBlock.
 func (p *nativeParser) parseFunctionHead() (param string, block bool) {
 	hasKeyword := p.accept("function")
 	hasParens := p.accept("(")
@@ -123,7 +125,8 @@ var inheritedNames = []string{
 	"constructor", "hasOwnProperty", "isPrototypeOf", "propertyIsEnumerable", "toLocaleString", "toString", "valueOf", "__proto__",
 }
 
-// parsePath parses item.a.b and returns the names after item.
+// parsePath parses a path such as x.a.b, where x must be the name in param, and returns the names
+// after x.
 func (p *nativeParser) parsePath(item string) []string {
 	if p.next().Text != item {
 		p.failed = true
@@ -139,9 +142,9 @@ func (p *nativeParser) parsePath(item string) []string {
 	return names
 }
 
-// parseObject parses ({ name: value, … }), with or without the parentheses. item is the parameter
-// of the innermost function. outer is the parameter for the document if that function maps the
-// items of an array, and otherwise empty.
+// parseObject parses ({ name: value, … }), with or without the parentheses. param is the name of
+// the innermost function's parameter. If that function maps the elements of an array, documentParam
+// is the name of the outer function's parameter, and otherwise it is empty.
 func (p *nativeParser) parseObject(item, outer string) []nativeField {
 	hasParens := p.accept("(")
 	p.expect("{")
@@ -162,6 +165,9 @@ func (p *nativeParser) parseObject(item, outer string) []nativeField {
 	return fields
 }
 
+// parseField parses one property of an object literal, whose value must be a path or a constant. It
+// fails for names with a special meaning: "_" for dynamic fields, "__proto__", and names that start
+// with $, as those of annotations do.
 func (p *nativeParser) parseField(item, outer string) nativeField {
 	t := p.next()
 	f := nativeField{name: t.Text}
@@ -216,7 +222,8 @@ func (p *nativeParser) parseConstant() jsondoc.Value {
 	return d.Root()
 }
 
-// buildEntries builds the entries for item in b. ok is false if the item needs the engine.
+// buildEntries builds the entries for a document in b. ok is false if the document needs the
+// engine.
 func (n *nativeMap) buildEntries(b *entryBuilder, item jsondoc.Value) (ok bool) {
 	b.entries, b.fields = b.entries[:0], b.fields[:0]
 	if n.arrayPath == nil {
@@ -237,6 +244,8 @@ func (n *nativeMap) buildEntries(b *entryBuilder, item jsondoc.Value) (ok bool) 
 	return true
 }
 
+// buildEntry adds the entry for one element of the mapped array to b, and returns false if the
+// engine is needed. For a map without an array, element is the document itself.
 func (n *nativeMap) buildEntry(b *entryBuilder, item, outer jsondoc.Value) bool {
 	start := len(b.fields)
 	for i := range n.fields {

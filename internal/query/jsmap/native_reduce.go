@@ -158,7 +158,8 @@ func (p *nativeParser) parseSum() (path []string, seed float64) {
 func (n *nativeReduce) appendKey(dst []jsondoc.Value, row jsondoc.Value) (_ []jsondoc.Value, ok bool) {
 	for _, k := range n.keys {
 		v, _, ok := lookupPath(row, k.path)
-		// AppendKey splits an object into one key value per property, which this path does not do.
+		// For a key that is an object, Reduce.AppendKey appends one value per property. The fast
+		// path leaves that case to the engine.
 		if !ok || v.Kind() == jsondoc.Object {
 			return dst, false
 		}
@@ -167,7 +168,8 @@ func (n *nativeReduce) appendKey(dst []jsondoc.Value, row jsondoc.Value) (_ []js
 	return dst, true
 }
 
-// appendRow appends the reduce result as JSON. ok is false if the rows need the engine.
+// appendResult appends the reduce result as JSON to dst, which must be empty. ok is false if the
+// rows need the engine.
 func (n *nativeReduce) appendRow(dst []byte, rows []jsondoc.Value) (_ []byte, ok bool) {
 	dst = append(dst, '{')
 	for _, f := range n.fields {

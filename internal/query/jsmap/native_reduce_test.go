@@ -76,6 +76,8 @@ func TestReduce_AcceptsManyRows(t *testing.T) {
 	}
 }
 
+// Each case compiles the same reduce, with the fields a and n, for other maps. It gives part of the
+// expected error text, or "<nil>" for success.
 func TestCompileReduce_RequiresSameFieldsAsMaps(t *testing.T) {
 	engine := newEngine(t)
 	wantResult := func(text, want string) {
@@ -92,6 +94,6 @@ func TestCompileReduce_RequiresSameFieldsAsMaps(t *testing.T) {
 	wantResult(`map('C', x => ({ n: 1, a: x.a }))`, "<nil>")
 	wantResult(`map('C', x => ({ a: x.a }))`, "the results have 'n'")
 	wantResult(`map('C', x => ({ n: 1, a: x.a })); map('D', x => { return { n: 1, a: x.a, b: 1 }; })`, "the results lack 'b'")
-	// Only running the map could show whether b is a field.
+	// Only running the map could show whether b is a field, so the fields are not compared.
 	wantResult(`map('C', x => { const all = x.l.map(l => ({ b: l })); return { a: all.length, n: 1 }; })`, "<nil>")
 }

@@ -58,6 +58,8 @@ func drawObject(rt *rapid.T, depth int) string {
 	return "{" + strings.Join(fields, ",") + "}"
 }
 
+// drawValue returns a JSON value that is nested at most depth levels deep. The kinds 0 to 4 are
+// scalars, 5 and 6 are objects, and 7 and 8 are arrays.
 func drawValue(rt *rapid.T, depth int) string {
 	kinds := 9
 	if depth <= 0 {

@@ -45,6 +45,8 @@ func compile(engine *script.Engine, sources map[string]string, text, epilogue st
 	return nil, err
 }
 
+// compileRewritten compiles the concatenation of the library, the additional sources in name order,
+// text and epilogue. It applies rewrite to the additional sources and to text.
 func compileRewritten(
 	engine *script.Engine, sources map[string]string, text, epilogue string, rewrite func(string) script.RewrittenSource,
 ) (*program, error) {

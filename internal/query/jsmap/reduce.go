@@ -26,6 +26,9 @@ type Reduce struct {
 // CompileReduce compiles a reduce. sources is as for Compile. maps are the maps whose rows it will
 // reduce. The results must have the same fields as those rows, because they are reduced again. That
 // is checked as far as the fields appear literally in the texts.
+//
+// The text is compiled to two programs: one returns the key of a row, and the other reduces rows.
+// Both take their functions from $groups, where groupBy(…).aggregate(…) of library.js records them.
 func CompileReduce(engine *script.Engine, sources map[string]string, text string, maps []entry.Map, o Options) (*Reduce, error) {
 	tokens := javascript.Tokens(text)
 	aggregateIndex := slices.IndexFunc(tokens, func(t javascript.Token) bool { return t.Kind == javascript.Name && t.Text == "aggregate" })
@@ -57,13 +60,15 @@ func CompileReduce(engine *script.Engine, sources map[string]string, text string
 // Fields returns the result fields that appear literally in the text.
 func (r *Reduce) Fields() []string { return r.shape.fields }
 
-// keyPrelude defines $key, which replaces undefined with null in a key. Otherwise keys with
-// different missing parts would collapse: {A: 1} and {B: 1} would both be the single value 1. Also,
-// the key of a group that mixes null and undefined would depend on the order of its rows.
+// keyPrelude defines $key, which replaces undefined with null in a key. JSON omits undefined
+// properties, and AppendKey keeps only the values of an object. Without $key, the keys {A: 1, B:
+// undefined} and {A: undefined, B: 1} would therefore both become the single value 1. Also, the key
+// of a group that mixes null and undefined would depend on the order of its rows.
 const keyPrelude = "const $key = k => { if (k === undefined) return null; if (typeof k === 'object') for (const " +
 	"n in k) if (k[n] === undefined) k[n] = null; return k; };"
 
-// AppendKey appends the values that form the key of row.
+// AppendKey appends the values that form the key of row: the result of the groupBy function or, if
+// that is an object, the value of each of its properties.
 func (r *Reduce) AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value, error) {
 	if r.native != nil {
 		if keys, ok := r.native.appendKey(dst, row); ok {

@@ -19,7 +19,8 @@ func rewrite(text string) script.RewrittenSource {
 }
 
 // missingCommas returns insertions for the commas that are missing between object properties on
-// separate lines.
+// separate lines. A comma is missing if, directly inside an object literal, a line starts with a
+// name or string followed by a colon, and the previous token ends a value.
 func missingCommas(tokens []javascript.Token) (missing []script.Insertion) {
 	var inObject []bool // for each open bracket, whether it starts an object literal
 	for i, t := range tokens {

@@ -27,6 +27,9 @@ func newEngine(t testing.TB) *script.Engine {
 	return e
 }
 
+// TestCompile_Scripts runs the cases in testdata/map_*.txt. For each map, the expected result has a
+// line with its source and its fields, followed by its entries. With the flag -update, which
+// package entrytest looks up, the test rewrites the expected results.
 func TestCompile_Scripts(t *testing.T) {
 	engine := newEngine(t)
 	entrytest.Run(t, "testdata/map_*.txt", func(t testing.TB, c entrytest.Case) string {
@@ -47,6 +50,8 @@ func TestCompile_Scripts(t *testing.T) {
 	})
 }
 
+// TestCompileReduce_Scripts runs the cases in testdata/reduce_*.txt. The expected result has a line
+// with the fields of the reduce, followed by its results.
 func TestCompileReduce_Scripts(t *testing.T) {
 	engine := newEngine(t)
 	entrytest.Run(t, "testdata/reduce_*.txt", func(t testing.TB, c entrytest.Case) string {

@@ -1,7 +1,7 @@
 package linq
 
-// eachValue calls fn for each item, or for the lambda's result if the call has a lambda. It skips
-// nulls.
+// eachValue calls fn for each item of the receiver or, if the call has a lambda, for the lambda's
+// result for each item. It skips nulls.
 func (c call) eachValue(fn func(v value)) {
 	this := c.this()
 	if this.isNull() {

@@ -8,10 +8,10 @@ import (
 	terms "github.com/rookerydb/rookery/internal/query/text"
 )
 
-// CompileAnalyzer converts the C# source of a Lucene.Net analyzer to a recipe. The source must
-// define a class with the given name, whose TokenStream method combines a tokenizer and filters
-// that this server also has. The class is only analyzed, and never run. The error is a
-// *CompileError.
+// CompileAnalyzer converts the C# source of a Lucene.Net analyzer to a terms.Recipe, which names a
+// tokenizer and a list of filters. The source must define a class with the given name, whose
+// TokenStream method combines a tokenizer and filters for which Rookery has built-in equivalents.
+// The class is only parsed, and never run. The error is a *CompileError.
 func CompileAnalyzer(name, source string) (terms.Recipe, error) {
 	p := &analyzerParser{parser: parser{lexer: lexer{text: source}}, vars: map[string]analyzerValue{}}
 	switch {
@@ -117,7 +117,9 @@ var modifiers = map[string]bool{
 	"const": true, "override": true, "sealed": true, "virtual": true,
 }
 
-// parseMember parses a field, the constructor or a method.
+// parseMember parses a field, the constructor or a method. The bodies are skipped, and evaluated
+// later by parseClass. The method CreateComponents, which replaces TokenStream in newer versions of
+// Lucene, is treated like TokenStream.
 func (p *analyzerParser) parseMember(class string) {
 	for p.tok.kind == tokenName && modifiers[p.tok.text] {
 		p.advance()

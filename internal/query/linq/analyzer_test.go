@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/linq"
 )
 
-// analyzerClass returns the C# source of a class Names with the given base class and members.
+// analyzerClass returns the C# source of a class Names with the given base class and members. The
+// members begin on line 9, which determines the positions in expected error messages.
 func analyzerClass(base, members string) string {
 	return `using System.IO;
 using Lucene.Net.Analysis;
@@ -22,6 +23,8 @@ namespace Shop.Search
 }`
 }
 
+// The C# class of a custom analyzer is not run. It is translated to a text.Recipe, which names a
+// tokenizer and a list of filters. Each case gives the class and the expected recipe as JSON.
 func TestCompileAnalyzer_ExtractsRecipe(t *testing.T) {
 	wantRecipe := func(source, want string) {
 		t.Helper()

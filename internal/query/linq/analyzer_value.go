@@ -13,12 +13,12 @@ import (
 type analyzerValueKind uint8
 
 const (
-	otherExpr    analyzerValueKind = iota // an irrelevant value, such as a Lucene version
+	otherExpr    analyzerValueKind = iota // an irrelevant value, such as the parameter with the field's name
 	readerExpr                            // the text to analyze
 	streamExpr                            // a token stream
 	wordSetExpr                           // a set of words
 	numberExpr                            // a number, or a boolean as 0 or 1
-	stringExpr                            // a string
+	stringExpr                            // a string, or the name of an enum constant such as a Lucene version
 	analyzerExpr                          // an analyzer, with its recipe
 )
 
@@ -107,7 +107,8 @@ func (p *analyzerParser) staticCall(off int, class, method string, args []analyz
 	return analyzerValue{}
 }
 
-// methodCall parses and evaluates a method call on v.
+// methodCall parses and evaluates a method call on v. The only supported call is TokenStream on an
+// analyzer.
 func (p *analyzerParser) methodCall(v analyzerValue) analyzerValue {
 	off := p.tok.off
 	name := p.expectName("a method")
@@ -222,9 +223,10 @@ var luceneTokenizers = map[string]string{
 	"KeywordTokenizer": "Keyword", "LowerCaseKeywordTokenizer": "Keyword", "NGramTokenizer": "Keyword", "EdgeNGramTokenizer": "Keyword",
 }
 
-// luceneFilters maps Lucene classes to functions that build the equivalent filter from the
-// constructor's arguments. A nil step means that the tokenizer already does that work. problem
-// completes an error message that starts with the class name.
+// luceneFilters maps Lucene classes to functions that build the equivalent filter, a terms.Step,
+// from the constructor's arguments. A nil step means that no filter is needed, because the
+// tokenizer already does that work. If the arguments are not supported, problem is the rest of an
+// error message that starts with the class name.
 var luceneFilters = map[string]func(args []analyzerValue) (s *terms.Step, problem string){
 	"StandardFilter":        func([]analyzerValue) (*terms.Step, string) { return nil, "" },
 	"ClassicFilter":         func([]analyzerValue) (*terms.Step, string) { return nil, "" },
@@ -270,13 +272,15 @@ func (p *analyzerParser) addStep(stream analyzerValue, off int, typ string, args
 	return stream
 }
 
+// plainStep returns a constructor for a step that has no parameters.
 func plainStep(name string) func([]analyzerValue) (*terms.Step, string) {
 	return func([]analyzerValue) (*terms.Step, string) { return &terms.Step{Name: name}, "" }
 }
 
 // numbersStep returns a constructor for a step that takes the last two numeric arguments as its
-// minimum and maximum length. defaults apply if there are no numeric arguments; nil means that they
-// are required.
+// minimum and maximum length. The numbers in defaults apply if there are no numeric arguments; nil
+// means that the arguments are required. The constructor rejects Lucene's Side.BACK, which asks for
+// n-grams from the end of a word.
 func numbersStep(name string, defaults []int) func([]analyzerValue) (*terms.Step, string) {
 	return func(args []analyzerValue) (*terms.Step, string) {
 		var n []int

@@ -77,6 +77,8 @@ func slowPath(a, b value, decimalOp func(a, b dec.Decimal) (dec.Decimal, bool), 
 	return v
 }
 
+// add returns a + b for two numbers. The fast path applies unless the int64 sum overflows, which
+// shows as a sum that moves away from x in the wrong direction.
 func add(a, b value) value {
 	if x, y, scale, ok := alignScales(a, b); ok {
 		if sum := x + y; (sum > x) == (y > 0) {
@@ -113,7 +115,8 @@ func multiply(a, b value) value {
 	return slowPath(a, b, dec.Decimal.Mul, func(x, y float64) float64 { return x * y })
 }
 
-// divide returns a / b as C# does, truncating if both are integers. b must not be zero.
+// divide returns a / b as C# does, truncating if both are integers. b must not be zero. The fast
+// path excludes the divisor -1, for which the smallest int64 would overflow.
 func divide(a, b value) value {
 	if a.typ == integerType && b.typ == integerType {
 		if a.kind == decimal && b.kind == decimal && b.num != -1 {

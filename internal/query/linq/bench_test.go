@@ -17,6 +17,10 @@ const orderJSON = `{"Company":"companies/58-A","Employee":"employees/2-A","Freig
 	`"ShipTo":{"City":"México D.F.","Country":"Mexico","Line1":"Calle Dr. Jorge Cash 321","Location":{"Latitude":19.42,"Longitude":-99.13},"PostalCode":"05033"},` +
 	`"ShipVia":"shippers/2-A","ShippedAt":null,"@metadata":{"@collection":"Orders"}}`
 
+// BenchmarkMap measures several kinds of map on one order. "transparent" yields the same fields as
+// "paths", but through the intermediate object (this0, a transparent identifier) that the C#
+// compiler generates for a let clause. "long" calculates with results that have too many digits for
+// 64 bits, and so measures package decimal.
 func BenchmarkMap(b *testing.B) {
 	for name, text := range map[string]string{
 		"paths":       `from o in docs.Orders select new { o.Company, o.Employee, o.ShipTo.City, o.Freight }`,

@@ -13,7 +13,7 @@ type builtin struct {
 	// signature has one letter per parameter, not counting a method's receiver: v for a value, f
 	// for a lambda, and * for any number of values. Uppercase letters mark optional parameters.
 	signature string
-	// run implements the function. It gets the values, starting with a method's receiver, and the
+	// impl implements the function. It gets the values, starting with a method's receiver, and the
 	// lambdas, each in order. It is nil for the ordering methods, which sort.go compiles.
 	run func(c call) value
 }
@@ -64,6 +64,8 @@ func (f lambda) call2(r *run, a, b value) value {
 // reduceFunctions lists the functions that a reduce may use, because they need no document.
 var reduceFunctions = []string{"Recurse", "AsJson", "AsDateOnly", "AsTimeOnly", "TryConvert"}
 
+// call compiles a call of a global function, a static function or a method. For TryConvert<T> and
+// Value<T>, it adds the conversion to the type argument.
 func (c *compiler) call(n *callNode) expr {
 	switch callee := n.callee.(type) {
 	case *nameNode:
@@ -100,8 +102,8 @@ func (c *compiler) call(n *callNode) expr {
 	return c.fail(n.offset(), "this cannot be called", "")
 }
 
-// className returns the class name that n denotes. It returns false if n is a variable, or not a
-// name.
+// className returns the class name that n denotes. Any name that is not a variable is taken to be a
+// class, as is a member of the namespace System. className returns false for all other expressions.
 func (c *compiler) className(n node) (string, bool) {
 	if m, ok := n.(*memberNode); ok { // qualified with its namespace, as in System.Math
 		if base, ok := m.target.(*nameNode); !ok || base.name != "System" {
@@ -271,7 +273,8 @@ func (c *compiler) positionalArgs(name string, args []node) []node {
 	return sorted
 }
 
-// suggestName returns a hint with the known name that is most similar to name.
+// suggestName returns a hint with the known name that is most similar to name. The two may differ
+// in at most half the length of name, and in at most 7 characters.
 func suggestName(name string, known map[string]builtin) string {
 	best := spelling.Nearest(name, min(len(name)/2, 7), slices.Sorted(maps.Keys(known))...)
 	if best == "" {

@@ -10,7 +10,10 @@ import "slices"
 //
 //	from u in docs.Users where u.Age > 3 select u
 //
-// The last clause has no name yet. Whatever follows it assigns a name to its result.
+// The last clause that is returned has no name, because the variable for its results is named only
+// by the code that consumes them: the lambda of the next method, or an enclosing from clause. The
+// caller sets that name. In the example, the clause for docs.Users gets the name u from the lambda
+// of Where.
 func (c *compiler) clauses(n node) []clause {
 	switch n := n.(type) {
 	case *queryNode:
@@ -34,8 +37,9 @@ func (c *compiler) clauses(n node) []clause {
 	return []clause{{pos: pos(n.offset()), kind: fromClause, value: n}}
 }
 
-// methodClauses converts the call m(args) to clauses. It returns false if there are no equivalent
-// ones, as for a lambda that also takes the item's index.
+// methodClauses converts a call of the method m with args to clauses. It returns false if there are
+// no equivalent clauses, as for a lambda that also takes the item's index. Only a result selector,
+// which is the last lambda of SelectMany or GroupBy, may have two parameters.
 func (c *compiler) methodClauses(n *callNode, m *memberNode, args []node) ([]clause, bool) {
 	switch m.name {
 	case "ToList", "ToArray", "AsEnumerable", "AsQueryable":
@@ -61,7 +65,10 @@ func (c *compiler) methodClauses(n *callNode, m *memberNode, args []node) ([]cla
 	return c.appendMethod(n.pos, m, lambdas), true
 }
 
-// appendMethod returns the clauses of m's receiver, followed by the clauses for the method.
+// appendMethod returns the clauses of m's receiver, followed by the clauses for the method. Where
+// and the ordering methods do not change the items, so their clauses end with a select of the item
+// itself. For SelectMany, a nestClause keeps the item visible while the clauses of the inner list
+// run.
 func (c *compiler) appendMethod(off pos, m *memberNode, lambdas []*lambdaNode) []clause {
 	result := slices.Clone(c.clauses(m.target))
 	fn := lambdas[0]

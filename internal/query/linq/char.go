@@ -47,7 +47,9 @@ func remove(c call) value {
 	return c.stringResult(s[:offset] + s[offset+end:])
 }
 
-// charOffset returns the byte offset in s of the character whose index is argument i.
+// charOffset returns the byte offset in s of the character whose index, in UTF-16 code units, is
+// argument i. It returns false if the receiver is null or the index is out of range; the latter
+// also fails the run.
 func (c call) charOffset(s string, i int) (int, bool) {
 	if c.this().isNull() {
 		return 0, false

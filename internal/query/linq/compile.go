@@ -19,7 +19,7 @@ type compiler struct {
 	err      *CompileError
 	scope    []binding // the names in scope, innermost last
 	slots    int       // number of variables so far
-	dynamic  bool      // the text calls CreateField
+	dynamic  bool      // the definition calls CreateField, so its entries can have any fields
 	inReduce bool      // the text is a reduce, which sees rows instead of documents
 }
 
@@ -138,6 +138,8 @@ func evalAll(r *run, evals []eval) []value {
 	return items
 }
 
+// index compiles target[index]. A string selects a field of an object, and an integer selects an
+// item of a list or a character of a string. An index that is out of range yields a missing value.
 func (c *compiler) index(n *indexNode) expr {
 	target, index := c.expr(n.target).eval, c.expr(n.index).eval
 	return expr{eval: func(r *run) value {
@@ -146,7 +148,8 @@ func (c *compiler) index(n *indexNode) expr {
 		case i.kind == text && v.kind == text, v.isNull(), i.isNull():
 			return value{}
 		case i.text == "@metadata" && v.parts != nil && v.parts.id != "" && !c.inReduce:
-			// return the full metadata, not only the part that the client has stored
+			// v is a document. Return its full metadata, not only the part that the client has
+			// stored.
 			return metadata(call{run: r, off: n.offset(), args: []value{v}})
 		case i.kind == text:
 			return metadataField(v, i.text)

@@ -99,6 +99,8 @@ func toBool(v value) (value, bool) {
 	return v, v.kind == boolean
 }
 
+// cast compiles a cast. A cast to an array or generic type, such as string[] or List<int>, leaves
+// the value unchanged.
 func (c *compiler) cast(n *castNode) expr {
 	if l, ok := n.value.(*lambdaNode); ok {
 		return c.expr(l) // reports an error, since lambdas are only allowed as arguments

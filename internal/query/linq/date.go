@@ -22,6 +22,7 @@ const (
 	zoneOffset // value.high is the offset from UTC in minutes
 )
 
+// dateValue returns t as a date of unknown zone, whose wall-clock time is t in UTC.
 func dateValue(t time.Time) value {
 	return value{kind: date, num: (t.Unix()+secondsToUnix)*ticksPerSecond + int64(t.Nanosecond())/100}
 }
@@ -167,8 +168,8 @@ func monthLength(year, month int) int {
 	return time.Date(year, time.Month(month)+1, 0, 0, 0, 0, 0, time.UTC).Day()
 }
 
-// appendDate appends v in the format that documents use: with seven fractional digits, and with Z
-// if the zone is known. A dateOnly has no time.
+// appendDate appends v in the format that documents use, with seven fractional digits. If the zone
+// is known, the time is converted to UTC and followed by Z. A dateOnly has no time.
 func appendDate(dst []byte, v value) []byte {
 	if v.kind == dateOnly {
 		return v.time().AppendFormat(dst, time.DateOnly)

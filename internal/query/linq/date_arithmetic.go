@@ -86,7 +86,8 @@ func spanToTicks(v value) (value, bool) {
 	return decimalValue(s.num, 0), true
 }
 
-// mul returns a * b. One operand may be a time span.
+// mul implements the operator *. Unlike multiply, it accepts operands of any kind, and one of them
+// may be a time span.
 func (r *run) mul(off int, a, b value) value {
 	if a.isNumber() && b.isNumber() {
 		return r.checkFinite(off, multiply(a, b))
@@ -99,7 +100,8 @@ func (r *run) mul(off int, a, b value) value {
 	return ticksToSpan(r.calculate(off, x, y, multiply))
 }
 
-// div returns a / b. A time span can be divided by a number, or by another time span.
+// div implements the operator /. Unlike divide, it accepts operands of any kind and checks the
+// divisor. A time span can be divided by a number, or by another time span.
 func (r *run) div(off int, a, b value) value {
 	if a.isNumber() {
 		return r.checkedDivide(off, a, b, divide)

@@ -36,8 +36,8 @@ func dateMember(v value, name string) (value, bool) {
 	return intValue(int64(n)), true
 }
 
-// datePart returns the members of a date that are not simple components, such as Date, TimeOfDay
-// and Offset.
+// derivedDateMember returns the members of a date that are not simple components, such as Date,
+// TimeOfDay and Offset.
 func datePart(v value, name string) (value, bool) {
 	switch name {
 	case "date": // a DateTime, whose zone is known only if it is UTC

@@ -59,8 +59,9 @@ func (c call) thisDateMember(name string) value {
 	return m
 }
 
-// addUnits adds the argument to a date or time of day. unit is the number of ticks in one unit of
-// the argument. Adding whole days to a dateOnly yields a dateOnly.
+// addUnits adds the argument to the receiver, which is a date or a time of day. unit is the number
+// of ticks in one unit of the argument. A dateOnly stays a dateOnly only for AddDays with an
+// integer, and otherwise becomes a date.
 func (c call) addUnits(unit int64) value {
 	if c.this().isNull() || c.arg(1).isNull() {
 		return value{}

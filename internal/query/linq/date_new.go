@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// constructors lists the types that new can create, each with its valid argument counts and its
-// constructor. The arguments are never null.
+// constructors lists the types that the C# operator "new" can create, each with its valid numbers
+// of arguments and its constructor. The arguments are never null.
 var constructors = map[string]struct {
 	args []int
 	make func(args []value) (value, bool)
@@ -58,8 +58,9 @@ func toIntegers(args []value) ([]int64, bool) {
 	return all, true
 }
 
-// newDateTime creates a date from ticks, from a day and a time, or from year, month, day, hour,
-// minute, second and millisecond. A DateTimeKind may follow.
+// newDateTime creates a date from ticks, from a DateOnly and a TimeOnly, or from year, month and
+// day with an optional hour, minute, second and millisecond. The last argument may be a constant of
+// DateTimeKind, which is represented as a string such as "Utc".
 func newDateTime(args []value) (value, bool) {
 	last := len(args) - 1
 	if zone := args[last]; zone.kind == text && last > 0 {
@@ -97,8 +98,8 @@ func newDateTime(args []value) (value, bool) {
 		int(components[6])*1_000_000, time.UTC)), true
 }
 
-// newDateTimeOffset creates a date from another date, or from the arguments of newDateTime. An
-// offset from UTC may follow.
+// newDateTimeOffset creates a date from another date, or from the arguments of newDateTime. The
+// last argument may be an offset from UTC, which .NET limits to 14 hours.
 func newDateTimeOffset(args []value) (value, bool) {
 	last := len(args) - 1
 	offset, hasOffset := toTimeSpan(args[last])
@@ -144,6 +145,7 @@ func newTimeOnly(args []value) (value, bool) {
 }
 
 // newSpan creates a time span from ticks, or from [days,] hours, minutes, seconds[, milliseconds].
+// Each component and each partial sum is limited to 2^62 ticks, to guard against overflow.
 func newSpan(args []value) (value, bool) {
 	components, ok := toIntegers(args)
 	if !ok {

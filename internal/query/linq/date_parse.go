@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// parseExact parses a date with a pattern. It is the inverse of formatDate.
+// parseExact implements DateTime.ParseExact, which parses its first argument with the layout in its
+// second. It is the inverse of formatDate.
 func parseExact(c call) value {
 	if c.this().isNull() {
 		return value{}
@@ -66,8 +67,10 @@ func (p *dateParser) accept(s string) (ok bool) {
 	return ok
 }
 
-// parseComponent parses the component that the pattern letter c, repeated n times, specifies. A
-// two-digit year is taken to be between 1950 and 2049.
+// parseComponent parses the component that the pattern letter c, repeated n times, specifies.
+// Besides the letters for year to second, t is AM or PM, f is the fraction of a second, F is a
+// fraction that may be shorter, z is a zone, and K is an optional zone. A two-digit year is taken
+// to be between 1950 and 2049.
 func (p *dateParser) parseComponent(c byte, n int) bool {
 	switch c {
 	case 'M', 'd':
@@ -111,7 +114,8 @@ func (p *dateParser) parseComponent(c byte, n int) bool {
 	return size > 0 && (size >= n)
 }
 
-// parseName parses the name of a month, or skips the name of a weekday.
+// parseName parses the name of a month if the pattern letter c is M, or skips the name of a weekday
+// if it is d. The name is abbreviated if the letter is repeated exactly three times (n is 3).
 func (p *dateParser) parseName(c byte, n int) bool {
 	for i := range 12 {
 		name := time.Month(i + 1).String()

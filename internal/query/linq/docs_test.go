@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/linq"
 )
 
-// The manual page on index definitions must mention every function.
+// The manual page on index definitions must mention every function and method that is called
+// without a class name.
 func TestDocs_MentionAllFunctions(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/definitions.md")
 	if err != nil {

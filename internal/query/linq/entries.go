@@ -94,7 +94,8 @@ func (b *entryBuilder) finish() error {
 	return nil
 }
 
-// appendJSON appends v as JSON. A missing value is written as null.
+// appendJSON appends v as JSON. A missing value is written as null, and a computed time span as its
+// number of ticks.
 func appendJSON(dst []byte, v value) []byte {
 	if v.json.Kind() != jsondoc.Null {
 		return v.json.AppendJSON(dst)
@@ -147,7 +148,8 @@ func appendParts(dst []byte, v value, open, closing byte) []byte {
 	return append(dst, closing)
 }
 
-// isDynamicField reports whether v is a field from CreateField, or a list of such fields.
+// isDynamicField reports whether v is a field from CreateField, or a list whose first item is such
+// a field.
 func (v value) isDynamicField() bool {
 	if v.kind == list && v.isComputed() && len(v.parts.items) > 0 {
 		v = v.parts.items[0]
@@ -155,9 +157,9 @@ func (v value) isDynamicField() bool {
 	return v.parts != nil && v.parts.field != nil && v.parts.field.name != ""
 }
 
-// addDynamicFields appends the fields from CreateField to row. v is one such field, or a list of
-// them. Values with the same name are merged into one field. static lists the fields that the map's
-// select declares.
+// addDynamicFields appends the fields from CreateField to row, the fields of the entry that is
+// being built. v is one such field, or a list of them. Values with the same name are merged into
+// one field. The parameter declared holds the fields that the map's select names literally.
 func (r *run) addDynamicFields(row []entry.Field, static []outputField, v value) []entry.Field {
 	if v.isNull() {
 		return row
@@ -191,8 +193,8 @@ func (r *run) addDynamicFields(row []entry.Field, static []outputField, v value)
 }
 
 // addNamedField adds values to the named field of row. If row already has that field, it is
-// overwritten in place; if it is one of the static fields, its value is evaluated again and kept
-// with the new values.
+// overwritten in place. If that field is one of the declared fields, its expression is evaluated
+// again, so that its old value is kept together with the new values.
 func (r *run) addNamedField(row []entry.Field, static []outputField, name string, values []value) []entry.Field {
 	options := values[0].parts.field
 	existing := slices.IndexFunc(row, func(f entry.Field) bool { return f.Name == name })

@@ -39,8 +39,9 @@ func (v value) withOptions(change func(o *fieldOptions)) value {
 	return v
 }
 
-// metadataField returns a field of v. For metadata it also accepts legacy names, such as
-// Last-Modified for @last-modified.
+// lookupField returns the named field of the object v, or a missing value. If v is the metadata of
+// a document, it also accepts legacy names, such as Last-Modified for @last-modified and
+// Raven-Entity-Name for @collection.
 func metadataField(v value, name string) value {
 	f, ok := v.field(name)
 	if ok || v.parts == nil || !v.parts.metadata {
@@ -53,8 +54,8 @@ func metadataField(v value, name string) value {
 	return f
 }
 
-// createSpatialField creates a location from a WKT string, or from a latitude and longitude. If
-// they are null, the result is missing.
+// createSpatialField creates a location from a WKT string, or from a latitude and longitude. If any
+// argument is null, the result is missing.
 func createSpatialField(c call) value {
 	v := c.this()
 	if len(c.args) > 1 {
@@ -77,7 +78,9 @@ func createSpatialField(c call) value {
 	return v.withOptions(func(o *fieldOptions) { o.spatial = true })
 }
 
-// createField creates a field whose name is computed at run time.
+// createField implements CreateField, which creates a field whose name is computed at run time. The
+// arguments are the name, the value, and then either a CreateFieldOptions object, or whether to
+// store the value and how to index it.
 func createField(c call) value {
 	if c.this().isNull() {
 		return value{}
@@ -98,8 +101,8 @@ func createField(c call) value {
 	return v.withOptions(func(o *fieldOptions) { o.name, o.options = name, options })
 }
 
-// setIndexing applies an indexing argument, which is either the name of a mode, or a boolean that
-// enables full-text search.
+// setIndexing applies an indexing argument to o. The argument v is the name of an indexing mode, or
+// a boolean: true for full-text search, and false for the mode Exact.
 func (c call) setIndexing(o *entry.Options, v value) {
 	name := v.text
 	if v.kind == boolean {

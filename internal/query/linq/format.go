@@ -12,8 +12,12 @@ func formatOrEmpty(v value, layout string) string {
 	return s
 }
 
-// format formats v as .NET would with the given layout. With an empty layout, dates use the format
-// of documents. It returns false if the layout is not supported.
+// format formats v as .NET would with the given layout. A layout is a .NET format string: either a
+// standard format such as "d" or "F2", or a pattern such as yyyy-MM-dd. format returns false if the
+// layout is not supported.
+//
+// With an empty layout, dates are formatted as they are stored in documents. With any other layout,
+// a string that looks like a date or a time span is formatted as one.
 func format(v value, layout string) (string, bool) {
 	switch v.kind {
 	case missing, null:
@@ -111,8 +115,8 @@ func formatZone(v value, c byte, n int) string {
 	return sign + zeroPad(minutes/60, 2) + ":" + zeroPad(minutes%60, 2)
 }
 
-// formatComponent formats the component for the pattern letter c, repeated n times. It returns
-// literal if c is not a pattern letter.
+// formatComponent formats the component for the pattern letter c, repeated n times. If c is not a
+// pattern letter, it returns the parameter literal, which holds those n characters.
 func formatComponent(t time.Time, c byte, n int, literal string) string {
 	switch c {
 	case 'y':

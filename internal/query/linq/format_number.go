@@ -34,7 +34,9 @@ func formatNumber(v value, layout string) (string, bool) {
 }
 
 // formatPattern formats a number with a pattern, in which 0 is a required digit and # an optional
-// one. Text around the digits is copied.
+// one. Text around the digits is copied, and a % in it multiplies the number by 100. formatPattern
+// returns false for the features that it does not support: sections separated by semicolons,
+// escapes and quotes, and commas other than thousands separators.
 func formatPattern(v value, layout string) (string, bool) {
 	start, end := strings.IndexAny(layout, "0#."), strings.LastIndexAny(layout, "0#.")+1
 	if start < 0 || strings.Trim(layout[start:end], "0#.,") != "" || strings.ContainsAny(layout, ";\\'\"") {
@@ -54,8 +56,9 @@ func formatPattern(v value, layout string) (string, bool) {
 	return layout[:start] + strings.TrimSuffix(s, ".") + layout[end:], true
 }
 
-// formatFixed formats v with the given number of fractional digits, at least integerDigits before
-// the point, and optional thousands separators. Halves are rounded away from zero.
+// formatFixed formats v with the given number of fractional digits, at least integerDigits digits
+// before the point, and thousands separators if commas is set. Halves are rounded away from zero,
+// except that a value of kind double is rounded as strconv.FormatFloat does.
 func formatFixed(v value, places, integerDigits int, commas bool) string {
 	var s string
 	if v.kind == double {

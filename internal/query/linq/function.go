@@ -38,7 +38,8 @@ func documentValue(item entry.Item) value {
 }
 
 // load returns the document whose ID is the first argument, or a list of documents for a list of
-// IDs.
+// IDs. The optional second argument is the collection that the documents must be in. fetch is the
+// method Load or Peek of the entry.MapContext.
 func (c call) load(fetch func(id, collection string) (entry.Item, bool, error)) value {
 	collection := c.arg(1).text
 	if c.this().kind == list {
@@ -86,6 +87,7 @@ func (c call) documentID() value {
 	return textValue(v.parts.id)
 }
 
+// metadata implements MetadataFor, which returns the full metadata of a document.
 func metadata(c call) value {
 	id := c.documentID()
 	if id.isNull() {
@@ -159,8 +161,9 @@ func attachmentContent(c call) value {
 	return c.newString(c.off, string(content))
 }
 
-// recurse returns the value, followed by the results of applying the lambda to it repeatedly, depth
-// first.
+// recurse implements Recurse. It returns the first argument, followed by the results of applying
+// the lambda to it repeatedly, depth first. Lists are replaced by their items, and null ends a
+// branch.
 func recurse(c call) value {
 	items := []value{}
 	var visit func(v value, depth int)

@@ -12,7 +12,8 @@ import (
 )
 
 // FuzzCompile checks that any text is either rejected with a position or runs on any document
-// without panicking.
+// without panicking. A text that does not compile as a map is tried as a reduce. The seeds are the
+// definitions in testdata, each with the JSON of the first input item of its case.
 func FuzzCompile(f *testing.F) {
 	names, _ := filepath.Glob("testdata/*.txt")
 	for _, name := range names {

@@ -154,7 +154,8 @@ func (l *lexer) skipDigits() {
 	}
 }
 
-// scanPunctuator reads an operator or a bracket.
+// scanPunctuator reads an operator or a bracket. In "x ?.5 : y", the characters "?." are not an
+// operator, because the dot belongs to the number.
 func (l *lexer) scanPunctuator() string {
 	for _, s := range [...]string{"=>", "==", "!=", "<=", ">=", "&&", "||", "??", "?."} {
 		if strings.HasPrefix(l.text[l.off:], s) && (s != "?." || !isDigit(l.peekByte(2))) {
@@ -171,6 +172,8 @@ func (l *lexer) scanPunctuator() string {
 	return l.text[l.off-1 : l.off]
 }
 
+// quoteRune returns the words that follow "unexpected character" in an error message: r in quotes,
+// or a description if r is a control character.
 func quoteRune(r rune) string {
 	if r < ' ' || r == 0x7f {
 		return "that cannot be seen"

@@ -18,6 +18,8 @@ func mergeTables(tables ...map[string]builtin) map[string]builtin {
 	return m
 }
 
+// listMethods are the LINQ methods of a single list. The type builtin explains the signatures, such
+// as "fF".
 var listMethods = map[string]builtin{
 	"Select": {"f", func(c call) value {
 		return c.collect(func(v, i value) (value, bool) { return c.lambdas[0].call2(c.run, v, i), true })
@@ -97,7 +99,8 @@ func toList(c call) value {
 	return listValue(c.items())
 }
 
-// collect maps and filters the items with fn, which also gets each item's index.
+// filterMap returns a list of fn's results for the items of the receiver, omitting the items for
+// which fn returns false. fn also gets the index of each item.
 func (c call) collect(fn func(v, i value) (value, bool)) value {
 	all := c.items()
 	n := 0
@@ -192,7 +195,7 @@ func chunk(c call) value {
 	return listValue(parts)
 }
 
-// number returns the i-th argument, which must be a number.
+// number returns the i-th argument. If that is not a number, it fails the run and returns 0.
 func (c call) number(i int) value {
 	v := c.arg(i)
 	if !v.isNumber() {
@@ -292,6 +295,9 @@ func (c call) matchingItems() []value {
 
 func countMatches(c call) value { return intValue(int64(len(c.matchingItems()))) }
 
+// firstMatch returns the first of the matching items. If there is none, it returns the default
+// value in the argument, or else a missing value. Unlike in .NET, First and Single therefore never
+// fail.
 func firstMatch(c call) value {
 	if all := c.matchingItems(); len(all) > 0 {
 		return all[0]
@@ -299,6 +305,7 @@ func firstMatch(c call) value {
 	return c.arg(1)
 }
 
+// lastMatch is like firstMatch, but returns the last of the matching items.
 func lastMatch(c call) value {
 	if all := c.matchingItems(); len(all) > 0 {
 		return all[len(all)-1]

@@ -24,7 +24,8 @@ type Map struct {
 
 var _ entry.Map = (*Map)(nil)
 
-// outputField is a field of the results.
+// outputField is a field of the results. In a map, the name "_" marks an expression that yields
+// dynamic fields from CreateField, which have their own names.
 type outputField struct {
 	name string
 	path *path // set if the field is only a path
@@ -62,6 +63,8 @@ func Compile(text string) (*Map, error) {
 	return m, nil
 }
 
+// prepare gives m its own run, with the given number of variables. It also stores the method value
+// m.emitEntry, so that Map need not create it for each document.
 func (m *Map) prepare(text string, slots int) {
 	m.emit = m.emitEntry
 	m.run = run{text: text, vars: make([]value, slots)}
@@ -91,7 +94,9 @@ func (c *compiler) planClauses(clauses []clause) *planner {
 	p := c.newPlanner()
 	c.declare(clauses[0].name)
 	for _, cl := range clauses[1:last] {
-		if cl.kind != orderClause { // index entries have no order, so orderby is only checked
+		// Index entries have no order, so the key of an orderby is compiled only to report its
+		// errors.
+		if cl.kind != orderClause {
 			p.addClause(cl)
 			continue
 		}
@@ -148,7 +153,7 @@ func (c *compiler) memberOutputs(b binding) []outputField {
 	return fields
 }
 
-// Source returns the items that the map reads.
+// Source describes which items the map reads.
 func (m *Map) Source() entry.Source { return m.source }
 
 // Fields returns the field names that appear literally in the map.

@@ -13,7 +13,8 @@ type memberName struct{ name, lower string }
 
 func newMemberName(name string) memberName { return memberName{name, strings.ToLower(name)} }
 
-// member returns v.name. A member of a null or missing value is missing.
+// member returns the member m of v. A member of a null or missing value is missing, except for
+// HasValue, which is false.
 func member(v value, m memberName) value {
 	if v.isNull() {
 		if m.name == "HasValue" {
@@ -43,7 +44,9 @@ func member(v value, m memberName) value {
 		found, ok = dateMember(v, m.lower)
 	case timeOnly, timeSpan:
 		found, ok = timeMember(v, m.lower)
-	case decimal: // in a reduce, a time span that the map has stored as ticks
+	case decimal:
+		// An integer has the members of a time span, because a map stores a computed time span as
+		// ticks, and a reduce sees only that number.
 		found, ok = spanMember(value{kind: timeSpan, num: v.num}, m.lower)
 		ok = ok && v.scale == 0
 	default: // other kinds have no members
@@ -74,8 +77,8 @@ func objectMember(v value, name string) value {
 	return value{}
 }
 
-// member returns v.name. A dictionary's Keys and Values are built on each access, so they count as
-// loop steps.
+// member is like the function member, but charges the run for a dictionary's Keys and Values. These
+// lists are built on each access, so each of their items counts as a loop step.
 func (r *run) member(v value, m memberName) value {
 	if r.err != nil {
 		return value{}
@@ -273,6 +276,8 @@ func utf16Offset(s string, n int) int {
 	return len(s)
 }
 
+// charAt returns the character at index i of s, counted in UTF-16 code units, or a missing value if
+// i is out of range.
 func charAt(s string, i int64) value {
 	if i < 0 || i >= int64(len(s)) {
 		return value{}

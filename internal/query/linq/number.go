@@ -25,7 +25,8 @@ const (
 	doubleType                        // double, float: inexact results are float64
 )
 
-// scaleMax is the maximum number of fractional digits of kind decimal.
+// scaleMax is the maximum number of fractional digits of kind decimal. It is also the number of
+// digits that always fit in an int64.
 const scaleMax = 18
 
 var powersOfTen = func() (p [scaleMax + 1]int64) {

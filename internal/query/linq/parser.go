@@ -52,7 +52,7 @@ func trailingTokenHint(t token) string {
 
 func (p *parser) advance() { p.tok = p.next() }
 
-// accept consumes the next token if it is the given punctuator, and reports whether it did.
+// accept consumes the current token if it is the given punctuator, and reports whether it did.
 func (p *parser) accept(punctuator string) bool {
 	if !p.tok.is(punctuator) {
 		return false
@@ -76,13 +76,15 @@ func (p *parser) expect(punctuator, hint string) {
 	}
 }
 
-// unexpected reports that want was expected instead of the current token.
+// unexpected fails the parse because the current token is not the expected one. want describes the
+// expected token for the error message.
 func (p *parser) unexpected(want, hint string) {
 	p.fail(p.tok.off, "expected "+want+", found "+p.tok.describe(), hint)
 	p.tok = token{off: len(p.text)}
 }
 
-// expectName consumes and returns an identifier.
+// expectName consumes and returns an identifier. description names the expected identifier in the
+// error message; it is empty where the caller has already checked the token.
 func (p *parser) expectName(what string) string {
 	if p.tok.kind != tokenName {
 		p.unexpected(what, "")
@@ -168,6 +170,8 @@ const (
 	additiveLevel   = 7
 )
 
+// binary parses an expression whose operators are in precedenceLevels at the given index or later.
+// The operators "as" and "is" have the precedence of the relational operators.
 func (p *parser) binary(level int) node {
 	if level == len(precedenceLevels) {
 		return p.unary()

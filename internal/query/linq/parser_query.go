@@ -14,7 +14,8 @@ func (p *parser) query() node {
 	return q
 }
 
-// isFinal reports whether c ends its query.
+// isFinal reports whether c ends its query. A select or group clause does, unless "into" gives its
+// result a name.
 func (c clause) isFinal() bool {
 	return (c.kind == selectClause || c.kind == groupClause) && c.name == ""
 }
@@ -60,6 +61,8 @@ func (p *parser) clause() []clause {
 	return nil
 }
 
+// fromClause parses "from name in value". A type may precede the name, which shows in the token
+// after the first name: it is "<", "?", or a name other than "in".
 func (p *parser) fromClause(off pos) []clause {
 	p.advance()
 	c := clause{pos: off, kind: fromClause}
@@ -135,6 +138,7 @@ func (p *parser) params() (names []string, ok bool) {
 	return names, p.accept(")") && p.tok.is("=>") && p.err == nil
 }
 
+// lambdaBody parses the => and the body of a lambda with the given parameters.
 func (p *parser) lambdaBody(off pos, params []string) node {
 	p.advance()
 	if p.tok.is("{") {
@@ -143,7 +147,8 @@ func (p *parser) lambdaBody(off pos, params []string) node {
 	return &lambdaNode{off, params, p.expr()}
 }
 
-// switchExpr parses value switch { test => result, … }.
+// switchExpr parses the rest of "value switch { test => result, … }". The current token must be the
+// keyword "switch", and the next one the brace.
 func (p *parser) switchExpr(value node) node {
 	n := &switchNode{pos: pos(p.tok.off), value: value}
 	p.advance()
@@ -163,8 +168,10 @@ func (p *parser) switchExpr(value node) node {
 	return n
 }
 
-// patterns parses the pattern of one switch arm or is test, such as `1 or 2`, `> 3` or the wildcard
-// _. It returns one arm for each alternative, without a result.
+// patterns parses the pattern of one switch arm or of the operator "is", such as "1 or 2", "> 3" or
+// the wildcard _. It returns one arm for each alternative, without a result. An alternative may
+// start with a relational operator, whose level precedes additiveLevel, and otherwise tests for
+// equality.
 func (p *parser) patterns() []armNode {
 	var arms []armNode
 	for p.err == nil {

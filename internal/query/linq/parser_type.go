@@ -20,7 +20,8 @@ func (p *parser) cast() (typ string, ok bool) {
 }
 
 // typeTests parses an optional "as type" or "is pattern" after the value n. The former becomes a
-// call of TryConvert, and the latter a switch expression.
+// call of TryConvert, or has no effect for an array or generic type. The latter becomes a switch
+// expression.
 func (p *parser) typeTests(n node) node {
 	off := pos(p.tok.off)
 	switch {
@@ -45,8 +46,8 @@ func (p *parser) typeTests(n node) node {
 	return n
 }
 
-// defaultValue parses the rest of a default expression: an optional type in parentheses. The result
-// is false for bool, zero for a numeric type, and null for any other type.
+// defaultValue parses what follows the keyword "default": an optional type in parentheses. The
+// result is false for bool, zero for a numeric type, and null for any other type.
 func (p *parser) defaultValue(off pos) node {
 	if !p.accept("(") {
 		return &literalNode{off, nullValue}
@@ -82,7 +83,8 @@ func (p *parser) typeArgs() string {
 }
 
 // typeName parses a type such as System.DateTime?, string[] or Func<dynamic, dynamic>, and returns
-// it without spaces.
+// it without spaces and question marks. depth measures how deeply the type is nested in type
+// arguments, and is 0 at the top level.
 func (p *parser) typeName(depth int) (string, bool) {
 	if p.tok.kind != tokenName || depth > typeDepthMax {
 		return "", false
@@ -116,6 +118,7 @@ func (p *parser) typeName(depth int) (string, bool) {
 	}
 }
 
+// typeList parses type arguments, starting at their "<", and returns them separated by commas.
 func (p *parser) typeList(depth int) (string, bool) {
 	p.advance()
 	var types []string
@@ -134,7 +137,8 @@ func (p *parser) typeList(depth int) (string, bool) {
 	}
 }
 
-// baseType returns typ without its namespace and nullability, as lookupConversion expects it.
+// simpleTypeName returns typ without its namespace and nullability, as lookupConversion expects it.
+// From an array or generic type, it removes only a leading "System.".
 func baseType(typ string) string {
 	typ = strings.TrimRight(typ, "?")
 	if i := strings.IndexAny(typ, "<["); i >= 0 {
@@ -143,7 +147,8 @@ func baseType(typ string) string {
 	return typ[strings.LastIndexByte(typ, '.')+1:]
 }
 
-// isType reports whether typ is allowed in a cast.
+// isKnownType reports whether typ is allowed in a cast: it is a type with a conversion, Func or a
+// common collection type, or an array of such a type.
 func isType(typ string) bool {
 	typ = baseType(typ)
 	if i := strings.IndexAny(typ, "<["); i >= 0 {

@@ -2,7 +2,8 @@ package linq
 
 import "strings"
 
-// primary parses a literal, a name, a new expression or a parenthesized expression.
+// primary parses a literal, a name, an expression with the operator "new", or a parenthesized
+// expression.
 func (p *parser) primary() node {
 	t := p.tok
 	switch {
@@ -79,6 +80,8 @@ func (p *parser) postfix(n node) node {
 	return n
 }
 
+// call parses the parenthesized arguments of a call of callee. typ is the call's type argument, or
+// "".
 func (p *parser) call(callee node, typ string) node {
 	n := &callNode{pos: pos(p.tok.off), callee: callee, typ: typ}
 	switch c := callee.(type) {
@@ -117,7 +120,8 @@ func (p *parser) args() []node {
 	return args
 }
 
-// newValue parses the expression after new.
+// newValue parses what follows the operator "new": an array, a dictionary, another generic
+// collection, a constructor call such as DateTime(…), or an object in braces.
 func (p *parser) newValue(off pos) node {
 	typ := ""
 	if p.tok.kind == tokenName {
@@ -129,7 +133,7 @@ func (p *parser) newValue(off pos) node {
 		p.advance()
 	}
 	switch {
-	case typ != "" && p.tok.is("["): // new string[0]
+	case typ != "" && p.tok.is("["): // an array with a length, which must be 0, as in new string[0]
 		p.advance()
 		if p.tok.text != "0" {
 			p.unexpected("0", "arrays are written with their items: new[] { a, b }")
@@ -280,7 +284,8 @@ func (p *parser) interpolated() node {
 }
 
 // cutAtPlaceholder returns the decoded text of raw before its first placeholder, and the offset of
-// that placeholder's brace, or len(raw).
+// that placeholder's brace, or len(raw) if there is none. A placeholder is an expression in braces,
+// such as {x} or {x:F2}; doubled braces are literal text.
 func cutAtPlaceholder(raw string, verbatim bool) (text string, size int) {
 	for size < len(raw) && (raw[size] != '{' || strings.HasPrefix(raw[size:], "{{")) {
 		if raw[size] == '{' {

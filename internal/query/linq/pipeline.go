@@ -3,11 +3,12 @@ package linq
 import "slices"
 
 // pipeline is the compiled form of a query's clauses before the last one. Each item streams through
-// all stages, and then to the consumer of the results. Only sorting and grouping buffer all items,
-// in a barrier.
+// all stages, and then to the consumer of the results. Only sorting and grouping must buffer all
+// items. Each of them ends the pipeline with a barrier, which feeds another pipeline, so a query is
+// a chain of pipelines.
 type pipeline struct {
 	stages  []stage
-	barrier *barrier // nil in the last pipeline
+	barrier *barrier // nil in the last pipeline of the chain
 }
 
 // stage assigns a value, or each of its items in turn, to a variable. A where stage filters
@@ -25,7 +26,7 @@ type barrier struct {
 	// the sort keys, or the single key of a grouping
 	keys       []eval
 	descending []bool
-	savedSlots []int // the variables that are preserved across a sort
+	savedSlots []int // the variables that are saved with each item and restored after a sort: all that precede it
 	item       eval  // computes the element of a group; nil for a sort
 	groupSlot  int   // the variable that receives each group
 	next       *pipeline
@@ -143,8 +144,8 @@ type planner struct {
 	*compiler
 	first *pipeline
 	last  *pipeline // the pipeline to which stages are added
-	// a select or group clause drops the names in scope from this index on; earlier names stay
-	// visible
+	// base is an index in compiler.scope. A select or group clause drops the names from this index
+	// on. The earlier names, such as those of an enclosing query, stay visible.
 	base int
 	sort *barrier // the most recent sort barrier
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Reduce is a compiled reduce, which combines the rows with one key into a single row. It
+// Reduce is a compiled reduce, which combines the rows with one key into a single row. A row is a
+// result of a map or of an earlier reduce, and is variable 0 while its key is computed. Reduce
 // implements reduce.Function. It reuses its memory from call to call, and so is not safe for
 // concurrent use.
 type Reduce struct {
@@ -30,9 +31,10 @@ type Reduce struct {
 	text   []byte
 }
 
-// CompileReduce compiles a reduce, which is a query or method chain over results. fields lists the
-// fields of the maps' rows, in any order. The results must have the same fields, because they are
-// reduced again; nil skips that check. The error is a *CompileError.
+// CompileReduce compiles a reduce, which is a query or method chain that starts at the name
+// "results". mapFields lists the fields of the maps' rows, in any order. The reduce must return the
+// same fields, because its results are reduced again; a nil mapFields skips that check. The error
+// is a *CompileError.
 func CompileReduce(text string, fields []string) (*Reduce, error) {
 	n, err := parse(text)
 	if err != nil {
@@ -95,8 +97,9 @@ func (red *Reduce) compile(c *compiler, clauses []clause, groupIndex int) {
 	}
 }
 
-// compileClause compiles a clause that neither groups nor ends the query. A clause that could
-// change the number of rows, such as where or from, is rejected with the given hint.
+// compileClause compiles a clause that neither groups nor ends the query. An orderby has no effect,
+// and is compiled only to report its errors. A clause that could change the number of rows, such as
+// where or from, is rejected with the given hint.
 func (red *Reduce) compileClause(p *planner, c clause, hint string) {
 	switch c.kind {
 	case letClause, selectClause:
@@ -205,8 +208,8 @@ func (red *Reduce) Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value)
 	return out, nil
 }
 
-// groupKey returns g.Key for the group of row. Missing parts become null, because rows with a
-// missing value and rows with null are in the same group.
+// groupKey returns the value that the definition sees as the member Key of the row's group. Missing
+// parts become null, because rows with a missing value and rows with null are in the same group.
 func (red *Reduce) groupKey(row jsondoc.Value) *value {
 	r := &red.run
 	r.vars[0] = value{kind: object, json: row}

@@ -12,8 +12,8 @@ import (
 // other code needs to check.
 type eval func(r *run) value
 
-// run is the state for evaluating one definition on one document. It is reused for the next
-// document, to avoid allocations.
+// run is the state for evaluating a map on one document, or a reduce on some rows. It is reused for
+// the next evaluation, to avoid allocations.
 type run struct {
 	vars   []value // one slot for each variable of the definition
 	mapCtx entry.MapContext
@@ -47,7 +47,8 @@ func (r *run) fail(off int, format string, args ...any) value {
 	return value{}
 }
 
-// step counts one loop iteration, and reports whether the loop may continue.
+// step counts one loop iteration, and reports whether the loop may continue. It fails the run after
+// StepsMax iterations, and checks for cancellation every 1,024.
 func (r *run) step(off int) bool {
 	r.steps++
 	if r.steps > StepsMax {
@@ -103,7 +104,8 @@ func (p *path) eval(r *run) value {
 }
 
 // find is the fast path of eval. It returns the value at p if that is in a document and is reached
-// through field names alone, which is nearly always the case.
+// through field names alone, which is nearly always the case. For a variable without members, it
+// returns false if the value has fieldOptions, which a jsondoc.Value would lose.
 func (p *path) find(r *run) (v jsondoc.Value, ok bool) {
 	start := &r.vars[p.slot]
 	v = start.json

@@ -10,6 +10,9 @@ import (
 
 var _ = flag.Bool("update", false, "rewrite the expected results in testdata; review the diff afterwards")
 
+// The scripts are golden files in the format that package entrytest describes. Each case has a map
+// definition, input documents, and the expected index entries or compile error. entrytest.Run looks
+// up the -update flag that is declared above.
 func TestCompile_Scripts(t *testing.T) {
 	entrytest.Run(t, "testdata/map_*.txt", func(t testing.TB, c entrytest.Case) string {
 		t.Helper()
@@ -21,8 +24,9 @@ func TestCompile_Scripts(t *testing.T) {
 	})
 }
 
-// Each case lists map results, each preceded by the ID of its source document. The results are
-// reduced all at once, and then again in parts.
+// Each case lists map results, each preceded by the ID of its source document. Each group is
+// reduced all at once. It is then reduced in two halves whose results are reduced again, which must
+// give the same result.
 func TestCompileReduce_Scripts(t *testing.T) {
 	entrytest.Run(t, "testdata/reduce_*.txt", func(t testing.TB, c entrytest.Case) string {
 		t.Helper()

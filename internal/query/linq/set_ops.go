@@ -40,8 +40,9 @@ func (c call) itemKey(v value) string {
 	return equalityKey(v)
 }
 
-// filterByMembership returns the distinct items that occur in the argument or, if keepMembers is
-// false, those that do not. If the call has a lambda, the argument is a list of keys.
+// filterByMembership returns the distinct items of the receiver that occur in the argument or, if
+// keepMembers is false, the distinct items that do not occur in it. If the call has a lambda, the
+// argument is a list of keys, and the lambda computes the key of each item.
 func (c call) filterByMembership(keepMembers bool) value {
 	other := map[string]bool{}
 	for _, v := range c.collectItems(c.arg(1)) {

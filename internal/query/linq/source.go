@@ -82,7 +82,8 @@ func (c *compiler) source(n node) entry.Source {
 	return s
 }
 
-// sourceNames returns the parts of a.b["c"].
+// sourceNames splits a path into its names: for a.b["c"], it returns a, b and c. It returns false
+// if n is any other kind of expression.
 func sourceNames(n node) ([]string, bool) {
 	var last string
 	var target node

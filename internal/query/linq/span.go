@@ -25,7 +25,8 @@ func toTimeSpan(v value) (value, bool) {
 	}
 }
 
-// toTimeOnly returns the time of day of a date, or converts a time span of less than a day.
+// toTimeOnly returns the time of day of a date, or converts a time span of less than a day. It
+// accepts strings in those formats, and also a time without seconds, such as "10:30".
 func toTimeOnly(v value) (value, bool) {
 	if d, ok := toDate(v); ok {
 		return value{kind: timeOnly, num: d.num % ticksPerDay}, true
@@ -82,7 +83,8 @@ func appendSpan(dst []byte, ticks int64) []byte {
 // appendFraction appends a point and the ticks within a second, as seven digits.
 func appendFraction(dst []byte, ticks uint64) []byte {
 	start := len(dst)
-	// the added 1 preserves the leading zeros, and is replaced by the point
+	// Adding ticksPerSecond puts a 1 before the digits, which preserves their leading zeros. The
+	// point then replaces that 1.
 	dst = strconv.AppendUint(dst, ticks+ticksPerSecond, 10)
 	dst[start] = '.'
 	return dst
@@ -95,7 +97,8 @@ func appendTimeOnly(dst []byte, v value) []byte {
 }
 
 // formatSpan formats a time span with a pattern such as hh\:mm, in which runs of d, h, m, s and f
-// represent its components, and other characters must be escaped.
+// represent its components, and other characters must be escaped or quoted. The empty layout and
+// .NET's standard formats c, t and T select the format of appendSpan.
 func formatSpan(ticks int64, layout string) (string, bool) {
 	if layout == "" || layout == "c" || layout == "t" || layout == "T" {
 		return string(appendSpan(nil, ticks)), true

@@ -76,7 +76,8 @@ func (c call) stringResult(s string) value {
 
 func (c call) mapText(fn func(string) string) value { return c.stringResult(fn(c.textArg(0))) }
 
-// trim uses cut to remove white space, or the characters of the arguments.
+// trim removes white space, or the characters of the arguments, from the receiver. trimFunc is
+// strings.TrimFunc or one of its variants for a single end.
 func (c call) trim(cut func(string, func(rune) bool) string) value {
 	cutset := strings.Join(flattenStrings(c.args[1:]), "")
 	return c.stringResult(cut(c.textArg(0), func(r rune) bool {
@@ -131,8 +132,9 @@ func flattenStrings(args []value) []string {
 	return all
 }
 
-// split splits a string at any of the given separators. The arguments may also include options and
-// a maximum number of parts.
+// split splits a string at any of the given separators. The arguments may also include a maximum
+// number of parts, and StringSplitOptions, which are represented as strings with their names; see
+// constants.
 func split(c call) value {
 	if c.this().isNull() {
 		return value{}
@@ -193,7 +195,8 @@ func cutFirst(s string, separators []string) (before, after string, found bool) 
 	return s, "", false
 }
 
-// padding returns the padding that extends the receiver to the length in the first argument.
+// padding returns the padding that extends the receiver to the length in the first argument. It
+// consists of spaces, or of the character in the second argument.
 func (c call) padding() string {
 	n := c.number(1).int() - int64(utf16Len(c.textArg(0)))
 	pad := c.textArg(2)
@@ -245,6 +248,7 @@ func (c call) findIndex(find func(s, part string) int) value {
 }
 
 // parseOrDefault parses the receiver as a number. If that fails, it returns the argument, or zero.
+// If integer is set, a number with a fraction also counts as a failure.
 func (c call) parseOrDefault(integer bool) value {
 	n, ok := toNumber(c.this())
 	if ok && integer {

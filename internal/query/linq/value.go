@@ -7,7 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// kind is the dynamic type of a value.
+// kind is the dynamic type of a value. The comments below say which fields of the struct value hold
+// the data for each kind. A tick is 100 nanoseconds, as in .NET.
 type kind uint8
 
 const (
@@ -22,8 +23,8 @@ const (
 	dateOnly                // like date, without a time
 	timeOnly                // num is in ticks since midnight
 	timeSpan                // num is in ticks
-	list                    // the items are in json or in parts
-	object                  // the fields are in json or in parts
+	list                    // the items are in value.json or in value.parts
+	object                  // the fields are in value.json or in value.parts
 )
 
 func (k kind) String() string {
@@ -38,12 +39,16 @@ func (k kind) String() string {
 type value struct {
 	kind kind
 	typ  numberType // for numbers
-	// scale is the number of fractional digits of a number. For a date it holds the kind of zone
-	// (see zoneUnknown), and for a string it may be enumText.
+	// scale has a different use for each kind. For a number, it is the number of fractional digits.
+	// For a date, it is the kind of time zone: zoneUnknown, zoneUTC or zoneOffset. For a string, it
+	// is enumText if the string is the name of an enum constant, whose number is then in num.
 	scale    int8
-	negative bool   // for wideDecimal
-	high     uint32 // for wideDecimal, and for dates with an offset
-	// json is the value in its document, if it comes from one. Writing it out is then a plain copy.
+	negative bool // for wideDecimal
+	// high is the top 32 bits of the coefficient of a wideDecimal. For a date with zoneOffset, it
+	// is the offset from UTC in minutes.
+	high uint32
+	// json is the original JSON value, if the value was read from a document. Such a value is
+	// written to the output by copying its JSON.
 	json  jsondoc.Value
 	num   int64
 	text  string // may point into the document
@@ -54,8 +59,8 @@ type value struct {
 type parts struct {
 	items []value
 	names []string        // for an object: one name per item
-	rows  []jsondoc.Value // instead of items: the stored rows of a group
-	key   *value          // the key of a group
+	rows  []jsondoc.Value // for a group in a reduce, instead of items: the encoded results to reduce
+	key   *value          // for a group: the key that its items were grouped by
 
 	id           string // the ID if the value is a document, otherwise ""
 	metadata     bool   // the value is the metadata of a document
@@ -75,6 +80,8 @@ func boolValue(b bool) value {
 
 func textValue(s string) value      { return value{kind: text, text: s} }
 func listValue(items []value) value { return value{kind: list, parts: &parts{items: items}} }
+
+// pairValue returns the object {Key: key, Value: v}, the equivalent of a KeyValuePair in C#.
 func pairValue(key string, v value) value {
 	return value{kind: object, parts: &parts{names: pairNames, items: []value{textValue(key), v}}}
 }
@@ -109,10 +116,12 @@ func fromJSON(v jsondoc.Value) value {
 // use.
 func unsafeString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
+// isNull reports whether v is null or missing.
 func (v value) isNull() bool   { return v.kind <= null }
 func (v value) isNumber() bool { return v.kind == decimal || v.kind == double || v.kind == wideDecimal }
 
-// isComputed reports whether v is a list or object that the definition has built.
+// isComputed reports whether v is a list or object that an expression has built, as opposed to one
+// that was read from JSON. Its elements are then in v.parts.items.
 func (v value) isComputed() bool { return v.parts != nil && v.parts.items != nil }
 
 // isTrue reports whether v is the boolean true.
@@ -174,8 +183,9 @@ func (v value) field(name string) (value, bool) {
 	return value{}, false
 }
 
-// compare compares a and b. ok is false if they have no order, as for null and for values of
-// different kinds.
+// compare compares a and b. ok is false if they have no order, as for null, lists, objects and most
+// pairs of different kinds. Different kinds are comparable if both are numbers, if both convert to
+// dates or both to time spans, or if one is an enum constant and the other a number.
 func compare(a, b value) (order int, ok bool) {
 	switch {
 	case a.isNumber() && b.isNumber():
@@ -195,8 +205,8 @@ func compare(a, b value) (order int, ok bool) {
 	return 0, false
 }
 
-// compareTexts compares two strings. Dates and time spans are compared by their values, whatever
-// their notation.
+// compareTexts compares two strings. Two strings that are both dates or both time spans are
+// compared by their values, whatever their notation, and two enum constants by their numbers.
 func compareTexts(a, b value) int {
 	switch {
 	case a.text == b.text:
@@ -234,6 +244,8 @@ func equal(a, b value) bool {
 	return ok && order == 0
 }
 
+// equalParts reports whether two lists, or two objects, have equal elements in the same order. The
+// fields of objects must also have the same names.
 func equalParts(a, b value) bool {
 	if a.parts != nil && a.parts == b.parts {
 		return true

@@ -38,6 +38,9 @@ func (e *ArgumentError) Error() string { return e.Function + "(): " + e.Reason }
 
 // Call dispatches the functions that patches have in addition to those of JavaScript and of package
 // script.
+//
+// Where a script passes a document to identify it, as in getMetadata(this), package script replaces
+// the document by its ID. Such an argument therefore arrives here as a string.
 func (h *host) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
 	c := call{name, args}
 	switch name {
@@ -112,8 +115,8 @@ func (h *host) document(id string) (doc docstore.Document, exists bool, err erro
 	return h.state.get(h.tx, h.store, id, h.plan)
 }
 
-// load returns a document, or null if it does not exist. It accepts null as an ID, so that
-// load(this.Company) needs no check.
+// load returns a document, or null if it does not exist. It also returns null if the ID is null,
+// empty or not a string, so that load(this.Company) needs no check.
 func (h *host) load(c call) (script.Value, error) {
 	if len(c.args) == 0 || c.args[0].Doc == nil || c.args[0].Doc.Root().IsNull() {
 		return nullValue()
@@ -145,8 +148,8 @@ func (h *host) metadata(c call) (script.Value, error) {
 	case !exists:
 		return nullValue()
 	}
-	// A pending document has no change vector yet, so the script must run again in the writer,
-	// where it has one.
+	// A document with a pending write has no change vector yet. The script must therefore run again
+	// in the writer, after the earlier writes of the command have been applied.
 	h.plan.needsReplan = h.plan.needsReplan || doc.ChangeVector == ""
 	wrapper, err := jsondoc.Parse(doc.AppendMetadataWithCollection(nil))
 	if err != nil {
@@ -157,7 +160,8 @@ func (h *host) metadata(c call) (script.Value, error) {
 }
 
 // lastModified returns the time of a document's last write in Unix milliseconds, or null if the
-// document does not exist.
+// document does not exist. A pending write has no time yet, so reading one makes the script run
+// again in the writer, as in host.metadata.
 func (h *host) lastModified(c call) (script.Value, error) {
 	id, err := c.stringArg(0, "the document")
 	if err != nil {
@@ -172,7 +176,8 @@ func (h *host) lastModified(c call) (script.Value, error) {
 }
 
 // put implements put(id, document, changeVector). It plans a write of a document and returns its
-// ID. The server generates the rest of an ID that is empty or ends in "/".
+// ID. The server generates the rest of an ID that is empty or ends in "/". An ID that ends in "|"
+// is rejected, because completing it requires an identity from the cluster.
 func (h *host) put(c call) (script.Value, error) {
 	id, err := c.stringArg(0, "the id")
 	if err != nil {
@@ -238,7 +243,8 @@ func (h *host) write(c call, id string, data jsondoc.Doc, result string) (script
 	return jsonValue(result, nil)
 }
 
-// compareExchange returns the compare-exchange value of a key, or null if there is none.
+// compareExchange returns the compare-exchange value of a key, or null if there is none. Unlike
+// other reads, this one is not recorded in the plan, so Plan.IsValid does not check it.
 func (h *host) compareExchange(c call) (script.Value, error) {
 	key, err := c.stringArg(0, "the key")
 	if err != nil {
@@ -265,6 +271,7 @@ func jsonValue(text string, err error) (script.Value, error) {
 	return script.Value{Doc: doc}, err
 }
 
+// foldID returns id in the case-folded form by which the store looks up documents.
 func foldID(id string) []byte { return docrow.AppendFolded(nil, id) }
 
 // equalID compares IDs as the store does, ignoring case.

@@ -5,8 +5,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// attachments dispatches the methods of attachments(document, name). Those two arguments precede
-// the method's own.
+// attachments dispatches calls of the form attachments(document, name).method(…). c.args holds the
+// document's ID and the attachment's name, followed by the arguments of the method.
 func (h *host) attachments(c call) (script.Value, error) {
 	id, err := c.stringArg(0, "the document")
 	if err != nil {

@@ -9,8 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// counter dispatches the counter functions. Their first two arguments are the document and the
-// counter name.
+// counter implements the script functions counter, incrementCounter and deleteCounter. Their first
+// two arguments are the document's ID and the counter's name. The optional third argument of
+// incrementCounter is the amount, 1 by default.
 func (h *host) counter(c call) (script.Value, error) {
 	id, err := c.stringArg(0, "the document")
 	if err != nil {

@@ -21,8 +21,8 @@ const (
 	seriesEntryBytes = 24 // approximate size of an entry, for Write.sizeBytes
 )
 
-// series dispatches the methods of timeseries(document, name). Those two arguments precede the
-// method's own.
+// series dispatches calls of the form timeseries(document, name).method(…). c.args holds the
+// document's ID and the name of the series, followed by the arguments of the method.
 func (h *host) series(c call) (script.Value, error) {
 	id, err := c.stringArg(0, "the document")
 	if err != nil {
@@ -150,7 +150,7 @@ func SeriesStats(tx storage.Tx, store *bundle.Store, id, name string) ([]byte, e
 
 // SeriesEntries returns the result of the script function timeseries(…).get(from, to), as JSON.
 // Both bounds are inclusive. It returns an *ArgumentError if the range has more than
-// seriesEntriesMax entries.
+// seriesEntriesMax entries, or a value that JSON cannot represent (NaN or an infinity).
 func SeriesEntries(tx storage.Tx, store *bundle.Store, id, name string, from, to timeseries.Instant) ([]byte, error) {
 	view, _, ok, err := store.Series(tx, id, name)
 	if err != nil || !ok {

@@ -28,19 +28,23 @@ type Runner struct {
 // Plan records the reads and the pending writes of a request against one state of the database.
 type Plan struct {
 	request *Request
-	reads   []documentRead
+	// reads lists the documents that the plan depends on. If the plan has a target, reads[0] is the
+	// read of the target.
+	reads []documentRead
 	// needsReplan is set if the plan depends on values that are assigned only in the writer, such
 	// as the change vector of a pending document. Such a plan is never valid.
 	needsReplan  bool
 	observations []observation
 	// targetWrite is the write of the patched document. It is applied first, so that a new document
 	// exists before its extensions are written.
-	targetWrite  *Write
-	writes       []Write // the other writes, in order
+	targetWrite *Write
+	writes      []Write // the other writes, in order
+	// sizeBytes is the approximate total size of the pending writes.
 	size         int
 	generatedIDs int // number of IDs generated for new documents
 
-	// original is the document as it was read. finish clears the parts that point into pages.
+	// original is the target as it was read, or the input of PlanScript. Plan.finish clears its
+	// Data and Extensions, which point into the storage pages of the transaction.
 	original docstore.Document
 	outcome  Outcome
 }
@@ -57,7 +61,7 @@ func (r *Runner) Plan(ctx context.Context, tx storage.Tx, request *Request, stat
 		return nil, err
 	}
 	p.original = doc
-	// An earlier step of the same command writes the document, so the change vector to compare with
+	// An earlier write of the same command changes the target, so the change vector to compare with
 	// is not known yet. The plan is made again in the writer.
 	if p.reads[0].pending && request.Expected != docstore.Any() {
 		p.needsReplan = true
@@ -95,9 +99,9 @@ func (r *Runner) PlanScript(ctx context.Context, tx storage.Tx, request *Request
 		return nil, err
 	}
 	// A generated ID derives from the database's last etag and the count of IDs generated so far.
-	// Scripts that are planned on one snapshot must therefore share that count. In the writer
-	// (Urgent), each plan is applied before the next script runs, which advances the etag, so the
-	// count can start over.
+	// Scripts that are planned on one snapshot must therefore share that count. state.Urgent is set
+	// only in the writer. There, each plan is applied before the next script runs, which advances
+	// the etag, so the count can start over.
 	if !state.Urgent {
 		state.generatedIDs = p.generatedIDs
 	}
@@ -246,8 +250,12 @@ type observation struct {
 }
 
 // finish sets the status, and fills in the parts of the outcome that come from the original
-// document. If that document is a pending write, its change vector and other metadata are not known
-// yet, so an outcome that reports them needs a new plan in the writer.
+// document. existed is true if the target existed before the patch.
+//
+// If the original document is a pending write of the same command, its change vector and other
+// metadata are not known yet. That does no harm if the status is Patched, because Apply then takes
+// them from the new version. With any other status, or if Show.Original is set, the outcome would
+// report the unknown values, so the patch must be planned again in the writer.
 func (p *Plan) finish(status Status, exists bool) {
 	p.outcome.Status, p.outcome.ID = status, p.request.ID
 	if !exists {
@@ -270,9 +278,9 @@ func (p *Plan) finish(status Status, exists bool) {
 // SizeBytes returns approximately how many bytes Apply will write.
 func (p *Plan) SizeBytes() int { return p.size }
 
-// Outcome returns the outcome of the plan without applying it. It has the change vector and the
-// modification time of the original document, and so does the modified document that Show.Modified
-// requests.
+// Outcome returns the outcome of the plan without applying it, for a dry run. Because nothing is
+// written, the change vector and the modification time are those of the original document, both in
+// the fields of the Outcome and in the metadata of Outcome.Modified.
 func (p *Plan) Outcome() Outcome {
 	out := p.outcome
 	if w := p.lastTargetWrite(); w != nil && w.Data != nil && p.request.Show.Modified {
@@ -285,6 +293,9 @@ func (p *Plan) Outcome() Outcome {
 
 // IsValid reports whether everything that the plan read is unchanged in tx. If so, Apply has the
 // same effect as running the script in tx.
+//
+// mutation.SkipPatchValidation is a deliberate bug that can be switched on to verify that the tests
+// detect it.
 func (p *Plan) IsValid(tx storage.Tx, store *bundle.Store) (bool, error) {
 	if p.needsReplan || mutation.Is(mutation.SkipPatchValidation) {
 		return !p.needsReplan, nil

@@ -14,13 +14,15 @@ import (
 // another.
 type PlanState struct {
 	TimeLeft time.Duration // time budget for all remaining scripts
-	Urgent   bool          // other work waits for these scripts; see script.Input
+	// Urgent is true if the scripts run in the writer, where all other writes wait for them; see
+	// script.Input.
+	Urgent bool
 	// Background is true if no request waits for the scripts; see script.Input.
 	Background bool
 
 	generatedIDs int // number of IDs that PlanScript has generated
-	// documents written by earlier steps of the command, by folded ID; the value is nil for a
-	// delete
+	// pending holds the documents that the command writes before the patch that is being planned,
+	// by folded ID (see foldID). The value is nil for a delete.
 	pending map[string]jsondoc.Doc
 }
 

@@ -32,7 +32,7 @@ type Request struct {
 // Change is a script or a JSON patch. The zero value means no change.
 type Change struct {
 	Script string      // JavaScript, run with the document as `this`
-	Args   jsondoc.Doc // the script's args; nil means {}
+	Args   jsondoc.Doc // the value of the variable args in the script; nil means {}
 	// Operations is a JSON patch, which is used instead of Script.
 	Operations []jsonpatch.Operation
 }
@@ -65,10 +65,11 @@ const (
 	Skipped              Status = "Skipped"
 )
 
-// Outcome describes a patch that was applied or tested. It owns all of its memory.
+// Outcome describes a patch that was applied (Plan.Apply), or only planned for a dry run
+// (Plan.Outcome). It owns all of its memory.
 type Outcome struct {
 	Status       Status
-	ID           string // spelled as stored
+	ID           string // the document's ID, in the letter case in which it is stored
 	Collection   string // empty if the document does not exist
 	ChangeVector string
 	LastModified time.Time

@@ -74,6 +74,7 @@ func (m Model) describeDifference(a, b []string) string {
 
 func (m Model) row(id string) row { return row{id, m[id]} }
 
+// row is one result of a query, as the orderings compare it: a document with its ID.
 type row struct {
 	id  string
 	doc jsondoc.Doc

@@ -46,7 +46,9 @@ func (list orderings) compare(a, b row) int {
 	return 0
 }
 
-// compare compares two rows in ascending order. Rows without a value sort first.
+// compare compares two rows in ascending order. Rows without a value sort first. In the default
+// order, numbers sort by value and before all other values, which sort by their text. Two rows that
+// share the memory of one document are equal without further work.
 func (o ordering) compare(a, b row) int {
 	if o.path == "" {
 		return strings.Compare(a.id, b.id)
@@ -72,7 +74,8 @@ func (o ordering) compare(a, b row) int {
 	return strings.Compare(textA, textB)
 }
 
-// text returns the first value of the field that has a string form.
+// text returns the text by which r is sorted: the text of the first value at o.path for which
+// condition.Text returns one. Null and arrays have none.
 func (o ordering) text(r row) (text string, ok bool) {
 	r.doc.Root().Walk(o.path, func(v jsondoc.Value) bool {
 		text, ok = condition.Text(v)
@@ -81,8 +84,8 @@ func (o ordering) text(r row) (text string, ok bool) {
 	return text, ok
 }
 
-// firstValueAsNumber returns the first value of the field that has a string form, or nil if that
-// value is not a number.
+// textValueAsNumber finds the same value as ordering.text, and returns it if it is a number.
+// Otherwise it returns nil, even if a later value at o.path is a number.
 func (o ordering) firstValueAsNumber(r row) (n *big.Float) {
 	r.doc.Root().Walk(o.path, func(v jsondoc.Value) bool {
 		if i, ok := v.Int64(); ok {
@@ -96,7 +99,8 @@ func (o ordering) firstValueAsNumber(r row) (n *big.Float) {
 	return n
 }
 
-// firstNumericValue returns the first number of the field, or nil.
+// firstNumber returns the first number at o.path, skipping values of other types, or nil if there
+// is none. For the sort type long, it drops the fraction.
 func (o ordering) firstNumericValue(r row) (n *big.Float) {
 	r.doc.Root().Walk(o.path, func(v jsondoc.Value) bool {
 		if i, ok := v.Int64(); ok {
@@ -111,7 +115,7 @@ func (o ordering) firstNumericValue(r row) (n *big.Float) {
 	return n
 }
 
-// compareNumbersFirst compares two optional numbers. A number sorts before nil.
+// compareNilLast compares two optional numbers. A number sorts before nil.
 func compareNumbersFirst(a, b *big.Float) int {
 	if a == nil || b == nil {
 		return -compareNumbers(a, b)
@@ -119,7 +123,7 @@ func compareNumbersFirst(a, b *big.Float) int {
 	return a.Cmp(b)
 }
 
-// compareNumbers compares two optional numbers. nil sorts before a number.
+// compareNilFirst compares two optional numbers. nil sorts before a number.
 func compareNumbers(a, b *big.Float) int {
 	switch {
 	case a == nil && b == nil:

@@ -38,13 +38,17 @@ func (m Model) DrawQuery(t *rapid.T) Query {
 	return g.build(text)
 }
 
-// queryGenerator generates the text and the parameters of one query.
+// queryGenerator generates the text and the parameters of one query. The methods that are named
+// after an RQL operator or function (compare, between, in, exists and so on) each return the text
+// of such a condition on the given path. A choice that is listed several times is more likely to be
+// drawn.
 type queryGenerator struct {
 	t      *rapid.T
 	model  Model
 	params []string // JSON values of the parameters p0, p1, …
 }
 
+// build returns the query with the given text and the parameters that were generated for it.
 func (g *queryGenerator) build(text string) Query {
 	q := Query{Text: text}
 	var b strings.Builder
@@ -102,6 +106,7 @@ func (g *queryGenerator) between(path string) string {
 	return path + " between " + g.literalOrParam(g.bound(samples)) + " and " + g.literalOrParam(g.bound(samples))
 }
 
+// bound draws one bound of a between condition, as JSON: one of samples, or null for an open end.
 func (g *queryGenerator) bound(samples []string) string {
 	if oneIn(g.t, 8, "open") {
 		return "null"
@@ -145,6 +150,8 @@ func (g *queryGenerator) search(path string) string {
 
 var searchTerms = append([]string{"fox*", "*OX", "*er*", "*", `"fox the heron"`, `"heron fox"`, "baked", "the*", "2024-03-08t10"}, sampleWords...)
 
+// byID generates a condition on id(), and ignores its path argument. The % in the chosen form is
+// replaced by an ID in upper case, to exercise the case rules for IDs.
 func (g *queryGenerator) byID(string) string {
 	ids := append(g.model.IDs(), "things/0", "")
 	id := oneOf(g.t, ids, "id")
@@ -201,7 +208,8 @@ func (g *queryGenerator) text(path string) string {
 	return oneOf(g.t, candidates, "text")
 }
 
-// literalOrParam returns the RQL for the JSON value v: either a literal or a new parameter.
+// literalOrParam returns the RQL for the JSON value v: either a literal or a new parameter. Arrays,
+// objects, and strings with backslashes or single quotes are always passed as parameters.
 func (g *queryGenerator) literalOrParam(v string) string {
 	literal := v == "null" || v == "true" || v == "false" || v[0] != '"' && v[0] != '[' && v[0] != '{' ||
 		v[0] == '"' && !strings.ContainsAny(v, `\'`)

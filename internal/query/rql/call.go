@@ -32,9 +32,10 @@ type valueFunction struct {
 
 // functionSet lists the value functions that are allowed in one part of a query.
 //
-// The other fields serve error hints. otherNames lists functions that are also allowed there but
-// are parsed elsewhere; they are candidates for spelling corrections. foreignHints covers functions
-// of other languages. defaultHint is used when no name is similar.
+// The other fields provide the hint in the error for an unknown function. otherNames lists
+// functions that are also allowed in that part but are parsed elsewhere; they are candidates for
+// spelling corrections. foreignHints says what to write in place of functions that users know from
+// SQL or from the clients, such as lower or avg. defaultHint is used when no other hint applies.
 type functionSet struct {
 	functions    []valueFunction
 	otherNames   []string
@@ -88,6 +89,8 @@ var (
 )
 
 // call parses a call of the function named by word. The current token is the opening parenthesis.
+// The function must be in set or be declared by the query; a declared function takes precedence. A
+// call of cmpxchg, now or today may be followed by a path, as in today().Year.
 func (p *parser) call(word token, set *functionSet) Value {
 	c := &Call{Pos: word.pos}
 	if !p.enter() {

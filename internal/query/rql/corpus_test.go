@@ -17,8 +17,8 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the expected results in testdata; review the diff afterwards")
 
-// corpusCase is one query of a test script with its expected output: the canonical text and the
-// tree, or the error.
+// corpusCase is one query of the corpus, the golden files in testdata, with its expected output:
+// the canonical text and the tree, or the error.
 type corpusCase struct {
 	comment, input, want string
 }

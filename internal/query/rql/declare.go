@@ -48,7 +48,7 @@ func (p *parser) findDeclaration(name string) *Declaration {
 }
 
 // paramNames parses the parameter list of a declaration. If allowDefaults is true, a parameter may
-// have a default value, as in "limit = 5".
+// have a default value, which becomes part of the returned string: "limit = 5".
 func (p *parser) paramNames(allowDefaults bool) []string {
 	var names []string
 	p.openParen()
@@ -72,7 +72,8 @@ func (p *parser) paramNames(allowDefaults bool) []string {
 	return names
 }
 
-// defaultValue parses the JavaScript expression after the current token, which is =.
+// defaultValue parses the default value of a parameter, a JavaScript expression, and returns its
+// source text. The current token is the "=" before it.
 func (p *parser) defaultValue() string {
 	start := p.tok.end
 	expr := readExpression(p.lex.text[start:], func(javascript.Token) bool { return false })

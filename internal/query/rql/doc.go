@@ -1,10 +1,11 @@
 // Package rql parses and prints RQL, the query language.
 //
 // Start at Parse (parser.go). It parses the declarations, the from clause, and then the other
-// clauses in any order, each at most once. Each clause has a file of the same name. Conditions are
-// in where.go and function.go, operands in value.go, and the language inside timeseries(…) in
-// timeseries.go. Query.String (print.go) prints canonical RQL, which parses to an equal tree except
-// for positions.
+// clauses in any order, each at most once (query.go). Most clauses have a file of the same name;
+// limit and offset are in paging.go. Conditions are in where.go and bool_function.go, operands in
+// value.go and call.go, and the language inside timeseries(…) in timeseries.go. The types of the
+// syntax tree are in the files tree*.go. Query.String (print.go) prints canonical RQL, which parses
+// to an equal tree except for positions.
 //
 // ParseSubscription (subscription.go) uses the same parser with fewer clauses. In a subscription's
 // where clause, any condition that is not RQL is taken as JavaScript (subscription_where.go).

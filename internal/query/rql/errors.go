@@ -105,6 +105,7 @@ func Excerpt(text string, p Pos) string {
 	return "  " + line + "\n  " + strings.Repeat(" ", utf8.RuneCountInString(before)) + "^"
 }
 
+// lastChars returns the last excerptCharsMax characters of s, preceded by "…" if s is longer.
 func lastChars(s string) string {
 	n := utf8.RuneCountInString(s)
 	if n <= excerptCharsMax {
@@ -117,6 +118,7 @@ func lastChars(s string) string {
 	return "…" + s
 }
 
+// firstChars returns the first excerptCharsMax characters of s, followed by "…" if s is longer.
 func firstChars(s string) string {
 	n := 0
 	for i := range s {

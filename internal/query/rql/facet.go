@@ -2,8 +2,9 @@ package rql
 
 import "strings"
 
-// facet parses facet(…). The arguments are a field, ranges over a field, or a setup document, and
-// then aggregations and options in any order.
+// facet parses facet(…). The arguments say what to group by: a field, ranges over a field, or
+// id('…'), the ID of a setup document, which is a stored document that defines facets.
+// Aggregations, and a query parameter that holds options, may follow in any order.
 func (p *parser) facet() *Facet {
 	f := &Facet{Pos: p.tok.pos}
 	p.next()
@@ -44,8 +45,9 @@ func (p *parser) facetArg(f *Facet) {
 	f.Field = path
 }
 
-// checkFacetForm fails unless allowed is true. A facet has exactly one of a field, ranges and a
-// setup document; allowed reports that the argument at pos does not conflict with an earlier one.
+// checkFacetForm fails unless allowed is true. A facet has at most one of a field, ranges and a
+// setup document; the caller sets allowed if the argument at pos does not conflict with an earlier
+// one.
 func (p *parser) checkFacetForm(pos Pos, allowed bool) {
 	if !allowed {
 		p.fail(pos, "a facet is over one field, over ranges of one field, or over a set-up document",

@@ -52,6 +52,9 @@ func (p *parser) boolFunction() (Condition, bool) {
 	return p.inParens(pos, parse), true
 }
 
+// inParens parses the parenthesized argument list of a boolean function that begins at pos. It
+// consumes the parentheses, and calls parse for the arguments between them. The methods below,
+// which are named after the functions, therefore parse only the arguments.
 func (p *parser) inParens(pos Pos, parse func(*parser, Pos) Condition) Condition {
 	if !p.enter() {
 		return nil
@@ -163,6 +166,8 @@ func (p *parser) intersect(pos Pos) Condition {
 	return x
 }
 
+// moreLikeThis parses the arguments of moreLikeThis. The first is either a lone parameter, which
+// holds a document, or a condition, which may also begin with a parameter.
 func (p *parser) moreLikeThis(pos Pos) Condition {
 	m := &MoreLikeThis{Pos: pos}
 	if t := p.peek(); p.tok.kind == tokenParam && (t.kind == tokenComma || t.kind == tokenCloseParen) {

@@ -30,6 +30,8 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
+// wantRoundTrip checks that printing q and parsing the text gives an equal tree, which prints as
+// the same text.
 func wantRoundTrip(t testing.TB, q *rql.Query) {
 	t.Helper()
 	printed := q.String()
@@ -45,7 +47,9 @@ func wantRoundTrip(t testing.TB, q *rql.Query) {
 	}
 }
 
-// wantPosition checks that err is an error of package rql and that its position is inside text.
+// wantPosition checks that err is a *rql.SyntaxError or a *rql.LimitError whose position is inside
+// text. A SyntaxError must also have a message, the query text, the kind fault.Invalid, and a line
+// and column that agree with its offset.
 func wantPosition(t testing.TB, text string, err error) {
 	t.Helper()
 	var pos rql.Pos

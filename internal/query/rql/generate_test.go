@@ -107,7 +107,7 @@ func drawQuery(t *rapid.T) *rql.Query {
 
 func oneInThree(t *rapid.T) bool { return rapid.IntRange(0, 2).Draw(t, "maybe") == 0 }
 
-// drawMany draws a list of at least countMin items. If countMin is 0, the list has at most one
+// drawMany draws a list of countMin to three items. If countMin is 0, the list has at most one
 // item, which keeps queries short.
 func drawMany[T any](t *rapid.T, label string, countMin int, draw func(*rapid.T) T) []T {
 	n := rapid.IntRange(0, 3).Draw(t, label)
@@ -125,6 +125,8 @@ func oneOf[T any](t *rapid.T, label string, values ...T) T {
 	return rapid.SampledFrom(values).Draw(t, label)
 }
 
+// textGenerator generates the contents of strings and quoted names: random strings, and strings
+// that need escapes or look like comments, keywords, parameters or paths.
 var textGenerator = rapid.OneOf(
 	rapid.SampledFrom([]string{"", "a", "it's", `back\slash`, "\"", "\n\t\r\b\f\x01\x7f", "ü€😀", "--", "/*", "//", "from", "$x", "a.b[]", "''"}),
 	rapid.String(),
@@ -195,6 +197,7 @@ func drawNumber(t *rapid.T) *rql.NumberLit {
 	return &rql.NumberLit{Text: oneOf(t, "number", "0", "-1", "500_000", "1.50", "-2.5e-7", "1E9", "99999999999999999999")}
 }
 
+// drawCount draws the argument of limit, offset or filter_limit.
 func drawCount(t *rapid.T) rql.Value {
 	return oneOf[rql.Value](t, "count", drawParam(t), &rql.NullLit{}, &rql.NumberLit{Text: "10"}, &rql.NumberLit{Text: "1_0"})
 }
@@ -371,10 +374,14 @@ func drawInclude(t *rapid.T) rql.Include {
 		&rql.IncludeHighlight{Field: drawPath(t), FragmentLength: drawNumber(t), FragmentCount: drawParam(t), Options: drawParam(t)})
 }
 
+// drawSpan draws a duration in any unit except milliseconds (unit 0), which the ranges last and
+// first do not accept.
 func drawSpan(t *rapid.T) rql.Span {
 	return rql.Span{Count: rapid.IntRange(1, 99).Draw(t, "count"), Unit: rql.TimeUnit(rapid.IntRange(1, 7).Draw(t, "unit"))}
 }
 
+// drawTimeSeries draws a time series query. The aggregates 0 to 8 are all except TimePercentile,
+// which is drawn separately because it needs an argument.
 func drawTimeSeries(t *rapid.T) *rql.TimeSeries {
 	s := &rql.TimeSeries{Source: &rql.Path{Segments: []rql.Segment{{Name: drawIdent(t)}}}}
 	if oneInThree(t) {

@@ -13,6 +13,7 @@ type keywordHint struct {
 type hintTable []keywordHint
 
 var (
+	// afterFieldHints applies to a word that follows a field in place of an operator.
 	afterFieldHints = hintTable{
 		{"like", "write startsWith(Name, 'a'), endsWith(Name, 'z'), regex(Name, '^a.*z$') or search(Name, 'word')"},
 		{"is", "compare null like any other value: Name = null, Name != null"},
@@ -20,15 +21,19 @@ var (
 		{"not", "put not before the condition: not Name in ('a', 'b')"},
 		{"exists", "put the field in parentheses: exists(Name)"},
 	}
+	// afterClauseHints applies to a word that follows the last clause.
 	afterClauseHints = hintTable{
 		{"having", "use where to filter groups: group by Company where count() > 5"},
 		{"join left inner", "RQL has no joins: use load o.Company as c, or include o.Company"},
 		{"skip take", "write limit 20, 10 to leave out 20 and take 10"},
 	}
+	// conditionFunctionHints applies to an unknown function in a condition. Its first entry reuses
+	// the hint for the keyword "contains".
 	conditionFunctionHints = hintTable{
 		{"contains any", afterFieldHints[2].hint},
 		{"lower upper", "comparisons ignore case; for a case-sensitive match, use exact(Name = 'Ann')"},
 	}
+	// selectFunctionHints applies to an unknown function in the select clause.
 	selectFunctionHints = hintTable{
 		{"min max avg average", "groups have count() and sum(field); write an index with a reduce for other figures"},
 	}

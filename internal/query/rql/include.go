@@ -54,8 +54,9 @@ func (p *parser) includeFunction(pos Pos, word token) Include {
 	return nil
 }
 
-// includeCounters parses an optional unquoted path, followed by counter names, which are strings or
-// parameters.
+// includeCounters parses the arguments of counters(…). An optional unquoted path names the field
+// that holds the ID of the counters' document. It is followed by counter names, which are strings
+// or parameters.
 func (p *parser) includeCounters(pos Pos) Include {
 	c := &IncludeCounters{Pos: pos}
 	if p.tok.kind == tokenCloseParen {
@@ -103,9 +104,10 @@ func (p *parser) numberOrParam() Value {
 	return nil
 }
 
-// includeTimeSeries parses [source,] name [, range]. The range is last(…), first(…), or two
-// arguments for its start and end. The number of remaining arguments determines whether the first
-// one is the source.
+// includeTimeSeries parses the arguments of timeseries(…): [source,] name [, range]. The source is
+// the path of a field that holds the ID of the document with the series. The range is last(…),
+// first(…), or two arguments for its start and end. If two arguments precede the range, the first
+// is the source.
 func (p *parser) includeTimeSeries(pos Pos) Include {
 	t := &IncludeTimeSeries{Pos: pos}
 	args := []Value{p.seriesArg()}
@@ -212,6 +214,8 @@ func (p *parser) includeHighlight(pos Pos) Include {
 	return h
 }
 
+// optionsParam parses a query parameter that holds options. If the current token is not a
+// parameter, it consumes nothing and returns nil.
 func (p *parser) optionsParam() *Param {
 	if p.tok.kind != tokenParam {
 		return nil

@@ -7,8 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// scanString scans a string literal delimited by quote and returns its value. If the literal has no
-// escapes, the value is a substring of the query text.
+// scanString scans a string literal delimited by quote and returns its value. An escape is a
+// backslash sequence or, as in SQL, a doubled quote. If the literal has no escapes, the value is a
+// substring of the query text.
 func (l *lexer) scanString(quote byte) string {
 	start := l.pos
 	for i := start.Off + 1; i < len(l.text); i++ {

@@ -21,6 +21,8 @@ func wantConsistentPosition(t testing.TB, text string, p rql.Pos) {
 	}
 }
 
+// In "from A where …" the condition begins at column 14, and is itself the first level of nesting.
+// The expected column is where level DepthMax+1 begins.
 func TestParse_EnforcesLengthAndDepthLimits(t *testing.T) {
 	wantLimitError := func(query string, wantCol int, want string) {
 		t.Helper()
@@ -40,7 +42,9 @@ func TestParse_EnforcesLengthAndDepthLimits(t *testing.T) {
 		t.Fatalf("%d parentheses: %v", rql.DepthMax-1, err)
 	}
 	wantLimitError(nestedQuery("(", "a = 1", ")", rql.DepthMax), 14+rql.DepthMax, "line 1, column 142: nesting exceeds the limit of 128")
-	// Each function call nests two levels: its parentheses and the condition inside them.
+	// Each "exact(" has 6 characters and nests two levels: its parentheses and the condition inside
+	// them. A call of the declared function f, in the next case, nests one level, so that error is
+	// at the 128th parenthesis.
 	wantLimitError(nestedQuery("exact(", "a = 1", ")", 100_000), 14+6*64, "line 1, column 398: nesting exceeds the limit of 128")
 	wantLimitError("declare function f() {} "+nestedQuery("f(", "", ")", 100_000), 293, "line 1, column 293: nesting exceeds the limit of 128")
 	wantLimitError("from A where a = '"+strings.Repeat("x", rql.TextBytesMax)+"'", 1, "line 1, column 1: query text in bytes exceeds the limit of 4194304")

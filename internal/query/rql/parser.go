@@ -22,7 +22,8 @@ func Parse(text string) (*Query, error) {
 	return q, nil
 }
 
-// ParsePath parses a text that consists of one field path. The errors are the same as for Parse.
+// ParsePath parses a text that consists of one field path. The errors are the same as for Parse,
+// but the text is limited to SubscriptionBytesMax bytes.
 func ParsePath(text string) (*Path, error) {
 	p, err := newParser(text, SubscriptionBytesMax)
 	if err != nil {
@@ -33,7 +34,8 @@ func ParsePath(text string) (*Path, error) {
 		p.failExpected("a field")
 	}
 	pos := p.tok.pos
-	path := p.pathRest(pos, p.segment()) // No clause can follow, so no word is reserved.
+	// Unlike parser.path, this accepts reserved words as field names, because no clause can follow.
+	path := p.pathRest(pos, p.segment())
 	if p.tok.kind != tokenEnd {
 		p.failExpectedWithHint("the end of the path", "write one path, such as ShipTo.City")
 	}
@@ -67,15 +69,17 @@ func invalidUTF8(text string) error {
 // parser is a recursive descent parser whose current token is tok. Once err is set, tok is tokenEnd
 // and no longer changes.
 type parser struct {
-	lex      lexer
-	tok      token
-	last     token // the token before tok
+	lex  lexer
+	tok  token
+	last token // the token before tok
+	// depth is the current nesting depth; see enter.
 	depth    int
 	inSeries bool // inside a time series query, where Values[n] is a valid path
+	// declared holds the functions that the query has declared so far.
 	declared []Declaration
 	err      error
 
-	// the text is the query of a subscription
+	// subscription is true if the text is the query of a subscription.
 	subscription bool
 	allowScript  bool         // inside the where clause of a subscription, which may contain JavaScript
 	lexErr       *SyntaxError // the lexer's error for the current tokenNonRQL
@@ -83,6 +87,9 @@ type parser struct {
 	errIsFinal   bool         // err applies whether the text is RQL or JavaScript, so do not backtrack
 }
 
+// next advances to the next token. A lexical error normally stops the parser. Where JavaScript is
+// allowed, the text may be valid JavaScript instead, so next saves the error in lexErr and produces
+// a tokenNonRQL. In a subscription, next also rejects every query parameter.
 func (p *parser) next() {
 	if p.err != nil {
 		return
@@ -107,6 +114,7 @@ func (p *parser) peek() token {
 	return lookahead.next()
 }
 
+// stop records err, unless there is an error already, and makes the current token tokenEnd.
 func (p *parser) stop(err error) {
 	if p.err == nil {
 		p.err = err
@@ -118,7 +126,8 @@ func (p *parser) fail(pos Pos, msg, hint string) {
 	p.stop(&SyntaxError{Pos: pos, Msg: msg, Hint: hint, Query: p.lex.text})
 }
 
-// failExpected fails with the message "expected <what>, found <tok>".
+// failExpected fails with the message "expected <what> after <last>, found <tok>". The part with
+// "after" is omitted if there is no previous token.
 func (p *parser) failExpected(what string) { p.failExpectedWithHint(what, "") }
 
 func (p *parser) failExpectedWithHint(what, hint string) {

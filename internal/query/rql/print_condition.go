@@ -69,11 +69,14 @@ func isOr(c Condition) bool {
 	return ok
 }
 
+// isOrAnd reports whether c is an *Or or an *And. Such a term needs parentheses inside an *And.
 func isBinaryLogical(c Condition) bool {
 	_, ok := c.(*And)
 	return ok || isOr(c)
 }
 
+// isOrAndNot reports whether c is an *Or, an *And or a *Not. Such a term needs parentheses inside a
+// *Not.
 func isLogicalOperator(c Condition) bool {
 	_, ok := c.(*Not)
 	return ok || isBinaryLogical(c)
@@ -133,6 +136,7 @@ func (p *printer) nextArg(v Value) {
 	}
 }
 
+// moreLikeThis prints c without the closing parenthesis, which the caller adds.
 func (p *printer) moreLikeThis(c *MoreLikeThis) {
 	p.text("moreLikeThis(")
 	if c.Document != nil {

@@ -123,6 +123,8 @@ func (p *printer) nextParamArg(v *Param) {
 	}
 }
 
+// includeTimeSeries prints t without the closing parenthesis of timeseries(…), which the caller
+// adds.
 func (p *printer) includeTimeSeries(t *IncludeTimeSeries) {
 	p.text("timeseries(")
 	if t.Source != nil {

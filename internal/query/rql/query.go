@@ -139,7 +139,8 @@ func (p *parser) clause(c clauseKind, q *Query) {
 }
 
 // failTrailingText fails on text after the last clause, and suggests the clause that may have been
-// meant.
+// meant. A misspelled keyword directly after the collection, as in "from Orders wher Total > 1",
+// has been parsed as the alias, so the alias is compared with the clause keywords too.
 func (p *parser) failTrailingText(q *Query) {
 	hint := ""
 	switch {

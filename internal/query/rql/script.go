@@ -2,8 +2,9 @@ package rql
 
 import "github.com/rookerydb/rookery/internal/query/javascript"
 
-// Script is a JavaScript block in a query, including its braces. Its brackets, strings, templates
-// and comments are balanced. Only the script engine checks whether it is valid JavaScript.
+// Script is a JavaScript block in a query, including its braces. Its brackets are balanced, and its
+// strings, template literals and comments are closed. Only the script engine checks whether it is
+// valid JavaScript.
 type Script struct {
 	Pos
 	Text string
@@ -54,7 +55,7 @@ func endOfBlock(text string) (end, errOff int, msg string) {
 }
 
 // invalidTokenMessage returns the error message for the invalid token t. bracket is the innermost
-// open bracket.
+// open bracket. The scanner reports an unclosed block comment as an invalid token of kind End.
 func invalidTokenMessage(t javascript.Token, bracket javascript.Bracket) string {
 	switch t.Kind {
 	case javascript.End:

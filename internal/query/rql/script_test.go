@@ -28,7 +28,8 @@ func TestParse_FindsTheEndOfScripts(t *testing.T) {
 	wantWholeBlock(`{ x = "}\"}" + '\'}' }`)
 	wantWholeBlock("{ // }\n }")
 	wantWholeBlock("{ /* } */ }")
-	// Templates alternate between text and code.
+	// Template literals alternate between text, in which braces do not count, and code inside ${…},
+	// in which they do.
 	wantWholeBlock("{ `}` }")
 	wantWholeBlock("{ `${ '}' }}` }")
 	wantWholeBlock("{ `${ `${ {} }` }` }")
@@ -63,6 +64,8 @@ func TestParse_FindsTheEndOfScripts(t *testing.T) {
 	wantWholeBlock("{ ü / 2 + '/' }")
 }
 
+// Each case gives a malformed JavaScript block, the byte offset in that block at which the error
+// must be reported, and a part of the message.
 func TestParse_ReportsUnbalancedScripts(t *testing.T) {
 	wantErrorAt := func(block string, wantOff int, want string) {
 		t.Helper()

@@ -3,7 +3,9 @@ package rql
 import "strings"
 
 // spatial parses spatial.within(…) or one of the other spatial conditions. The current token is the
-// word spatial. If that is a field name, spatial consumes nothing and returns false.
+// word "spatial", which may also be a field name. To decide, the method looks three tokens ahead:
+// at the dot, the name of the function and the opening parenthesis. If no spatial condition
+// follows, it consumes nothing and returns false.
 func (p *parser) spatial() (Condition, bool) {
 	lookahead := parser{lex: p.lex}
 	lookahead.next()
@@ -25,6 +27,8 @@ func (p *parser) spatial() (Condition, bool) {
 	return nil, false
 }
 
+// spatialArgs parses the arguments of the spatial condition f: a field, a shape, and an optional
+// tolerated distance error.
 func (p *parser) spatialTest(f SpatialFunc, pos Pos) Condition {
 	s := &Spatial{Pos: pos, Func: f, Field: p.spatialField()}
 	p.comma()
@@ -35,8 +39,8 @@ func (p *parser) spatialTest(f SpatialFunc, pos Pos) Condition {
 	return s
 }
 
-// spatialField parses a path, spatial.point(lat, lng) or spatial.wkt(field). The calls may be
-// quoted.
+// spatialField parses a path, spatial.point(lat, lng) or spatial.wkt(field). A whole call may also
+// be written as a string: 'spatial.point(Lat, Lng)'.
 func (p *parser) spatialField() Value {
 	if p.tok.kind == tokenString && isSpatialCall(p.tok.text) {
 		return p.quotedSpatialField()

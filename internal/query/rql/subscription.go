@@ -79,8 +79,8 @@ func (p *parser) subscriptionSource(f *From) bool {
 	return false
 }
 
-// checkCondition rejects conditions that need an index, only affect ranking, or depend on the
-// current time.
+// checkSubscriptionCondition rejects the conditions that a subscription cannot use, because they
+// need an index, only affect ranking, or depend on the current time.
 func (p *parser) checkCondition(c Condition) {
 	const searchHint = "compare fields with =, startsWith(), endsWith() or regex(), or use JavaScript: o.Name.includes('text')"
 	switch c := c.(type) {

@@ -15,6 +15,9 @@ func (*ScriptTest) condition() {}
 // rqlOrScriptPrimary parses an operand of "and", "or" or "not" in the where clause of a
 // subscription. It first tries RQL. Unless the whole operand parses as RQL, it backtracks and takes
 // the operand as JavaScript.
+//
+// An operand that parses as a parenthesized condition needs no further checks, because each
+// condition inside the parentheses has passed through this method already.
 func (p *parser) rqlOrScriptPrimary() Condition {
 	if p.err != nil {
 		return nil
@@ -79,7 +82,7 @@ func (p *parser) looksLikeScript(c Condition, end int) bool {
 	return false
 }
 
-// countCall counts c as a JavaScript condition if it calls a declared function.
+// countIfDeclaredCall counts c as a JavaScript condition if it calls a declared function.
 func (p *parser) countCall(c Condition) {
 	switch c := c.(type) {
 	case *Test:
@@ -91,6 +94,8 @@ func (p *parser) countCall(c Condition) {
 	}
 }
 
+// countScriptCondition counts one JavaScript condition, which begins at pos, and fails if there are
+// now more than ScriptTestsMax.
 func (p *parser) countScript(pos Pos) {
 	if p.scriptCount++; p.scriptCount > ScriptTestsMax {
 		p.stop(&LimitError{pos, "the number of JavaScript conditions", ScriptTestsMax})
@@ -132,7 +137,8 @@ func endsScriptTest(t javascript.Token) bool {
 	return t.Kind == javascript.Name && (word.isWord("and") || word.isWord("or") || clauseStartedBy(&word) != noClause)
 }
 
-// expression is a scanned JavaScript expression that is not delimited by brackets.
+// expression is the result of scanning a JavaScript expression that is embedded in RQL. Unlike a
+// Script, it has no enclosing braces, so readExpression has to find its end.
 type expression struct {
 	// the text from the start of the expression to the end of the query
 	text string
@@ -146,8 +152,10 @@ type expression struct {
 }
 
 // readExpression scans the expression at the start of text. Outside brackets, the expression ends
-// at a comma, a semicolon, an unmatched closing parenthesis, or a word for which isTerminator
-// returns true.
+// at the end of the text, a comma, a semicolon, an unmatched closing parenthesis, or a word for
+// which isTerminator returns true. Such a word ends the expression only if it follows a value, or
+// if it is the first token and does not begin a call or a member access. It is an error if the
+// expression ends where a value is expected.
 func readExpression(text string, isTerminator func(javascript.Token) bool) expression {
 	expr, s := expression{text: text}, javascript.NewScanner(text)
 	var last javascript.Token

@@ -34,10 +34,12 @@ func (p *parser) timeSeries() *TimeSeries {
 	return t
 }
 
+// seriesClauses holds the first keyword of each clause that may follow the range in a time series
+// query.
 var seriesClauses = [...]string{"load", "where", "group", "select", "scale", "offset"}
 
-// seriesClause returns the index in seriesClauses of the clause that begins at the current token,
-// or -1.
+// seriesClauseIndex returns the index in seriesClauses of the clause that begins at the current
+// token, or -1.
 func (p *parser) seriesClause() int {
 	for i, w := range seriesClauses {
 		if p.isWord(w) {

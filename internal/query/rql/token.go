@@ -33,14 +33,14 @@ type token struct {
 	text string
 }
 
-// isWord reports whether t is the unquoted keyword lower, ignoring case. lower must be in lower
-// case.
+// isWord reports whether t is an unquoted word that equals keyword, ignoring case. keyword must be
+// in lower case.
 func (t *token) isWord(lower string) bool {
 	return t.kind == tokenIdent && foldEqual(t.text, lower)
 }
 
-// foldEqual reports whether s equals lower, ignoring the case of ASCII letters. lower must be
-// lower-case ASCII.
+// foldEqual reports whether s equals keyword, ignoring the case of ASCII letters in s. keyword must
+// be lower-case ASCII.
 func foldEqual(s, lower string) bool {
 	if len(s) != len(lower) {
 		return false

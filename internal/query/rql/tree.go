@@ -1,6 +1,9 @@
 package rql
 
 // Query is the syntax tree of a query. Absent clauses are nil or empty.
+//
+// Where selects the documents, usually through an index. Filter is then checked on each document
+// that was found, and FilterLimit limits the number of documents that are checked.
 type Query struct {
 	Declarations []Declaration
 	From         From
@@ -101,7 +104,7 @@ type LoadItem struct {
 type Select struct {
 	Pos
 	Distinct bool
-	All      bool    // *
+	All      bool    // true for "select *"
 	Object   *Script // a JavaScript object literal
 	Items    []SelectItem
 }
@@ -119,13 +122,15 @@ type Selected interface {
 	selected()
 }
 
-// Facet is facet(…), which has four forms. It groups by Field, by Ranges over one field, or as the
-// Setup document specifies. If none of these is set, it has a single bucket for all results.
+// Facet is facet(…), which has four forms. It groups the results by Field, by Ranges over one
+// field, or as specified by a setup document, which is a stored document that defines facets. If
+// none of Field, Ranges and Setup is set, it has a single bucket for all results. Options is the
+// query parameter that holds the facet's options, or nil.
 type Facet struct {
 	Pos
 	Field        *Path
 	Ranges       []Condition
-	Setup        Value // the document ID in facet(id('facets/x')): a StringLit or Param
+	Setup        Value // the ID of the setup document, as in facet(id('facets/x')): a StringLit or Param
 	Aggregations []FacetAggregation
 	Options      *Param
 }
@@ -194,8 +199,9 @@ type IncludeCompareExchange struct {
 	Path *Path
 }
 
-// IncludeRevisions includes revisions by change vectors (a Path or Param) or as of dates (a
-// StringLit or Param).
+// IncludeRevisions includes revisions of each result. Each of Args either refers to the change
+// vectors of the revisions (a Path or Param), or is a date, which selects the revision that was
+// current at that time (a StringLit or Param).
 type IncludeRevisions struct {
 	Pos
 	Args []Value

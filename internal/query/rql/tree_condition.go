@@ -64,8 +64,9 @@ type Between struct {
 	Low, High Value
 }
 
-// In is "Operand in (List)", or "Operand all in (List)" if All is true. A parameter in List whose
-// value is an array is expanded to its items.
+// In is "Operand in (List)", which matches if Operand has any of the listed values. If All is true,
+// it is "Operand all in (List)", which matches if Operand has each of them. A parameter in List
+// whose value is an array is expanded to its items.
 type In struct {
 	Pos
 	Operand Value
@@ -140,14 +141,16 @@ type Boost struct {
 	Factor Value
 }
 
-// Fuzzy is fuzzy(field = value, similarity).
+// Fuzzy is fuzzy(field = value, similarity), which matches strings that are similar to the value.
+// Factor is the minimum similarity, where 1 means equal.
 type Fuzzy struct {
 	Pos
 	Term   *Compare
 	Factor Value
 }
 
-// Proximity is proximity(search(field, terms), distance).
+// Proximity is proximity(search(field, terms), distance). It matches if one string has all the
+// terms, with at most Distance other words between them.
 type Proximity struct {
 	Pos
 	Term     *Search

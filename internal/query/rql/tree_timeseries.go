@@ -4,14 +4,19 @@ package rql
 // declare timeseries.
 type TimeSeries struct {
 	Pos
-	Source   *Path // one or two segments: HeartRate, or u.HeartRate with an alias
-	Range    TimeRange
-	TagAlias string    // load Tag as …; empty when absent
-	Where    Condition // may refer to Value, Values[n], Tag, Timestamp and TagAlias
+	Source *Path // one or two segments: HeartRate, or u.HeartRate with an alias
+	Range  TimeRange
+	// TagAlias is the name given by "load Tag as …", or empty. That clause treats the tag of each
+	// entry as a document ID, and makes the document available under this name.
+	TagAlias string
+	Where    Condition // may refer to Value, Values[n], Tag, Timestamp and the name in TagAlias
 	GroupBy  *TimeGroup
 	Select   []TimeAggregate
-	Scale    *NumberLit
-	Offset   Value
+	// Scale is a factor by which every value is multiplied, or nil.
+	Scale *NumberLit
+	// Offset is the offset from UTC of the time zone for grouping and for the results, such as
+	// '03:00', or nil. It has nothing to do with paging.
+	Offset Value
 }
 
 // TimeRange is the part of the series that is read: RangeBetween uses From and To, RangeLast and
@@ -42,14 +47,15 @@ var unitNames = [...]string{"millisecond", "second", "minute", "hour", "day", "m
 // String returns the unit in the singular: "hour".
 func (u TimeUnit) String() string { return unitNames[u] }
 
-// Span is a duration of at least one unit.
+// Span is a duration of Count units, such as 7 days. Count is at least 1.
 type Span struct {
 	Pos
 	Count int
 	Unit  TimeUnit
 }
 
-// Interpolation is a method of filling empty buckets.
+// Interpolation is a method of computing values for the buckets of a TimeGroup that have no
+// entries.
 type Interpolation uint8
 
 // The interpolation methods.
@@ -67,8 +73,8 @@ var interpolationNames = [...]string{"", "linear", "nearest", "last", "next"}
 func (i Interpolation) String() string { return interpolationNames[i] }
 
 // TimeGroup is the group by clause of a time series query. Entries are grouped into buckets of
-// length Span. If By is not nil, each bucket is grouped further by the tag (By is the path "tag")
-// or by a field of the tag's document.
+// length Span. If By is not nil, each bucket is grouped further by the entries' tags (By is the
+// path "tag"), or by a field of the document whose ID is the tag (see TimeSeries.TagAlias).
 type TimeGroup struct {
 	Pos
 	Span          Span

@@ -94,8 +94,8 @@ func (n *NumberLit) Float64() (float64, bool) {
 	return f, err == nil
 }
 
-// Text returns the path without quotes, as in u.roles[].role. A quoted segment that contains a
-// whole path gives the same text as the unquoted path.
+// Text returns the path without quotes, as in u.roles[].role. The single quoted segment 'a.b' and
+// the two segments a.b therefore have the same text.
 func (p *Path) Text() string {
 	if len(p.Segments) == 1 && !p.Segments[0].Array && !p.Segments[0].Indexed {
 		return p.Segments[0].Name

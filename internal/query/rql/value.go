@@ -17,7 +17,8 @@ func (p *parser) operand(kind operandKind) Value {
 	return p.value(kind, &conditionFunctions)
 }
 
-// value parses an operand that may call the given functions and any declared function.
+// value parses an operand that may call the given functions and any declared function. Whatever the
+// kind, a string that is followed by a dot or a bracket is the first segment of a path.
 func (p *parser) value(kind operandKind, functions *functionSet) Value {
 	pos := p.tok.pos
 	switch p.tok.kind {

@@ -53,6 +53,8 @@ func (p *parser) operatorFollows() bool {
 	return t.kind == tokenCompare || t.kind == tokenDot || t.isWord("in") || t.isWord("between") || t.isWord("all")
 }
 
+// primary parses one operand of "and", "or" or "not". In the where clause of a subscription, the
+// operand may be JavaScript.
 func (p *parser) primary() Condition {
 	if p.allowScript {
 		return p.rqlOrScriptPrimary()
@@ -60,6 +62,7 @@ func (p *parser) primary() Condition {
 	return p.rqlPrimary()
 }
 
+// rqlPrimary parses a parenthesized condition or a predicate.
 func (p *parser) rqlPrimary() Condition {
 	if p.accept(tokenOpenParen) {
 		c := p.condition()

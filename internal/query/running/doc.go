@@ -3,8 +3,8 @@
 //
 // Start at Registry.Begin (registry.go). The code that runs a query calls it first, and calls
 // Query.End when the query finishes. Registry.Kill cancels the context that Begin returned, and
-// Query.End then returns a *KilledError.
+// Query.End replaces the resulting error with a *KilledError.
 //
-// Every query passes through this package, so it is only a slice and one briefly held mutex. It
-// starts no goroutines and does not know how queries are executed.
+// Every query is registered, so registration must be cheap: the registry is only a slice and one
+// briefly held mutex. The package starts no goroutines and does not know how queries are executed.
 package running

@@ -33,7 +33,9 @@ type Status struct {
 type Registry struct {
 	mu     sync.Mutex // guards the fields below, and the fields of every Query in list
 	lastID int64
-	list   []*Query
+	// list holds the running queries in no particular order: a query that ends is replaced by the
+	// last one.
+	list []*Query
 }
 
 // Query is a registered running query.
@@ -50,8 +52,9 @@ type Query struct {
 // Begin registers a query until End is called. The query must use the returned context, which Kill
 // cancels.
 //
-// After canceling, Kill calls unblock, if it is not nil, with the registry's lock held. unblock
-// must return immediately and must not call into this package.
+// unblock interrupts the waits of the query that canceling the context does not end, and may be
+// nil. Kill calls it after canceling, with the registry's lock held. It must return immediately and
+// must not call into this package.
 func (r *Registry) Begin(ctx context.Context, spec Spec, unblock func()) (context.Context, *Query) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	q := &Query{registry: r, cancel: cancel, unblock: unblock, status: Status{Spec: spec}}

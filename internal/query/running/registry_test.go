@@ -10,6 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/running"
 )
 
+// The three queries get the IDs 1, 2 and 3. Kill must not find query 2 under the wrong database or
+// the wrong index, nor a query 4. With the right arguments, it must affect query 2 only.
 func TestKill_CancelsOnlyThatQuery(t *testing.T) {
 	var registry running.Registry
 	unblocked := 0

@@ -12,7 +12,7 @@ import (
 
 // Description describes the fields found in a sample of a collection.
 type Description struct {
-	Collection string // spelled as in its documents
+	Collection string // the collection's name, in the letter case that its documents use
 	// number of documents in the collection
 	Documents int64
 	// number of documents that were examined
@@ -20,6 +20,8 @@ type Description struct {
 	Truncated bool     // a limit was reached, so Fields is incomplete for the sample
 	Fields    []*Field // in order of first appearance, each followed by its nested fields
 
+	// root represents the whole document. It is the root of the tree of fields, and is not in
+	// Fields.
 	root Field
 }
 
@@ -138,8 +140,8 @@ func (d *describer) itemsField(f *Field) *Field {
 	return f.items
 }
 
-// childField returns the named child of f, adding it if necessary. It returns nil if the field is
-// excluded or a limit is reached.
+// childField returns the named child of f, adding it if necessary. It returns nil if a limit is
+// reached, and for @metadata unless Options.Metadata is set.
 func (d *describer) childField(f *Field, name []byte) *Field {
 	if child := f.fields[string(name)]; child != nil {
 		return child
@@ -174,6 +176,7 @@ func (d *describer) add(f *Field, path string) *Field {
 	return child
 }
 
+// flatten appends the descendants of f to d.Fields, depth first.
 func (d *describer) flatten(f *Field) {
 	for _, child := range f.children {
 		d.Fields = append(d.Fields, child)

@@ -2,9 +2,10 @@
 // schema, so the package reads them.
 //
 // Describe (describe.go) lists the fields, types and example values of a sample (sample.go). A
-// sample cannot show that no document has a field. Presence (presence.go) proves that with one full
-// scan, and afterwards reads only the documents written since. Presence.Hints (hints.go) turns such
-// results into hints for queries, with the name that was probably meant (suggest.go). See
+// sample cannot show that no document has a field. To prove that a field is absent, Presence
+// (presence.go) scans the whole collection once, and afterwards reads only the documents written
+// since. If a query refers to an absent field or an empty collection, Presence.Hints (hints.go)
+// returns a warning for the user, with the name that was probably meant (suggest.go). See
 // docs/adr/0092-absent-fields.md for the reasons.
 //
 // The package stores nothing on disk and starts no goroutines. The semaphore of a fieldState is

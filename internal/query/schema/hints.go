@@ -36,10 +36,13 @@ func NewHint(kind, name, suggestion, message string) Hint {
 
 // Mention is a field that a query refers to.
 type Mention struct {
-	Path    string
-	AltPath string // another reading of the same name; there is no hint if either path exists. Usually empty.
-	// an index serves the field; a hint then needs a complete scan, since a sample is not proof
-	// enough
+	Path string
+	// AltPath is a second path that the query's name may mean, and is usually empty. For example,
+	// the quoted name 'a.b' may be a path, or one field with a dot in its name. There is no hint if
+	// either path exists.
+	AltPath string
+	// Indexed is true if an index serves the field. A hint then requires a complete scan that
+	// proves the field absent; a sample is not enough.
 	Indexed bool
 }
 
@@ -53,7 +56,8 @@ type QueryFields interface {
 }
 
 // cachedHints holds the hints of a query, with the period and the collection state for which they
-// were computed. A period is an interval of length recheckAfter.
+// were computed. Time is divided into numbered periods of length recheckAfter, and work for hints
+// is repeated at most once in each.
 type cachedHints struct {
 	period int64
 	state  collectionState
@@ -76,8 +80,9 @@ func (p *Presence) Hints(ctx context.Context, source Source, names QueryFields, 
 	return p.computeHints(ctx, source, names, period, cached, ok)
 }
 
-// computeHints is the slow path of Hints. isFresh reports that cached is from the current period;
-// its hints are then reused if the collection has not changed since.
+// computeHints is the slow path of Hints. cached is the query's entry in the cache, and isFresh is
+// true if that entry is from the current period. Its hints are then reused if the collection has
+// not changed since.
 func (p *Presence) computeHints(
 	ctx context.Context, source Source, names QueryFields, period int64, cached cachedHints, isFresh bool,
 ) ([]Hint, error) {
@@ -106,6 +111,8 @@ func (p *Presence) computeHints(
 	return entry.hints, nil
 }
 
+// collectionHints returns the hint for a query on c, which has no documents. The hint suggests a
+// collection with a similar name that has documents, if there is one.
 func collectionHints(c Collection) ([]Hint, error) {
 	if c.Name == "" || len(c.Name) > pathBytesMax {
 		return nil, nil
@@ -157,6 +164,11 @@ func (h *hintBuilder) fieldHints(ctx context.Context, mentions []Mention) (hints
 
 // fieldHint returns the hint for one field, or nil if the field exists or there is too little
 // evidence that it is a mistake.
+//
+// It continues the scan for the field, within fieldScanMax and the query's remaining budget. A scan
+// that stops at its limit is not continued until the next period. If the scan proves the field
+// absent, there is a hint. If the scan is unfinished, there is a hint only if indexed is false, a
+// sample lacks the field too, and that sample suggests what was meant.
 func (h *hintBuilder) fieldHint(ctx context.Context, path string, indexed bool) (hint *Hint, err error) {
 	err = h.withField(ctx, h.source, path, func(c Collection, field *fieldState) error {
 		limit, readBefore := min(fieldScanMax, max(h.scanBudget, 0)), field.documentsRead

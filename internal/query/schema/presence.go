@@ -36,11 +36,11 @@ type Source struct {
 // fieldKey identifies a field of a collection, with both spelled as in the query.
 type fieldKey struct{ collection, path string }
 
-// fieldState is what is known about one field.
+// fieldState holds the progress of the search for one field, and the suggestion for its hint.
 type fieldState struct {
 	sem chan struct{} // a lock, as a channel of capacity 1, that guards the fields below
 	scan
-	pausedPeriod int64 // the last period in which a scan for a hint reached its limit
+	pausedPeriod int64 // the last period (see cachedHints) in which a scan for a hint reached its limit
 	suggestion   suggestion
 }
 
@@ -50,13 +50,13 @@ type fieldState struct {
 type scan struct {
 	absentUpTo    int64           // no document up to this etag has the field
 	matchEtag     int64           // etag of a document that had the field; 0 if none is known
-	probed        bool            // a sample has been tried
+	probed        bool            // a sample of the collection has been searched, without finding the field
 	absentIn      collectionState // the last collection state in which no document had the field
 	documentsRead int64           // total number of documents examined
 }
 
-// collectionState identifies a version of a collection. A put raises lastEtag, and deletes without
-// a put lower the count.
+// collectionState identifies a version of a collection. Every change alters one of the two numbers:
+// a put raises lastEtag, and if there are only deletes, the number of documents falls.
 type collectionState struct{ documents, lastEtag int64 }
 
 // scanResult is the result of a scan.
@@ -90,6 +90,7 @@ func (p *Presence) IsAbsent(ctx context.Context, source Source, path string) (mi
 	return missing, err
 }
 
+// withCollection runs fn on the collection of source, in a transaction that only fn uses.
 func (p *Presence) withCollection(source Source, fn func(Collection) error) error {
 	if source.Snapshot != nil {
 		return Collection{Tx: source.Snapshot, Store: p.store, Name: source.Collection}.withOwnTx(fn)
@@ -195,8 +196,9 @@ func (s *scan) resume(ctx context.Context, c Collection, path string, limit int6
 	return absent, nil
 }
 
-// probe checks the documents most likely to have the field: the one that had it last time, the
-// newest one, and, only once, a sample.
+// probe checks the documents most likely to have the field: the one that had it last time, and the
+// newest one. If the collection has more than fieldScanMax documents, it also checks a sample, but
+// not again once a sample has lacked the field.
 func (s *scan) probe(c Collection, current collectionState, path string) (found bool, err error) {
 	for _, etag := range [...]int64{s.matchEtag, current.lastEtag} {
 		if etag == 0 {

@@ -25,7 +25,8 @@ func (c Collection) stats() (documents, lastEtag int64, err error) {
 }
 
 // documentsAfter yields the documents written after etag, oldest first. Each document is valid only
-// until the next one is read.
+// until the next one is read, because whenever the transaction holds heldBytesMax of pages, the
+// iteration releases them and restarts after the last document.
 func (c Collection) documentsAfter(etag int64) iter.Seq2[docstore.Document, error] {
 	return func(yield func(docstore.Document, error) bool) {
 		for from, more := etag, true; more; {
@@ -47,9 +48,10 @@ func (c Collection) documentsAfter(etag int64) iter.Seq2[docstore.Document, erro
 	}
 }
 
-// releasePages releases the pages that Tx has read, once they reach heldBytesMax. In an encrypted
-// database those pages take memory, which is limited for each transaction. Tx must therefore not be
-// shared with other code; see withOwnTx.
+// releasePages releases the pages that c.Tx has read, once they reach heldBytesMax. In an encrypted
+// database those pages take memory, which is limited for each transaction. Releasing them
+// invalidates everything that was read through c.Tx, so that transaction must not be shared with
+// other code; see withOwnTx.
 func (c Collection) releasePages() {
 	if c.Tx.PinnedBytes() >= heldBytesMax {
 		c.Tx.ReleasePages()
@@ -76,7 +78,9 @@ func firstDocument(docs iter.Seq2[docstore.Document, error]) (docstore.Document,
 //
 // Documents are looked up by etag, but etags are unevenly distributed: after an import and a year
 // of single updates, nearly all documents are in a tiny part of the range. So sample first divides
-// the collection into parts with equal numbers of documents, and takes an equal share from each.
+// the collection into parts with equal numbers of documents, and takes an equal share from each. It
+// finds the last document of a part by skipping all newer ones, which are total/2 on average, so
+// skippedKeysMax allows 2*skippedKeysMax/total parts.
 func (c Collection) sample(total, size int64) iter.Seq2[docstore.Document, error] {
 	if total <= size {
 		return c.documentsAfter(0)
@@ -103,9 +107,10 @@ func (c Collection) sample(total, size int64) iter.Seq2[docstore.Document, error
 	}
 }
 
-// samplePart yields count documents with etags in the range (from, last]. The steps have random
-// jitter, because with equal steps the sample could contain only one of two alternating kinds of
-// documents.
+// samplePart yields count documents with etags in the range (from, last], and reports whether the
+// caller should continue. It divides the range into count equal steps, and takes the first document
+// after a random etag in each. Without that jitter, the sample could contain only one of two
+// alternating kinds of documents.
 func (c Collection) samplePart(from, last, count int64, rng *rand.Rand, yield func(docstore.Document, error) bool) (more bool) {
 	taken := make(map[int64]bool, count)
 	take := func(doc docstore.Document, err error) bool {
@@ -126,7 +131,8 @@ func (c Collection) samplePart(from, last, count int64, rng *rand.Rand, yield fu
 			return false
 		}
 	}
-	// Make up for steps that fell into the same gap and found the same document.
+	// Several steps find the same document if they fall into a range of etags that has no
+	// documents. Fill the sample up with the oldest documents of the part.
 	for doc, err := range c.documentsAfter(from) {
 		if err == nil && (int64(len(taken)) >= count || doc.Etag > last) {
 			break

@@ -97,6 +97,9 @@ func TestDescribe_SamplesOldAndNewDocumentsEvenly(t *testing.T) {
 	}
 }
 
+// The document exceeds several limits: Map has too many fields for one object, Deep is nested too
+// deeply, Long is longer than the 80 characters of an example, the next name is too long for a
+// path, and the top level has more than FieldsMax fields.
 func TestDescribe_IsBounded(t *testing.T) {
 	fx := newFixture(t)
 	names := func(n int) string {
@@ -120,6 +123,10 @@ func TestDescribe_IsBounded(t *testing.T) {
 	}
 }
 
+// IsAbsent must not scan a document again once it knows that the document lacks the field Late. The
+// second argument of wantAbsent is the most documents that the call may read: those not scanned
+// yet, up to the first match. In addition, a call that finds the collection changed or the field
+// present first tries the previous match and the newest document.
 func TestPresence_ReadsEachDocumentOnce(t *testing.T) {
 	fx := newFixture(t)
 	wantAbsent := func(want bool, readMax int64) {
@@ -169,7 +176,8 @@ func TestPresence_ReadsMoreThanATransactionMayHold(t *testing.T) {
 	}
 }
 
-// fieldPaths implements schema.QueryFields for a fixed list of paths.
+// fieldPaths implements schema.QueryFields for a fixed list of paths. Its hash is trivial, because
+// no test uses two different lists.
 type fieldPaths []string
 
 func (p fieldPaths) NamesHash() uint64 { return uint64(len(p[0])) }
@@ -190,6 +198,10 @@ func TestHints_CostNothingWithoutMistakes(t *testing.T) {
 	}
 }
 
+// One call of Hints scans at most 10,000 documents for a field, so it does not reach document
+// 14,000, the only one with Prize and Rare. Until the scan is complete, hints mention only a
+// sample, and only for names that resemble an existing field. A second later the scan finishes:
+// Prize and Rare exist, and the other two are absent.
 func TestHints_ReportAbsenceOnlyAfterFullScan(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs more documents than a hint reads")

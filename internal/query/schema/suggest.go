@@ -13,13 +13,15 @@ import (
 // suggestion is the field that was probably meant instead of an absent one.
 type suggestion struct {
 	computed bool
-	// the period and, below, the collection state for which the suggestion was computed; see
-	// cachedHints
+	// period and state are the period (see cachedHints) and the collection state for which the
+	// suggestion was computed.
 	period     int64
 	state      collectionState
-	collection string // spelled as in its documents
+	collection string // the collection's name, in the letter case that its documents use
 	path       string // empty if no field is similar
-	dotted     bool   // a field has the whole dotted path as its name
+	// dotted is true if the absent path, such as a.b, is the name of a single top-level field,
+	// "a.b".
+	dotted bool
 }
 
 // updateSuggestion brings the suggestion of a field up to date. That needs a sample, so it is done
@@ -42,6 +44,8 @@ func (h *hintBuilder) updateSuggestion(ctx context.Context, c Collection, field 
 }
 
 // nearest returns the existing path that was most likely meant by path, or "" if none is similar.
+// It tries, in order: the path with its spelling corrected; its last name, unchanged, at any level;
+// and the corrected path below any other field.
 func (d *Description) nearest(path string) string {
 	var names []string
 	for rest := path; rest != ""; {

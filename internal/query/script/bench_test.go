@@ -20,6 +20,8 @@ func orderJSON() string {
 		`],"OrderedAt":"1996-07-04T00:00:00.0000000","RequireAt":"1996-08-01T00:00:00.0000000","n":1,"x":1,"ShipTo":{"City":"Reims","Country":"France","Line1":"59 rue de l'Abbaye","Line2":null,"Location":{"Latitude":49.25,"Longitude":4.03},"PostalCode":"51100","Region":null},"ShipVia":"shippers/3-A","ShippedAt":"1996-07-16T00:00:00.0000000","@metadata":{"@collection":"Orders"}}`
 }
 
+// BenchmarkRun measures one run on an order. The cases "assign" and "increment" take the fast path;
+// the others use the engine.
 func BenchmarkRun(b *testing.B) {
 	e := newEngine(b, 1)
 	in := script.Input{Document: parseDoc(b, orderJSON()), Args: parseDoc(b, `{"v":5}`)}
@@ -47,6 +49,8 @@ func BenchmarkRun(b *testing.B) {
 	bench("loop=4000", `for (let i = 0; i < 4000; i++) {}`, script.PatchBody)
 }
 
+// BenchmarkCompile compiles a different source in each iteration, so that the cache of programs
+// never has it.
 func BenchmarkCompile(b *testing.B) {
 	e := newEngine(b, 1)
 	i := 0

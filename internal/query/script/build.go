@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// root returns the script value for doc. A non-empty id marks the value as a document for functions
-// such as id().
+// buildRoot converts a whole document to an engine value, which the caller owns. An empty doc
+// becomes {}. A non-empty id marks the value as a document for functions such as id().
 func (rn *run) root(doc jsondoc.Doc, id string) lib.TJSValue {
 	if len(doc) == 0 {
 		return rn.newLazy(jsondoc.Value{}, id)
@@ -57,8 +57,9 @@ func (rn *run) newLazy(v jsondoc.Value, id string) lib.TJSValue {
 	return obj
 }
 
-// buildArray converts v to a real array, because no lazy object would be treated as an array by the
-// whole language. Objects inside it are lazy.
+// buildArray converts v to a real array, because some parts of the language, such as Array.isArray,
+// would not treat a lazy object as an array. Objects inside the array are lazy. The run remembers v
+// as the array's origin, for printing.
 func (rn *run) buildArray(v jsondoc.Value) lib.TJSValue {
 	r := rn.runtime
 	array := lib.XJS_NewArray(r.tls, r.ctx)

@@ -19,8 +19,8 @@ type Insertion struct {
 // optional chains there.
 //
 // The function works on tokens and does not parse. For unusual source, the result may fail to
-// compile, or a chain may stay strict. If the result does not compile, the caller should fall back
-// to the original source.
+// compile, or some accesses may not be made optional. If the result does not compile, the caller
+// should fall back to the original source.
 func OptionalChains(source string) []Insertion {
 	c := chainScanner{stack: make([]chain, 1, 8)}
 	for _, t := range javascript.Tokens(source) {
@@ -42,7 +42,11 @@ type chainScanner struct {
 
 // chain is a value followed by member accesses and calls, such as a.b[c].d(e).
 type chain struct {
-	strict  bool // no access in this chain may be made optional
+	// keepUnchanged is true if no access in this chain may be made optional. JavaScript forbids
+	// optional chains after new, a prefix ++ or --, super and import, and before a tagged template.
+	strict bool
+	// pending holds the insertions for the accesses so far. They take effect when the chain ends,
+	// unless keepUnchanged is set or the chain turns out to be an assignment target.
 	pending []Insertion
 }
 
@@ -58,6 +62,8 @@ func (c *chainScanner) endChain(operator string) {
 	t.pending, t.strict = t.pending[:0], false
 }
 
+// isAssignment reports whether operator modifies the operand before it, as =, += and a postfix ++
+// do.
 func isAssignment(operator string) bool {
 	switch operator {
 	case "==", "===", "!=", "!==", "<=", ">=", "=>", "":

@@ -29,8 +29,8 @@ func TestOptionalChains_RewriteReadsOnly(t *testing.T) {
 	wantRewritten("o.Lines.map(l => l.Price * l.Count).reduce((a, b) => a + b, 0)", "o?.Lines?.map(l => l?.Price * l?.Count)?.reduce((a, b) => a + b, 0)")
 	wantRewritten("o['a'][0].b", "o?.['a']?.[0]?.b")
 	wantRewritten("a?.b?.[0].c", "a?.b?.[0]?.c")
-	// Assignment targets stay unchanged, including the accesses that lead to them, as JavaScript
-	// requires.
+	// JavaScript does not allow optional chains in assignment targets, including the accesses that
+	// lead to them, nor after new or before a tagged template. These stay unchanged.
 	wantRewritten("o.a.b = p.c.d", "o.a.b = p?.c?.d")
 	wantRewritten("o[p.q].b += 1; r.s == 2", "o[p?.q].b += 1; r?.s == 2")
 	wantRewritten("o.n++; ++o.n; o.n + +o.m", "o.n++; ++o.n; o?.n + +o?.m")

@@ -3,8 +3,8 @@ package script
 import lib "modernc.org/libquickjs"
 
 // Emitter is a Host that receives many values from a script through $emit(number, value). That is
-// cheaper than Call. It does not count toward Limits.HostCalls, so the host must enforce its own
-// limit.
+// cheaper than Host.Call. Calls of $emit do not count toward Limits.HostCalls, so the host must
+// enforce its own limit.
 type Emitter interface {
 	// Emit receives the two arguments of $emit. number is an integer whose meaning the host
 	// defines. text is the JSON text of the value, or nil if the value has no JSON form, and is
@@ -13,6 +13,8 @@ type Emitter interface {
 	Emit(number int, text []byte) error
 }
 
+// nativeEmit implements $emit(number, value). It prints the value and passes it to the host, which
+// must be an Emitter.
 func (r *runtime) nativeEmit(args []lib.TJSValue) lib.TJSValue {
 	rn := r.run
 	host, ok := rn.in.Host.(Emitter)

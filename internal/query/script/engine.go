@@ -25,9 +25,12 @@ type Engine struct {
 	slots       chan struct{} // semaphore with one token for each non-urgent run in progress
 	urgentSlots chan struct{} // a separate semaphore for urgent runs
 	// backgroundSlots holds a token for each background run that has a token in slots or is waiting
-	// for one, which limits such runs to half of the runtimes. slotFreed wakes the waiting runs.
+	// for one, which limits such runs to half of the runtimes. slotFreed wakes the background runs
+	// that are waiting in acquireLowPriority.
 	backgroundSlots, slotFreed chan struct{}
-	prelude                    []byte // bytecode; set by the first compilation, so before any program can run
+	// prelude is the bytecode of prelude.js. The first compilation sets it, so it is set before any
+	// program can run.
+	prelude []byte
 
 	mu       sync.Mutex
 	idle     []*runtime // a stack: the most recently used runtime is reused first, because its memory is warm
@@ -74,8 +77,8 @@ func New(o Options) *Engine {
 	}
 }
 
-// Close frees the idle runtimes, and the others when their runs end. Later calls of Compile and Run
-// return ErrClosed. Close is idempotent.
+// Close frees the idle runtimes, and the others when their runs end. Later calls of Compile return
+// ErrClosed, and so do calls of Run that need a runtime. Close is idempotent.
 func (e *Engine) Close() {
 	e.compileMu.Lock()
 	defer e.compileMu.Unlock()

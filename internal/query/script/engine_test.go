@@ -15,6 +15,7 @@ func newEngine(tb testing.TB, runtimes int) *script.Engine {
 	return e
 }
 
+// parseDoc parses JSON text. For the empty string it returns nil, which a run treats as {}.
 func parseDoc(tb testing.TB, text string) jsondoc.Doc {
 	tb.Helper()
 	if text == "" {
@@ -64,7 +65,10 @@ func TestRun_PatchesDocument(t *testing.T) {
 	wantPatched(`{"a":1,"b":null}`, ``, `this.a = null`, `{"a":null,"b":null}`)
 	wantPatched(``, ``, `this.y = 1`, `{"y":1}`)
 
-	// Unmodified values keep their text, and assigning an equal value is not a change.
+	// Unmodified values keep their text, and assigning an equal value is not a change. A float64
+	// cannot hold the long numbers: 9007199254740993 is 2^53 + 1 and rounds to 9007199254740992,
+	// and the two numbers that begin with 3695 round to the same float64. They must survive being
+	// copied and moved, and lose digits only in arithmetic.
 	wantPatched(`{"a":1.0,"b":9007199254740993,"c":1e3,"d":0.1000}`, ``, `this.z = 1`, `{"a":1.0,"b":9007199254740993,"c":1e3,"d":0.1000,"z":1}`)
 	wantPatched(`{"a":1.0,"b":9007199254740993}`, ``, `this.a = 1; this.b = this.b`, `{"a":1.0,"b":9007199254740993}`)
 	wantPatched(`{"a":{"b":9007199254740993},"l":[9007199254740993,1.0]}`, ``, `this.c = this.a; delete this.a; this.l.reverse(); this.s = this.l[1]`,

@@ -31,8 +31,9 @@ type ScriptError struct { //nolint:revive // Error would hide what threw: the sc
 	Line, Col int    // counted from 1; 0 if unknown, as when the thrown value is not an Error
 	Stack     string // the script's own stack frames, one per line; may be empty
 	Source    string // the complete source
-	Output    []string
-	Cause     error // the host's error, if that is what was thrown
+	// Output holds the lines that the script wrote with output and console.log before it threw.
+	Output []string
+	Cause  error // the error of a host function, if the script failed to catch it; otherwise nil
 }
 
 // Kind returns the kind of Cause if it is set, and fault.Invalid otherwise.
@@ -82,8 +83,10 @@ const (
 
 // LimitError reports a script that was stopped for exceeding a limit.
 type LimitError struct {
-	Limit  Limit
-	Value  string // the value of the limit with its unit: "10000 steps", "1s", "33554432 bytes"
+	Limit Limit
+	Value string // the value of the limit with its unit: "10000 steps", "1s", "33554432 bytes"
+	// Output holds the lines that the script wrote with output and console.log before it was
+	// stopped.
 	Output []string
 }
 

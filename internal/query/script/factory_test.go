@@ -10,6 +10,11 @@ import (
 
 // The function of a Factory is created once, and an object that it kept from an earlier document is
 // not mistaken for one of the current document.
+//
+// The function returns four values: the number of its calls so far, o.x of the current document, y
+// of the extra argument, and x of the object that it kept from the previous run. That object is
+// stale and has no fields, so the last value is always null. Finally, a Factory that throws or
+// returns no function is an error.
 func TestRun_FactoryKeepsStateButNotStaleObjects(t *testing.T) {
 	e := newEngine(t, 1)
 	p, err := e.Compile(`let n = 0, last; return function (args, more) { const was = last; last = this.o; return [++n, this.o.x, more.y, was ? was.x : null]; }`,

@@ -15,7 +15,7 @@ import (
 // differ, for example because a value is missing or has another type, the engine runs the program.
 // TestRun_FastPathMatchesEngine compares the two.
 
-// fastStep is one statement of a fast-path program.
+// fastStatement is one statement of a fast-path program.
 type fastStep struct {
 	op      fastOp
 	path    []string // path of the field, relative to `this`
@@ -28,6 +28,8 @@ type fastOperand struct {
 	literal jsondoc.Doc // if nil, the operand is args[arg]
 }
 
+// fastOp is the operation of a statement. The values of the arithmetic operations are their
+// JavaScript operators, so the parser converts the character directly.
 type fastOp byte
 
 const (
@@ -38,8 +40,10 @@ const (
 	opMultiply fastOp = '*'
 	opDivide   fastOp = '/'
 
+	// fastDigitsMax is the maximum length of a number that the fast path calculates with. A float64
+	// holds all digits of such a number.
 	fastDigitsMax = exactDigitsMax
-	// fastDocumentBytesMax and fastStepsMax limit the use of the fast path, which rewrites the
+	// fastDocumentBytesMax and fastStatementsMax limit the use of the fast path, which rewrites the
 	// document for each statement. The engine prints it only once, which is better for larger
 	// documents and longer programs.
 	fastDocumentBytesMax = 1 << 20
@@ -47,13 +51,16 @@ const (
 )
 
 const (
-	namePattern    = `[A-Za-z_$][\w$]*`
-	pathPattern    = `(` + namePattern + `(?:\.` + namePattern + `)+)`
+	namePattern = `[A-Za-z_$][\w$]*`
+	// pathPattern captures two or more names joined by dots, such as this.a.b.
+	pathPattern = `(` + namePattern + `(?:\.` + namePattern + `)+)`
+	// operandPattern captures a decimal number, a string without escapes, or one or two names, such
+	// as true, $p or args.p.
 	operandPattern = `(-?\d+(?:\.\d+)?|'[^'\\\x00-\x1f]*'|"[^"\\\x00-\x1f]*"|` + namePattern + `(?:\.` + namePattern + `)?)`
 )
 
-// The statement forms. Go's regular expressions have no backreferences, so parseStep checks that
-// repeated paths are equal.
+// The statement forms. Go's regular expressions have no backreferences, so parseStatement checks
+// that repeated paths are equal.
 var (
 	constStatement    = regexp.MustCompile(`^const (` + namePattern + `) ?= ?(this|args\.` + namePattern + `)$`)
 	assignStatement   = regexp.MustCompile(`^` + pathPattern + ` ?= ?` + operandPattern + `$`)
@@ -68,8 +75,8 @@ var (
 // args.
 type fastConstants map[string]string
 
-// parseFastSteps returns the statements of source if all of them qualify for the fast path, and nil
-// otherwise.
+// parseFastStatements returns the statements of source if all of them qualify for the fast path,
+// and nil otherwise.
 func parseFastSteps(source string) []fastStep {
 	var steps []fastStep
 	constants := fastConstants{}
@@ -79,7 +86,7 @@ func parseFastSteps(source string) []fastStep {
 			continue
 		}
 		// A second declaration of the same name, which is legal inside a block, is not recorded. It
-		// fails in parseStep below, which leaves the program to the engine.
+		// fails in parseStatement below, which leaves the program to the engine.
 		if m := constStatement.FindStringSubmatch(statement); m != nil && constants[m[1]] == "" {
 			constants[m[1]] = m[2]
 			continue
@@ -93,9 +100,9 @@ func parseFastSteps(source string) []fastStep {
 	return steps
 }
 
-// unwrapBlock removes the braces of a block at the end of source, the form that patches by query
-// have. If the braces belong to any other construct, the remaining text matches none of the
-// statement forms.
+// unwrapBlock removes the braces of a block at the end of source. A patch by query has that form:
+// const declarations, followed by the block of its update clause. If the braces belong to any other
+// construct, the remaining text matches none of the statement forms.
 func unwrapBlock(source string) string {
 	head, block, ok := strings.Cut(source, "{")
 	block, hasClosingBrace := strings.CutSuffix(strings.TrimRight(block, " \r\t\n"), "}")
@@ -105,9 +112,11 @@ func unwrapBlock(source string) string {
 	return head + "\n" + block
 }
 
-// overlaps reports whether one of the two steps writes a field that the other reads or writes. In
-// that case the engine's output depends on the document as it was before both steps, which the fast
-// path does not reproduce.
+// overlaps reports whether one of the two statements writes a field that the other reads or writes,
+// that is, whether one path is a prefix of the other. The engine's output may then depend on the
+// document as it was before both statements: a number that ends with its original value keeps its
+// original text. The fast path sees only the result of the previous statement, and cannot reproduce
+// that.
 func (s fastStep) overlaps(other fastStep) bool {
 	n := min(len(s.path), len(other.path))
 	return slices.Equal(s.path[:n], other.path[:n])
@@ -142,6 +151,8 @@ func (consts fastConstants) makeStep(op fastOp, path, operand string) (step fast
 	return step, ok && !isInherited(step.operand.arg) && !slices.ContainsFunc(step.path, isInherited)
 }
 
+// parseOperand parses args.name, its shorthand $name, a constant that refers to a field of args, or
+// a literal. It returns false for anything else, and for numbers longer than fastDigitsMax.
 func (consts fastConstants) parseOperand(text string) (operand fastOperand, ok bool) {
 	if resolved, ok := consts[text]; ok {
 		text = resolved
@@ -162,7 +173,9 @@ func (consts fastConstants) parseOperand(text string) (operand fastOperand, ok b
 	return fastOperand{literal: literal}, err == nil
 }
 
-// isInherited reports whether every object inherits a property of that name.
+// isInherited reports whether every object inherits a property of that name. A statement with such
+// a name is left to the engine, where the property has a value even if the document has no such
+// field.
 func isInherited(name string) bool {
 	switch name {
 	case "constructor", "toString", "toLocaleString", "valueOf", "hasOwnProperty", "isPrototypeOf", "propertyIsEnumerable", "__proto__":

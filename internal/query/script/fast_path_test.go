@@ -10,8 +10,12 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// TestRun_FastPathMatchesEngine runs random simple statements twice: unchanged, and after a
-// statement that forces the use of the engine.
+// TestRun_FastPathMatchesEngine runs random simple statements twice: unchanged, and after the
+// statement "0;", which the fast path does not support and so forces the use of the engine.
+//
+// The inputs include the cases in which the two could differ: the field "2", because JavaScript
+// moves numeric names to the front; the name toString, which no document has but every object
+// inherits; and numbers with unusual or very long text.
 func TestRun_FastPathMatchesEngine(tt *testing.T) {
 	e := newEngine(tt, 1)
 	values := []string{
@@ -61,7 +65,8 @@ func TestRun_FastPathMatchesEngine(tt *testing.T) {
 	})
 }
 
-// The most common patches of client libraries and of patches by query must take the fast path.
+// The most common patches of client libraries and of patches by query must take the fast path. Only
+// the fast path sets Result.Parsed, which shows that it was taken.
 func TestRun_UsesFastPathForCommonPatches(t *testing.T) {
 	e := newEngine(t, 1)
 	in := script.Input{Document: parseDoc(t, `{"a":1,"b":{"c":2}}`), Args: parseDoc(t, `{"p":5}`)}

@@ -124,10 +124,12 @@ func (r *runtime) nativeRaw(args []lib.TJSValue) lib.TJSValue {
 	return newString(r, v.Raw())
 }
 
-// nativeClass returns the engine's internal class of its argument, which a script cannot fake.
+// nativeClass returns the engine's internal class of its argument, which a script cannot fake:
+// "array", "proxy", "regexp", "typed array" or "other".
 func (r *runtime) nativeClass(args []lib.TJSValue) lib.TJSValue {
-	// The prelude calls this function from its guards for array built-ins, which can allocate much
-	// memory without a step, so sample the memory use here.
+	// The prelude calls this function from its guards for array built-ins. Those can allocate much
+	// memory without taking a step, and so without reaching runtime.interrupt, which normally
+	// records the peak memory use. Record it here too.
 	r.run.peakBytes = max(r.run.peakBytes, r.usedBytes())
 	class := "other"
 	if len(args) > 0 && isObject(args[0]) {
@@ -149,8 +151,8 @@ func (r *runtime) nativeClass(args []lib.TJSValue) lib.TJSValue {
 // check the time limit and the context periodically.
 func (r *runtime) nativeVisit(args []lib.TJSValue) lib.TJSValue {
 	rn := r.run
-	// The counter counts down. Give back the step that this call took, because it is not a step of
-	// the script.
+	// This call has decremented the engine's step counter. Undo that, because the call is not a
+	// step of the script.
 	*r.stepCounter()++
 	if rn.visits++; rn.visits%visitsPerCheckMax == 0 && (rn.timedOut.Load() || rn.ctx.Err() != nil) {
 		return r.throwFatal(rn.checkStop().Error())
@@ -215,9 +217,9 @@ func (rn *run) callHost(name string, args []Value) (v Value, err error) {
 	return v, err
 }
 
-// capturePanic runs call. If call panics, capturePanic records the value before it panics again, so
-// that execute can distinguish a panic of the host from a failure of the engine, and pass it on to
-// the caller of Run.
+// capturePanic runs call, which calls the host. If call panics, capturePanic records the value
+// before it panics again, so that runtime.execute can distinguish a panic of the host from a
+// failure of the engine, and pass the former on to the caller of Run.
 func (rn *run) capturePanic(call func() error) error {
 	returned := false
 	defer func() {

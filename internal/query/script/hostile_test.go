@@ -14,15 +14,18 @@ import (
 	"github.com/rookerydb/rookery/internal/query/script"
 )
 
-// hostileLimits are the limits for scripts that are allowed to time out. Other scripts get more
-// time than even a heavily loaded machine needs, so that they never hit the time limit instead of
-// the expected one.
+// hostileLimits are the limits for hostile scripts. The time limit applies only to scripts that are
+// allowed to time out.
 var hostileLimits = script.Limits{Time: time.Second, ResultBytes: 4 << 20}
 
+// generousTimeLimit is the time limit for hostile scripts that must not time out. It is more than
+// even a heavily loaded machine needs, so that they always hit the expected limit first.
 const generousTimeLimit = time.Minute
 
-// TestRun_ContainsHostileScripts runs each script in testdata/hostile, whose first line states the
-// expected outcome. The next run on the same pool must be correct and unaffected.
+// TestRun_ContainsHostileScripts checks that a hostile script does no harm beyond its own run. It
+// runs each script in testdata/hostile. The first line of a script lists the acceptable outcomes
+// after "expect: ", in the terms of classifyOutcome; "any" accepts all except a failure of the
+// engine. The next run on the same pool must be correct and unaffected.
 func TestRun_ContainsHostileScripts(t *testing.T) {
 	tiertest.Medium(t)
 	files, err := filepath.Glob("testdata/hostile/*.js")
@@ -58,7 +61,8 @@ func TestRun_ContainsHostileScripts(t *testing.T) {
 }
 
 // classifyOutcome classifies the result of a run, in the terms used by the first lines of the
-// hostile scripts.
+// hostile scripts. "parse-limit" means that the source is nested too deeply to compile. It is
+// recognized by the compiler's limit of 5000 frames, which differs from the limit of the run.
 func classifyOutcome(err error) string {
 	limits := map[script.Limit]string{
 		script.Steps: "steps", script.Time: "time", script.Memory: "memory", script.StackDepth: "depth",

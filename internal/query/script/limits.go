@@ -11,7 +11,7 @@ type Limits struct {
 	// loops over large arrays.
 	Steps int
 	// Time limits the duration of a run, including host calls. The default is 1 s. A patch that
-	// runs in the writer blocks it for that long.
+	// runs inside a database's write transaction blocks all other writes for that long.
 	Time time.Duration
 	// MemoryBytes limits the memory that the engine allocates for a run, in addition to its own
 	// needs. The default is 32 MiB. The minimum is 256 KiB, which the engine needs to report the
@@ -69,16 +69,17 @@ const (
 	lazyObjectsMax = 1024
 
 	// stepsPerCheckMax is the maximum number of steps between checks of the time limit and the
-	// context. It must be below 10,000, the value to which the engine resets its counter, so that
-	// runtime.interrupt can distinguish the two.
+	// context. It must be below 10,000, the value to which the engine resets its step counter when
+	// the counter runs out. runtime.interrupt relies on that to recognize whether the counter was
+	// just reset.
 	stepsPerCheckMax = 1000
 	// visitsPerCheckMax is the number of values that JSON.stringify writes between checks of the
 	// time limit.
 	visitsPerCheckMax = 1024
 	// regexpSteps is the number of steps charged for each interrupt from inside a regular
 	// expression. The engine interrupts after backtracking over 10,000 characters, which takes
-	// about as long as 1,000 loop iterations. The default step limit therefore allows at most 100
-	// ms of matching.
+	// about as long as 1,000 loop iterations. The default step limit allows 100 such interrupts,
+	// which is at most 100 ms of matching.
 	regexpSteps = 100
 	// interruptInterval is the interval at which a run that has timed out is interrupted, until it
 	// stops.
@@ -100,7 +101,9 @@ const (
 	// elementsMax is the maximum array length for built-ins that iterate without checking the
 	// limits. At 10 ns per element, that is 10 ms. The prelude rejects longer arrays.
 	elementsMax = 1_000_000
-	// textWorkMax limits the product of the two lengths for built-ins that compare strings naively.
+	// textWorkMax limits the work of built-ins that search or replace in strings naively. The
+	// prelude rejects a call if the length of the text times the length of the string argument
+	// exceeds it.
 	textWorkMax = 1 << 28
 	// textUncheckedMax is the string length up to which the prelude skips the check against
 	// textWorkMax.

@@ -11,8 +11,9 @@ import (
 
 // lazyObject is the state of a script object that is backed by an object in a document. While the
 // script only reads it, it has no properties of its own, and each read is served from the document.
-// The first modification materializes it. From then on it behaves as an ordinary object, and only
-// its origin is remembered.
+// The first modification materializes it: all fields are defined as ordinary properties. From then
+// on it behaves as an ordinary object, and the field value serves only to preserve the order of
+// fields and the text of numbers when the object is printed.
 type lazyObject struct {
 	value        jsondoc.Value
 	id           string // the document ID, if this is the root of a document
@@ -27,10 +28,14 @@ type child struct {
 	v     lib.TJSValue
 }
 
-// defineLazyClass registers the class of lazy objects, which is an exotic class in QuickJS terms.
-// The engine calls its methods only for properties that the object does not have as ordinary ones.
-// The methods that read must not materialize the object, because the engine may be counting its
-// properties.
+// defineLazyClass registers the class of lazy objects, which is an exotic class in QuickJS terms:
+// one whose property operations are callbacks. One allocation holds the class definition, the table
+// of callbacks and the name of the class.
+//
+// The engine invokes the callbacks only for properties that the object does not have as ordinary
+// ones. The callbacks that read must not materialize the object, because the engine may be counting
+// its properties. A callback returns -1 if an exception is pending; if its result is a boolean, it
+// returns 1 for true and 0 for false.
 func (r *runtime) defineLazyClass() {
 	type def = lib.TJSClassDef
 	type methods = lib.TJSClassExoticMethods
@@ -61,7 +66,8 @@ func (r *runtime) defineLazyClass() {
 }
 
 // lookupLazy returns the state of the lazy object v. It returns nil if v is not a lazy object or
-// was created by another run.
+// was created by another run. The opaque value of a lazy object is its index in run.objects plus
+// r.objectBase, so an object of an earlier run gives an index that is out of range.
 func (r *runtime) lookupLazy(v lib.TJSValue) *lazyObject {
 	n := lib.XJS_GetOpaque(r.tls, v, r.classID)
 	i := n - r.objectBase
@@ -72,8 +78,9 @@ func (r *runtime) lookupLazy(v lib.TJSValue) *lazyObject {
 }
 
 // materialize defines the properties of the lazy object obj, if that has not been done, and returns
-// its state. If memory runs out, it returns nil and raises an uncatchable exception, because the
-// script must not continue with an incomplete object.
+// its state. For an object of an earlier run, whose document is gone, it returns a temporary state
+// that counts as materialized. If memory runs out, it returns nil and raises an uncatchable
+// exception, because the script must not continue with an incomplete object.
 func (r *runtime) materialize(obj lib.TJSValue) *lazyObject {
 	o := r.lookupLazy(obj)
 	if o == nil {
@@ -91,7 +98,8 @@ func (r *runtime) materialize(obj lib.TJSValue) *lazyObject {
 	return r.lookupLazy(obj) // Materializing created other objects, so run.objects may have been reallocated.
 }
 
-// defineProperties defines the fields of o as properties of obj.
+// defineProperties defines the fields of o as properties of obj. It returns false if the engine
+// runs out of memory.
 func (rn *run) defineProperties(obj lib.TJSValue, o *lazyObject) bool {
 	r := rn.runtime
 	value, children := o.value, o.children
@@ -177,7 +185,8 @@ func (r *runtime) getOwnProperty(_ *libc.TLS, _, desc uintptr, obj lib.TJSValue,
 	return 1
 }
 
-// getOwnPropertyNames returns a table of atoms, which the engine frees.
+// getOwnPropertyNames lists the fields of an object that has not been materialized. It stores the
+// address of a table of their atoms at tab, and its length at count. The engine frees the table.
 func (r *runtime) getOwnPropertyNames(_ *libc.TLS, _, tab, count uintptr, obj lib.TJSValue) int32 {
 	*(*uintptr)(pointerAt(tab)) = 0
 	*(*uint32)(pointerAt(count)) = 0

@@ -9,8 +9,9 @@ import (
 //go:embed prelude.js
 var preludeSource string
 
-// prepare readies r for running scripts. It registers the class of lazy objects and runs the
-// prelude, passing it the native functions and the limits that it enforces.
+// prepare readies r for running scripts. It registers the class of lazy objects and runs prelude,
+// the bytecode of prelude.js, passing it the native functions and the limits that it enforces. The
+// prelude returns nativeVisit as a JavaScript function, which is kept in r.visit.
 func (r *runtime) prepare(prelude []byte) error {
 	r.defineLazyClass()
 	f := r.evaluate(prelude)

@@ -140,6 +140,8 @@ func (p *printer) string(v lib.TJSValue) error {
 	return nil
 }
 
+// object appends any JavaScript object, including arrays and functions. It returns false if v has
+// no JSON form.
 func (p *printer) object(v lib.TJSValue) (bool, error) {
 	if p.depth++; p.depth > jsondoc.DepthMax {
 		return false, &ResultError{Msg: "nested too deep, or in a circle"}
@@ -196,7 +198,9 @@ type field struct {
 	atom lib.TJSAtom
 }
 
-// fields appends an object with the enumerable properties of v.
+// fields appends an object with the enumerable properties of v. origin is the object of the source
+// document that v was built from, or the zero Value. It determines the order of the properties, and
+// the text of numbers that are unchanged.
 func (p *printer) fields(v lib.TJSValue, origin jsondoc.Value) error {
 	r := p.rn.runtime
 	list, free, err := p.rn.properties(v)

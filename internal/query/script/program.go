@@ -20,8 +20,9 @@ const (
 	// Expression is a single expression over `this` and args, such as a projection or a filter. Its
 	// value is the result.
 	Expression
-	// Function is a function body like PatchBody, but only its return value is used. Changes to
-	// `this` are discarded.
+	// Function is the body of a function of args, which is called with the document as `this`. Only
+	// its return value is used, and changes to `this` are discarded. Unlike in a PatchBody, reading
+	// a member of a missing value throws, and $name has no special meaning.
 	Function
 	// Factory is a function body that returns a function. Each run calls the returned function as
 	// it would a Function, but the body runs only when a runtime does not have that function yet.
@@ -50,8 +51,8 @@ func (p *Program) sizeBytes() int { return 2*len(p.source) + len(p.bytecode) }
 // headLines is the number of lines that a wrapper adds before the source.
 const headLines = 1
 
-// wrapSource returns source wrapped in a function, in two ways. run is executed, and check is only
-// compiled. The two use different brackets, so a source that escapes its wrapper by closing
+// wrapSource returns source wrapped in a function, in two ways: runText is executed, and checkText
+// is only compiled. The two use different brackets, so a source that escapes its wrapper by closing
 // brackets and opening new ones can compile in one of them, but not in both.
 func wrapSource(source string, kind Kind) (run, check string) {
 	head, tail := "", "\n"
@@ -135,7 +136,8 @@ func (c *compiler) bytecode(file, text, source string) ([]byte, error) {
 	return append([]byte(nil), bytesAt(p, int(*(*lib.Tsize_t)(pointerAt(size))))...), nil
 }
 
-// parseError clears the pending exception and converts it to an error.
+// parseError clears the pending exception of a failed compilation and converts it to a *ParseError,
+// or to a *LimitError if the compiler ran out of memory or stack.
 func (c *compiler) parseError(source string) error {
 	r := c.r
 	thrown := lib.XJS_GetException(r.tls, r.ctx)
@@ -160,11 +162,13 @@ func (c *compiler) parseError(source string) error {
 // scriptName is the file name of a script in stack traces.
 const scriptName = "script"
 
-// framePosition matches the line and column in a stack frame, such as " at f (script:3:14)".
+// framePosition matches the position in a stack frame, such as " at f (script:3:14)". Its first
+// group is the line, and its optional second group the column.
 var framePosition = regexp.MustCompile(`\b` + scriptName + `:(\d+)(?::(\d+))?`)
 
-// toScriptError extracts what it can from a value thrown by source. It may run the script's getters
-// and toString methods, and ignores their exceptions.
+// toScriptError extracts what it can from a value that a script threw, and uses source to map
+// columns back to the original text. It may run the script's getters and toString methods, and
+// ignores their exceptions.
 func (r *runtime) toScriptError(thrown lib.TJSValue, source *RewrittenSource) *ScriptError {
 	e := &ScriptError{}
 	if !isObject(thrown) || lib.XJS_IsError(r.tls, r.ctx, thrown) == 0 {
@@ -206,6 +210,7 @@ func (r *runtime) toScriptError(thrown lib.TJSValue, source *RewrittenSource) *S
 // script's memory.
 const messageBytesMax = 8 << 10
 
+// truncateMessage cuts s to messageBytesMax bytes and makes it valid UTF-8.
 func truncateMessage(s string) string {
 	if len(s) > messageBytesMax {
 		return strings.ToValidUTF8(s[:messageBytesMax], "") + "…"

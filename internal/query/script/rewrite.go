@@ -5,8 +5,9 @@ import (
 	"unicode/utf8"
 )
 
-// RewrittenSource is a script's source with insertions that make it behave as users of a more
-// lenient engine expect. Insertions never change line numbers.
+// RewrittenSource is a script's source together with the text that is inserted into it before it is
+// compiled, such as the question marks of OptionalChains. The insertions make the script behave as
+// it would in a more lenient engine, which users expect. They never change line numbers.
 type RewrittenSource struct {
 	Original   string
 	Insertions []Insertion // sorted by offset
@@ -28,7 +29,7 @@ func (s *RewrittenSource) Text() string {
 }
 
 // OriginalColumn maps a column of the rewritten text to the column in the same line of the
-// original.
+// original. Lines and columns count from 1, and columns count characters.
 func (s *RewrittenSource) OriginalColumn(line, col int) int {
 	if len(s.Insertions) == 0 {
 		return col

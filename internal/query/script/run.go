@@ -50,7 +50,7 @@ type Result struct {
 }
 
 // run is the state of one script execution on a runtime: its limits, its resource usage, and the
-// origins of its values.
+// parts of documents from which its values were built (their origins).
 type run struct {
 	runtime   *runtime
 	ctx       context.Context //nolint:containedctx // a run is one call: its callbacks have no other way to see it
@@ -66,13 +66,16 @@ type run struct {
 	stepsLeft, stepsGranted int
 	timedOut                atomic.Bool // set by the timer
 
-	objects []lazyObject              // indexed by the number stored in each lazy object; index 0 is unused
+	// objects holds the state of each lazy object; see runtime.lookupLazy. Index 0 is unused.
+	objects []lazyObject
 	arrays  map[uintptr]jsondoc.Value // the origin of each array, by its address
 	// references that keep arrays and objects, and thus their addresses, alive until the run ends
 	retained []lib.TJSValue
 	// numbers whose text must be preserved; an engine value carries its index here, counted from 1
 	numbers []jsondoc.Value
-	// text of long numbers by float64 value, for values without an index; "" if ambiguous
+	// exactText holds the text of long numbers by their float64 value. It serves for engine values
+	// that carry no index into numbers, as on 32-bit systems. The text is "" if different numbers
+	// have the same float64 value.
 	exactText map[float64]string
 
 	stopErr     error // the reason why the run is being stopped; takes precedence over the script's exception
@@ -120,6 +123,8 @@ func (r *runtime) execute(ctx context.Context, p *Program, in Input) (result Res
 	return result, reusable, err
 }
 
+// begin makes rn the current run of its runtime, and applies its limits. usedBytes is the memory
+// that the runtime uses already, which does not count toward the memory limit.
 func (rn *run) begin(usedBytes int) {
 	r := rn.runtime
 	r.limitMemory(usedBytes + rn.limits.MemoryBytes)
@@ -129,6 +134,8 @@ func (rn *run) begin(usedBytes int) {
 	r.run = rn
 }
 
+// end releases the references that the run retained, makes its lazy objects stale, and restores the
+// runtime's own limits.
 func (rn *run) end() {
 	r := rn.runtime
 	for _, v := range rn.retained {
@@ -187,8 +194,9 @@ func (r *runtime) interrupt() int32 {
 		return 0
 	}
 	rn.peakBytes = max(rn.peakBytes, r.usedBytes())
-	// Before a call from bytecode, the engine resets its counter to a value above stepsPerCheckMax.
-	// A lower value means that the call comes from a regular expression.
+	// If the engine calls this handler because the step counter ran out, it has just reset the
+	// counter to a value above stepsPerCheckMax. A lower value means that the handler was called
+	// from the matching of a regular expression.
 	if counter := r.stepCounter(); *counter > stepsPerCheckMax {
 		rn.stepsLeft -= rn.stepsGranted
 		rn.stepsGranted = max(1, min(rn.stepsLeft, stepsPerCheckMax))
@@ -311,7 +319,9 @@ func (rn *run) buildResult(p *Program, this, returned lib.TJSValue) (result Resu
 	return result, nil
 }
 
-// takeException clears the pending exception and converts it to an error.
+// takeException clears the pending exception and converts it to an error. The engine's errors for
+// exhausted memory and stack become a *LimitError. Using a $name that args lacks makes the engine
+// report an uninitialized variable (see paramScope), so that message is replaced by a clearer one.
 func (rn *run) takeException() error {
 	r := rn.runtime
 	thrown := lib.XJS_GetException(r.tls, r.ctx)
@@ -326,8 +336,9 @@ func (rn *run) takeException() error {
 	if name, ok := strings.CutSuffix(e.Msg, " is not initialized"); ok && e.Name == "ReferenceError" && strings.HasPrefix(name, "$") {
 		e.Msg = name + " is not defined: there is no " + name[1:] + " among the values"
 	}
-	// If there is not even enough memory for an Error object, the engine throws null. That memory
-	// may have been freed since, so use the peak.
+	// If there is not even enough memory for an Error object, the engine throws null. A script can
+	// throw null too, so it counts as out of memory only if more than half of the limit was in use.
+	// That memory may have been freed since, so use the peak.
 	memoryWasFull := max(rn.peakBytes, r.usedBytes()) > rn.limits.MemoryBytes/2
 	if e.Name == "InternalError" && e.Msg == "out of memory" || tagOf(thrown) == lib.EJS_TAG_NULL && memoryWasFull {
 		rn.stopErr = rn.limitError(Memory)
@@ -343,8 +354,8 @@ func (rn *run) takeException() error {
 	return e
 }
 
-// isReusable reports whether the runtime can serve another run: it has no pending jobs, and uses
-// little more memory than it did before the run.
+// isReusable reports whether the runtime can serve another run: it has no pending promise jobs, and
+// uses little more memory than it did before the run.
 func (r *runtime) isReusable(bytesBefore int) bool {
 	if r.jobsPending() {
 		return false

@@ -18,17 +18,25 @@ var errNoMemory = errors.New("script engine: no memory for a runtime")
 // by address. The fields below therefore keep alive every Go callback that is passed to it, and all
 // bytes are passed through scratch memory outside the Go heap.
 type runtime struct {
-	tls     *libc.TLS
+	// tls is the thread-local state of the translated C code, including a stack for temporary
+	// allocations.
+	tls *libc.TLS
+	// rt and ctx are the addresses of the engine's JSRuntime and JSContext.
 	rt, ctx uintptr
 
 	scratch      uintptr // for passing strings to the engine, and for results returned by pointer
 	scratchBytes int
 	callbacks    []any // Go functions whose addresses the engine holds
+	// lazyClassDef is the address of the class definition of lazy objects, and classID is the ID of
+	// that class; see defineLazyClass.
 	lazyClassDef uintptr
 	classID      uint32
 
-	atoms     map[string]lib.TJSAtom // cache of atoms by name; it owns a reference to each
-	names     map[lib.TJSAtom]string
+	atoms map[string]lib.TJSAtom // cache of atoms by name; it owns a reference to each
+	// names is the inverse of atoms.
+	names map[lib.TJSAtom]string
+	// loaded holds the function of each program whose bytecode has been evaluated here; see
+	// runtime.load.
 	loaded    map[*Program]lib.TJSValue
 	instances map[*Program]lib.TJSValue // the functions that Factory programs returned
 	visit     lib.TJSValue              // nativeVisit as a JavaScript function
@@ -123,6 +131,8 @@ func (r *runtime) unloadPrograms() {
 	}
 }
 
+// free releases a reference to v, and dup adds one. The engine counts references, so the owner of a
+// value must free it.
 func (r *runtime) free(v lib.TJSValue)             { lib.XFreeValue(r.tls, r.ctx, v) }
 func (r *runtime) dup(v lib.TJSValue) lib.TJSValue { return lib.XDupValue(r.tls, r.ctx, v) }
 func (r *runtime) usedBytes() int {
@@ -292,6 +302,8 @@ func (r *runtime) call(f, this lib.TJSValue, args ...lib.TJSValue) lib.TJSValue 
 	return lib.XJS_Call(r.tls, r.ctx, f, this, int32(len(args)), argv)
 }
 
+// arguments copies args to the C stack, and returns the address of that array and a function that
+// pops it.
 func (r *runtime) arguments(args []lib.TJSValue) (argv uintptr, free func()) {
 	n := valueBytes * len(args)
 	argv = r.tls.Alloc(n)

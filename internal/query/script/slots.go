@@ -5,7 +5,9 @@ import (
 	"time"
 )
 
-// acquire waits until the run may use a runtime. If it returns nil, the caller must call release.
+// acquire waits until the run may use a runtime. That right is a slot: a token in e.urgentSlots for
+// an urgent run, and in e.slots for any other. A background run first needs a token in
+// e.backgroundSlots as well. If acquire returns nil, the caller must call release.
 func (e *Engine) acquire(ctx context.Context, in *Input) error {
 	switch {
 	case in.Urgent:
@@ -57,6 +59,8 @@ func (e *Engine) acquireLowPriority(ctx context.Context) error {
 	}
 }
 
+// release returns the tokens that acquire took for in. If that frees a slot in e.slots, it wakes a
+// background run that may be waiting for one.
 func (e *Engine) release(in *Input) {
 	if in.Urgent {
 		<-e.urgentSlots

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// acquireAsync requests a slot in a new goroutine. The returned channel receives the result of
-// acquire.
+// acquireAsync requests a slot in a new goroutine, and returns when that goroutine has finished or
+// is blocked. The returned channel receives the result of acquire, so its length is 1 once the run
+// has a slot, and 0 while the run is waiting.
 func acquireAsync(ctx context.Context, e *Engine, in *Input) chan error {
 	result := make(chan error, 1)
 	go func() { result <- e.acquire(ctx, in) }()
@@ -17,6 +18,8 @@ func acquireAsync(ctx context.Context, e *Engine, in *Input) chan error {
 	return result
 }
 
+// With four slots, a third background run waits until one of the first two ends, however much
+// (virtual) time passes. A foreground run does not wait.
 func TestBackground_HasHalfOfTheSlots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e, background := New(Options{RuntimesMax: 4}), &Input{Background: true}

@@ -17,7 +17,7 @@ const (
 	// floatAddend is QuickJS's JS_FLOAT64_TAG_ADDEND. It offsets floats so that they do not collide
 	// with the tags.
 	floatAddend = uint64(0x7ff80000-lib.EJS_TAG_FIRST+1) << 32
-	floatNaN    = uint64(0x7ff8000000000000) // before the offset is applied
+	floatNaN    = uint64(0x7ff8000000000000) // the bits of the canonical NaN, before boxFloat is applied
 )
 
 func makeValue(tag int32, payload uint32) lib.TJSValue {
@@ -43,8 +43,8 @@ func jsFloat(f float64) lib.TJSValue {
 	return lib.TJSValue(boxFloat(math.Float64bits(f)))
 }
 
-// jsFloatWithSource is the same as jsFloat, because a 32-bit value has no room for the source
-// index.
+// jsFloatWithSource is the same as jsFloat, because a 32-bit value has no room for the number's
+// index in run.numbers, which the version in value64.go stores. sourceOf therefore always returns 0.
 func jsFloatWithSource(f float64, _ uint32) lib.TJSValue { return jsFloat(f) }
 
 func sourceOf(lib.TJSValue) uint32 { return 0 }
@@ -52,6 +52,8 @@ func sourceOf(lib.TJSValue) uint32 { return 0 }
 // boxFloat applies the offset to the bits of a float. It may wrap around, as it does in QuickJS.
 func boxFloat(bits uint64) uint64 { return bits - floatAddend }
 
+// tagOf returns the type tag of v. Any upper half outside the range of the other tags belongs to a
+// float.
 func tagOf(v lib.TJSValue) int32 {
 	tag := int32(uint64(v) >> 32)
 	if uint32(tag-lib.EJS_TAG_FIRST) >= uint32(lib.EJS_TAG_FLOAT64-lib.EJS_TAG_FIRST) {

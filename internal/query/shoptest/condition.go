@@ -10,7 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// condition is the RQL text of a condition, with a function that evaluates it.
+// condition is the RQL text of a condition, with a function that evaluates it. Here and in field
+// and ordering, T is the type of the items that the query selects from: document or group.
 type condition[T any] struct {
 	text    string
 	matches func(T) bool
@@ -67,9 +68,12 @@ func drawCondition[T any](t *rapid.T, fields []field[T], depth int) condition[T]
 	return drawComparison(t, oneOf(t, fields, "field"))
 }
 
+// drawComparison draws a comparison of f with literals from its pool, or a call of exists. For <,
+// <=, > and >=, the literal null is replaced by 7. The operator != matches only if the field
+// exists.
 func drawComparison[T any](t *rapid.T, f field[T]) condition[T] {
-	// Skip the arrays in the pool, because no value equals an array. The empty string is a bound
-	// like any other.
+	// Skip the arrays in the pool, because no value equals an array. The empty string stays: it has
+	// no special meaning, not even as the bound of a range.
 	pool := slices.DeleteFunc(slices.Clone(f.pool), func(v string) bool { return v[0] == '[' })
 	a := oneOf(t, pool, "value")
 	anyValue := func(predicate func(v any) bool) func(T) bool {
@@ -113,7 +117,8 @@ func equals(v, queryValue any) bool {
 }
 
 // compare compares v according to the type of queryValue. If queryValue is a number, v must be a
-// number too. Otherwise the string forms are compared.
+// number too. Otherwise the results of comparableText are compared. ok is false if the two cannot
+// be compared.
 func compare(v, queryValue any) (c int, ok bool) {
 	if n := toRat(queryValue); n != nil {
 		number := toRat(v)
@@ -153,8 +158,8 @@ func drawOrdering[T any](t *rapid.T, f field[T]) ordering[T] {
 	}}
 }
 
-// orderByClause draws a direction for each ordering. It returns the order by clause and a function
-// that returns the sort keys of a value.
+// drawOrderBy draws a direction for each ordering. It returns the order by clause, which is empty
+// if there are no orderings, and a function that returns the sort keys of an item.
 func orderByClause[T any](t *rapid.T, orders []ordering[T]) (text string, keys func(T) []sortKey) {
 	text = " order by "
 	desc := make([]bool, len(orders))
@@ -180,6 +185,7 @@ func orderByClause[T any](t *rapid.T, orders []ordering[T]) (text string, keys f
 	}
 }
 
+// intKey returns a sort key that orders rows by n.
 func intKey(n int) sortKey { return sortKey{present: true, number: big.NewRat(int64(n), 1)} }
 
 // drawPage draws the page of results that the query requests, if any.

@@ -28,15 +28,19 @@ type Definition struct {
 type indexField struct {
 	name, csharp, script string // the field's name, its C# expression and its JavaScript expression
 	// pool holds the literals that conditions compare the field with.
-	pool         []string
+	pool []string
+	// value computes the field for the order d and, in a fan-out index, one of its lines. ok is
+	// false if the entry has no such field.
 	value        func(s *Shop, d document, line any) (v any, ok bool)
 	companyField string // the company field that the second map puts here, or "id" for the company's ID
 }
 
+// orderValue adapts a function of an order to indexField.value, by ignoring the line.
 func orderValue(value func(*Shop, document) (any, bool)) func(*Shop, document, any) (any, bool) {
 	return func(s *Shop, d document, _ any) (any, bool) { return value(s, d) }
 }
 
+// lineValue returns an indexField.value that reads the named field of the line.
 func lineValue(name string) func(*Shop, document, any) (any, bool) {
 	return func(_ *Shop, _ document, line any) (any, bool) {
 		v, ok := line.(object)[name]
@@ -208,8 +212,8 @@ func (d *Definition) writeScript() {
 	}
 }
 
-// indexEntries returns the entries that the index must contain, each with the ID of its document
-// and its fields. Reduce results have no ID.
+// indexEntries returns the entries that the index must contain. Each is represented as a document,
+// with the ID of its source document and the entry's fields as its body. Reduce results have no ID.
 func (s *Shop) indexEntries(d *Definition) []document {
 	var entries []document
 	add := func(doc document, line any) {
@@ -258,6 +262,7 @@ func floor(r *big.Rat) *big.Rat {
 	return new(big.Rat).SetInt(n)
 }
 
+// companyEntries returns the entries that the second map of d yields, one for each company.
 func (s *Shop) companyEntries(d *Definition) (entries []document) {
 	for _, c := range s.collection("companies/") {
 		row := object{}
@@ -326,7 +331,9 @@ func (d *Definition) fields() (fields []field[document]) {
 	return fields
 }
 
-// aggregateFields lists the fields of a reduce result other than its keys.
+// aggregateFields lists the fields of a reduce result other than its keys. Count is the number of
+// map results in the group, and Sum and Most are the sum and the maximum of their amounts. The
+// amount is arbitrary: 1 for an order, 2*N rounded down for a line, and 5 for a company.
 var aggregateFields = []string{"Sum", "Count", "Most"}
 
 // numericFields returns the fields that can be summed.
@@ -342,7 +349,9 @@ func (d *Definition) numericFields() (names []string) {
 	return names
 }
 
-// drawIndexQuery draws a query on one of the static indexes.
+// drawIndexQuery draws a query on one of the static indexes. In a map index with fan-out, several
+// entries of one document can match, and the database returns the document once unless
+// KeepDuplicates is set. For such a deduplicated query, no page and no stored fields are drawn.
 func (s *Shop) drawIndexQuery(t *rapid.T) Query {
 	d := s.pickDefinition(t)
 	rows, fields := s.indexEntries(d), d.fields()

@@ -1,11 +1,12 @@
 // Package shoptest generates the documents of a shop and random queries over them, and computes the
 // expected results in the slow, obvious way.
 //
-// Start at Shop (shop.go), which holds the documents as decoded JSON. Shop.DrawQuery draws a query
-// together with its expected results. There are queries for documents and projections (rows.go),
-// groups (groups.go), facets (facets.go), spatial queries (spatial.go), and queries on a randomly
-// drawn static index (definition.go). Query.Check compares a database's results with the expected
-// ones (want.go).
+// Start at Shop (shop.go), which holds orders and companies as decoded JSON; drawOrder describes
+// their fields. Shop.DrawQuery draws a query together with its expected results. There are queries
+// for documents and projections (documents.go), groups (groups.go), facets (facets.go), spatial
+// queries (spatial.go), and queries on a randomly drawn static index (definition.go). They share
+// the code for conditions, orderings and paging (clauses.go). Query.Check compares a database's
+// results with the expected ones (want.go).
 //
 // The same few lines generate both the text of a query and its results, from the same drawn parts.
 // The package has no parser, planner or index, and imports nothing else from this module, so it is

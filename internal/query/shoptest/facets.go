@@ -28,7 +28,8 @@ type facetSource struct {
 	numericFields []string // fields that can be aggregated and divided into ranges
 }
 
-// drawFacetQuery draws a query with one or two facets.
+// drawFacetQuery draws a query with one or two facets. Its parameters $desc, $most and $few are the
+// sets of options that a facet can refer to.
 func (s *Shop) drawFacetQuery(t *rapid.T) Query {
 	source := facetSource{"from Orders as o", s.orders(), orderFields(), []string{"Freight", "Size"}}
 	if len(s.definitions) > 0 && oneIn(t, 2, "static index") {
@@ -52,6 +53,9 @@ func (s *Shop) drawFacetQuery(t *rapid.T) Query {
 	return q
 }
 
+// drawFacet draws the i-th facet of a query, and returns its text and its expected result. The
+// facet has one bucket for all matches, one for each range of a numeric field, or one for each term
+// of a field. The second facet gets the alias Second.
 func (source *facetSource) drawFacet(t *rapid.T, matches []document, i int) (text string, result object) {
 	var buckets []bucket
 	var arguments []string
@@ -145,7 +149,8 @@ func termBuckets(matches []document, f field[document]) []bucket {
 }
 
 // facetResult returns the expected result of a facet. It sorts and pages the buckets according to
-// the options named by mode, and computes the aggregations.
+// the options in the query parameter named optionsParam (see drawFacetQuery), if any. For each
+// bucket, it computes the aggregations of each of aggregatedFields.
 func facetResult(name string, buckets []bucket, sums []string, mode string) object {
 	byCount := func(a, b bucket) int { return cmp.Compare(len(a.rows), len(b.rows)) }
 	var rest []bucket
@@ -182,6 +187,8 @@ func facetResult(name string, buckets []bucket, sums []string, mode string) obje
 	}
 }
 
+// aggregate sets Name, Sum, Min, Max and Average in v, the result for one bucket, from the numbers
+// that rows have at path.
 func aggregate(v object, rows []document, path string) {
 	var values []*big.Rat
 	total := new(big.Rat)

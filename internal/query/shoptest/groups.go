@@ -14,15 +14,17 @@ import (
 type group struct {
 	keys  []any
 	count int
-	sums  []*big.Rat
+	// sums holds one total for each of summedFields.
+	sums []*big.Rat
 }
 
 // groupKey is a key of group by. path is relative to an order, or to one of its lines if perLine is
 // true.
 type groupKey struct {
-	text       string // the key as written in group by
-	path       string
-	perLine    bool
+	text    string // the key as written in group by
+	path    string
+	perLine bool
+	// wholeArray is true for array(…), in which all values at path together form one key.
 	wholeArray bool
 }
 
@@ -37,11 +39,12 @@ var groupKeys = []groupKey{
 	{text: "o.At.Year", path: "At.Year"},
 }
 
-// groupings lists the key combinations that queries use, as indexes into groupKeys. Each
-// combination needs its own index.
+// groupings lists the key combinations that queries use, as positions in groupKeys. The database
+// needs a separate auto-index for each combination.
 var groupings = [][]int{{0}, {1}, {3}, {6}, {7}, {3, 4}, {0, 2}, {5, 3}}
 
-// summedFields lists the fields that group queries sum.
+// summedFields lists the fields that group queries sum. text is the field as written in the query.
+// path is relative to an order, or to one of its lines if the flag lines is set.
 var summedFields = []struct {
 	text, path string
 	lines      bool

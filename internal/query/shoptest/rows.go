@@ -10,8 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// column is an item of a select list. value returns its value for a document, or false if there is
-// none.
+// column is an item of a select list. text is the item as written in the query, and name is its
+// name in the result. value returns its value for a document, or false if there is none.
 type column struct {
 	text, name string
 	value      func(s *Shop, d document) (any, bool)
@@ -52,6 +52,8 @@ func fieldReader(names ...string) func(*Shop, document) (any, bool) {
 	}
 }
 
+// orderProducts returns the value of o.Lines[].P: the product of each line that has one. It returns
+// false if the order has no array of lines.
 func orderProducts(_ *Shop, d document) (any, bool) {
 	lines, ok := d.body["Lines"].([]any)
 	if !ok {
@@ -167,6 +169,10 @@ type projection struct {
 	apply func(document) any
 }
 
+// drawProjection draws a select clause, and sets w.distinct. The clause is absent, a list of
+// columns, or the same columns as a JavaScript object. In JavaScript, columns that use RQL features
+// are rewritten to equivalent expressions. A date of 19 characters has no time zone, and gets a Z
+// so that it is read as UTC.
 func (s *Shop) drawProjection(t *rapid.T, w *Want) projection {
 	form := rapid.IntRange(0, 3).Draw(t, "select")
 	if form == 0 {

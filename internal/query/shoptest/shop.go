@@ -17,6 +17,7 @@ type Shop struct {
 	definitions []Definition
 }
 
+// document is an order or a company. The type also represents index entries; see Shop.indexEntries.
 type document struct {
 	id          string
 	body        object
@@ -30,7 +31,8 @@ type Write struct {
 }
 
 // The field values of generated documents, as JSON. Many are nearly equal, because such values
-// expose bugs.
+// expose bugs. cities also supplies the names of companies, days the dates, and degrees the
+// latitudes and longitudes.
 //
 // The order matters, because the code uses prefixes of the lists: companies[:7] has only strings
 // and null, and numbers[:12] has only numbers.
@@ -99,11 +101,18 @@ func (b *objectBuilder) add(name string, values []string) {
 	}
 }
 
+// drawOrder draws an order as JSON. Any field may be missing.
+//   - Company and Via refer to companies. Queries load Company, and index definitions load Via.
+//   - Freight and Size are numbers, but Freight may also have another type.
+//   - Lines is an array of objects with a product P and a number N.
+//   - ShipTo.City is a string, Tags an array, and At a date, though not always.
+//   - Lat and Lng are a location, and Area is a shape in WKT.
 func drawOrder(t *rapid.T) string {
 	builder := objectBuilder{t: t}
 	cities := cities
-	// Sometimes omit Company and put a company ID into City, to check that a group key depends on
-	// which field a value is in.
+	// Sometimes omit Company and put a company ID into City. In an index that groups by both
+	// fields, such an order must not fall into the same group as one that has the ID in Company and
+	// no City.
 	if oneIn(t, 6, "company ID as city") {
 		cities = companies[:3]
 	} else {

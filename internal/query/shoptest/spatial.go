@@ -10,7 +10,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// point is a location with exact coordinates in degrees.
+// point is a location with exact coordinates in degrees: x is the longitude and y the latitude. WKT
+// writes them in that order, whereas spatial.point and spatial.circle take the latitude first.
 type point struct{ x, y *big.Rat }
 
 // shape is a polygon, a line string or a single point. The path of a polygon is closed and does not
@@ -51,9 +52,11 @@ func orientation(a, b, p point) int {
 	return times(minus(b.x, a.x), minus(p.y, a.y)).Cmp(times(minus(b.y, a.y), minus(p.x, a.x)))
 }
 
+// isBetween reports whether p is between a and b, inclusive. a and b may be in either order.
 func isBetween(a, b, p *big.Rat) bool { return a.Cmp(p)*p.Cmp(b) >= 0 }
 
-// containsPoint reports whether p is inside s or on its boundary.
+// containsPoint reports whether p is inside s or on its boundary. A point is inside a polygon if a
+// ray from it to the east crosses an odd number of edges.
 func (s shape) containsPoint(p point) bool {
 	inside := false
 	for i, a := range s.path {
@@ -162,6 +165,8 @@ func orderArea(d document) (shape, bool) {
 }
 
 // drawSpatialQuery draws a query that filters by a spatial relation, orders by distance, or both.
+// The shape in the query is a circle, one of areas, or a rectangle given by its west, south, east
+// and north sides ("1 0 3 3").
 func (s *Shop) drawSpatialQuery(t *rapid.T) Query {
 	field, orderShape := "spatial.point(o.Lat, o.Lng)", orderLocation
 	if oneIn(t, 2, "areas") {
@@ -214,8 +219,9 @@ func (s *Shop) drawSpatialQuery(t *rapid.T) Query {
 	return q
 }
 
-// drawCircleCondition adds a condition with a circle to q, and returns the documents that match.
-// Points within half a percent of the boundary may or may not match.
+// drawCircleCondition adds a condition with a circle to q, and returns the documents that must
+// match. A document whose distance from the center is within half a percent of the radius may or
+// may not match. It is recorded in q.Want.optional instead of being returned.
 func (q *Query) drawCircleCondition(t *rapid.T, docs []document) []document {
 	radius, center := oneOf(t, []int{0, 100, 112, 250, 400}, "radius"), parseWKT("POINT(2 1)").path[0]
 	relation := oneOf(t, []string{"within", "disjoint", "intersects"}, "relation")
@@ -238,6 +244,8 @@ func (q *Query) drawCircleCondition(t *rapid.T, docs []document) []document {
 	})
 }
 
+// drawDistanceOrdering draws an ordering by the distance from a fixed point. Sometimes the query
+// rounds the distances down to multiples of 150 km.
 func drawDistanceOrdering(t *rapid.T) ordering[document] {
 	from := parseWKT("POINT(1 2)").path[0]
 	text, round := "spatial.distance(spatial.point(o.Lat, o.Lng), spatial.point(2, 1)", 0.0

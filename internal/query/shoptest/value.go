@@ -134,7 +134,8 @@ func toJSONNumber(r *big.Rat) json.Number {
 	return json.Number(r.FloatString(digits))
 }
 
-// sortKey is the value that a row is sorted by: a number, a string, or none, which sorts first.
+// sortKey is the value that a row is sorted by. In ascending order, no value (present is false)
+// sorts first, then numbers, and then strings. desc reverses the order.
 type sortKey struct {
 	present bool
 	number  *big.Rat
@@ -179,8 +180,9 @@ func defaultSortKey(values []any) sortKey {
 	return key
 }
 
-// typedSortKey returns the key for the first value that is a number if byNumber is true, or that
-// has a string form otherwise.
+// typedSortKey returns the key for an ordering with a sort type. If byNumber is true, the key is
+// the first number in values, without its fraction if truncate is true. Otherwise it is the
+// comparableText of the first value that has one.
 func typedSortKey(values []any, byNumber, truncate bool) sortKey {
 	for _, v := range values {
 		if !byNumber {

@@ -32,7 +32,8 @@ type Want struct {
 	// optional holds the IDs of rows that may be present or absent: points so close to a boundary
 	// that the result depends on rounding.
 	optional map[string]bool
-	// total is the expected total if one row can represent several matches, and 0 otherwise.
+	// total is the expected Got.Total if that is not the number of rows, and 0 otherwise. A query
+	// on a fan-out index counts all matching entries, even if it returns each document once.
 	total int
 	// approximate is true if numbers are compared by their first 11 digits only, because sums are
 	// rounded.
@@ -115,7 +116,8 @@ func (w *Want) tieGroups() (groups [][]string) {
 }
 
 // Check fails the test if got does not have exactly the expected rows, or has them in the wrong
-// order. It also checks the total and the includes.
+// order. It also checks the total and the includes. Rows whose IDs are in Want.optional are
+// ignored, and if there are such IDs, the total is not checked.
 func (q *Query) Check(t rapid.TB, got Got) {
 	t.Helper()
 	w := &q.Want

@@ -29,9 +29,10 @@ type Analyzer struct {
 	edgeGrams        bool // produce only the n-grams at the start of a token
 
 	// The remaining fields are set only for analyzers that are composed from a Recipe. Such an
-	// analyzer uses filters instead of lowercase, dropStopWords and the n-gram settings.
-	// searchAnalyzer analyzes the words of a search, and wildcardAnalyzer the words that have a
-	// wildcard.
+	// analyzer uses filters instead of lowercase, dropStopWords and the n-gram settings, and is
+	// recognized by a searchAnalyzer that is not nil. searchAnalyzer analyzes the words of a
+	// search, and wildcardAnalyzer the words that have a wildcard. Those two have a subset of the
+	// filters, and no search analyzers of their own; see Compose.
 	filters                          []tokenFilter
 	searchAnalyzer, wildcardAnalyzer *Analyzer
 }
@@ -42,6 +43,8 @@ type token struct {
 	form       tokenForm
 }
 
+// analyzers holds the built-in analyzers. The first is the default, and differs from Standard only
+// in its name.
 var analyzers = [...]Analyzer{
 	{name: "RavenStandard", tokenizerName: "Standard", nextToken: standardToken, lowercase: true, dropStopWords: true},
 	{name: "Standard", tokenizerName: "Standard", nextToken: standardToken, lowercase: true, dropStopWords: true},

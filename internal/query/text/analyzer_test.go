@@ -44,6 +44,8 @@ func TestTerms_BuiltInAnalyzers(t *testing.T) {
 	wantTerms("LowerCaseKeywordAnalyzer", "the herons, seen at dawn: ana@mail.example 40719.")
 }
 
+// The last two cases exceed TermBytesMax, which is 255. One long word is truncated to 127 letters
+// of two bytes. A long token that consists of several runs is split after the last run that fits.
 func TestTerms_StandardFollowsClassicTokenizer(t *testing.T) {
 	wantTerms := func(in, want string) {
 		t.Helper()
@@ -71,6 +73,7 @@ func TestTerms_StandardFollowsClassicTokenizer(t *testing.T) {
 	wantTerms(strings.Repeat("1.", 200), strings.Repeat("1.", 126)+"1|"+strings.Repeat("1.", 72)+"1")
 }
 
+// In the last case, both invalid bounds are clamped to 32, so a word of 33 letters has two n-grams.
 func TestTerms_SplitsTokensIntoNGrams(t *testing.T) {
 	if got, want := joinedTerms(text.NGram(2, 3), "Örtl the x"), "ör|ört|rt|rtl|tl"; got != want {
 		t.Errorf("got %s, want %s", got, want)
@@ -83,6 +86,8 @@ func TestTerms_SplitsTokensIntoNGrams(t *testing.T) {
 	}
 }
 
+// Each term is formatted as term@position=source, where source is the text between its offsets. The
+// stop words at positions 0 and 2 are dropped.
 func TestTerms_ReportPositionsAndOffsets(t *testing.T) {
 	const in = "The Öl, of Ana's U.S. mill"
 	var got []string
@@ -95,6 +100,7 @@ func TestTerms_ReportPositionsAndOffsets(t *testing.T) {
 	}
 }
 
+// An empty expected name means that Find must fail.
 func TestFind_AcceptsAllNameForms(t *testing.T) {
 	wantAnalyzer := func(name, want string) {
 		t.Helper()

@@ -33,6 +33,9 @@ func foldToASCII(w []byte) []byte {
 	return out
 }
 
+// appendFolded appends the ASCII replacement of r: its entry in specialFoldings, or its Unicode
+// decomposition without the marks. If the base letter has no ASCII form, as in Greek, it appends r
+// unchanged.
 func appendFolded(dst []byte, r rune) []byte {
 	if s, ok := specialFoldings[r]; ok {
 		return append(dst, s...)

@@ -6,7 +6,8 @@ import (
 	"unicode/utf8"
 )
 
-// appendForm appends the token w, without the characters that its form f removes.
+// appendForm appends the token w to dst, after removing or replacing the characters that f
+// specifies; see tokenForm.
 func appendForm(dst, w []byte, f tokenForm) []byte {
 	switch f {
 	case acronymForm:

@@ -6,6 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
+// In the cases with 10 and 20 characters, the similarity equals the threshold exactly, so
+// floating-point error must not make them fail.
 func TestIsSimilar_ComparesEditDistanceWithThreshold(t *testing.T) {
 	wantSimilar := func(a, b string, threshold float64, want bool) {
 		t.Helper()

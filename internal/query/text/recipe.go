@@ -16,12 +16,12 @@ import (
 //
 //	{"Tokenizer":"Standard","Filters":["LowerCase",{"Stop":["der","die","das"]}]}
 type Recipe struct {
-	Tokenizer string // a key of tokenizers
+	Tokenizer string // a name in the map tokenizers, such as "Standard"
 	Filters   []Step `json:",omitempty"`
 }
 
-// Step is one filter of a Recipe: a key of filterKinds, with the filter's arguments. Its JSON form
-// is the name alone, or {"Name": [numbers or words]}.
+// Step is one filter of a Recipe: a name in the map filterKinds, with the filter's arguments. Its
+// JSON form is the name alone, or {"Name": [numbers or words]}.
 type Step struct {
 	Name    string
 	Words   []string // for Stop; nil means the English stop words
@@ -155,6 +155,8 @@ func checkWordArgs(s Step) string {
 	return ""
 }
 
+// numberRangeChecker returns a filterKind.checkArgs that requires a minimum and a maximum, both
+// between lowest and highest.
 func numberRangeChecker(lowest, highest int) func(Step) string {
 	return func(s Step) string {
 		if n := s.Numbers; len(n) != 2 || n[0] < lowest || n[1] < n[0] || n[1] > highest {
@@ -166,6 +168,10 @@ func numberRangeChecker(lowest, highest int) func(Step) string {
 
 // Compose returns the analyzer that r describes. Its name is r.String(). The error is a
 // *RecipeError.
+//
+// Compose also builds two variants for searches. The one for ordinary words has all filters except
+// those for n-grams. The one for wildcard words does not split its input, and has only the filters
+// marked forWildcards.
 func Compose(r Recipe) (*Analyzer, error) {
 	tokenizer := tokenizers[r.Tokenizer]
 	if tokenizer == nil {
@@ -223,7 +229,8 @@ func joinSortedKeys[V any](table map[string]V) string {
 	return strings.Join(slices.Sorted(maps.Keys(table)), ", ")
 }
 
-// filteredTerms yields the tokens of text after passing them through the filters.
+// filteredTerms yields the tokens of text after passing them through the filters. It chains the
+// filters from last to first, so that each one calls the next, and the last one yields.
 func (a *Analyzer) filteredTerms(text []byte, yield func(Term) bool) {
 	emit := func(t Term) bool {
 		if !a.singleTerm {

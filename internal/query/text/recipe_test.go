@@ -48,7 +48,8 @@ func TestPorterStem_MatchesPaperExamples(t *testing.T) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
-	// The examples from Porter's paper, step by step.
+	// The examples from Porter's paper, step by step. The last case has words that are not stemmed,
+	// because they have an upper-case letter, a non-ASCII letter, or only two letters.
 	wantStems("caresses ponies ties caress cats", "caress poni ti caress cat")
 	wantStems("feed agreed plastered bled motoring sing", "feed agre plaster bled motor sing") //nolint:misspell // stems, and words of the paper
 	wantStems("conflated troubled sized hopping tanned falling hissing fizzed failing filing", "conflat troubl size hop tan fall hiss fizz fail file")

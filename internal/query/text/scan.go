@@ -14,7 +14,8 @@ const (
 	space            // white space
 	letter           // letters and combining marks
 	digit            // decimal digits
-	// characters of scripts without spaces between words; the standard tokenizer makes each a token
+	// ideograph is the class of Chinese and Japanese characters, which are written without spaces
+	// between words. The standard tokenizer makes each of them a token.
 	ideograph
 )
 

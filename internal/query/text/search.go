@@ -81,7 +81,9 @@ func (a *Analyzer) analyzeWord(part string, quoted bool) Word {
 	return w
 }
 
-// wildcardWord parses a word that begins or ends with *. It returns false for any other word.
+// wildcardWord parses a word that begins or ends with *. It returns false for any other word, so a *
+// inside a word is not a wildcard. A word that consists only of stars has an empty term with both
+// Prefix and Suffix, and so matches every term.
 func (a *Analyzer) wildcardWord(part string) (Word, bool) {
 	start, end := 0, len(part)
 	for start < end && part[start] == '*' {

@@ -31,6 +31,8 @@ func formatSearchWords(a *text.Analyzer, query string) string {
 	return strings.Join(all, "|")
 }
 
+// The expected words are in the notation of formatSearchWords. A * inside a word is not a wildcard:
+// in "a*b" it separates the stop word "a" from "b".
 func TestSearch_ParsesWordsPhrasesAndWildcards(t *testing.T) {
 	wantWords := func(name, query, want string) {
 		t.Helper()
@@ -50,7 +52,8 @@ func TestSearch_ParsesWordsPhrasesAndWildcards(t *testing.T) {
 	wantWords("NGram", "The Herons", "herons")
 }
 
-// FuzzTerms checks the documented properties of terms for any text.
+// FuzzTerms runs checkTermInvariants on any text. It also parses the text as a search, in which
+// every word must have a first term at position 0.
 func FuzzTerms(f *testing.F) {
 	for _, s := range []string{"The Herons, Ana@mail.example 40719.", "U.S.A. O’Neil's AT&T", "a-1-b.2_c@d-e.f", "東京 ȺȾ \xff\xe2\x80", `"a b" c* "`} {
 		f.Add(s)
@@ -68,6 +71,9 @@ func FuzzTerms(f *testing.F) {
 	})
 }
 
+// checkTermInvariants checks that the terms of s are in order and inside s, are neither empty nor
+// too long, and do not depend on the surrounding text. The n-grams of one word share its position
+// and offsets.
 func checkTermInvariants(t *testing.T, a *text.Analyzer, s string) {
 	t.Helper()
 	last := text.Term{Position: -1}

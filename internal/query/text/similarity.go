@@ -1,8 +1,9 @@
 package text
 
-// JaroWinkler returns the Jaro-Winkler similarity of a and b, from 0 to 1 for equal strings. It
-// counts the characters that both have at nearby positions and how many of them are transposed, and
-// adds a bonus for a common prefix (Winkler, "String Comparator Metrics", 1990).
+// JaroWinkler returns the Jaro-Winkler similarity of a and b. It is between 0 and 1, and is 1 for
+// equal strings. The measure counts the characters that both have at nearby positions and how many
+// of them are transposed, and adds a bonus for a common prefix (Winkler, "String Comparator
+// Metrics", 1990).
 func JaroWinkler(a, b []byte) float64 {
 	x, y := []rune(string(a)), []rune(string(b))
 	if len(x) > len(y) {
@@ -58,9 +59,9 @@ func jaroSimilarity(short, long []rune) float64 {
 	return (n/float64(len(short)) + n/float64(len(long)) + (n-float64(transposed)/2)/n) / 3
 }
 
-// BigramSimilarity returns Dice's coefficient of the character bigrams of a and b, from 0 to 1 for
-// equal strings. The start of a string counts as a character (Kondrak, "N-Gram Similarity and
-// Distance", 2005).
+// BigramSimilarity returns Dice's coefficient of the character bigrams of a and b. It is between 0
+// and 1, and is 1 for equal strings. The start of a string counts as a character (Kondrak, "N-Gram
+// Similarity and Distance", 2005).
 func BigramSimilarity(a, b []byte) float64 {
 	x, y := bigrams(a), bigrams(b)
 	if len(x)+len(y) == 0 {

@@ -5,15 +5,15 @@ import "unicode/utf8"
 // The standard tokenizer follows the rules of Lucene's ClassicTokenizer
 // (https://lucene.apache.org/core/9_0_0/analysis/common/org/apache/lucene/analysis/standard/ClassicTokenizer.html).
 // A run of letters and digits is a token. Several runs form one token if they match one of these
-// patterns, and the longest match wins:
+// rules, and the longest match wins:
 //
-//	o'neil, ana's        letters around apostrophes; a final 's is dropped
-//	u.s.a.               single letters separated by dots; the dots are dropped
-//	at&t                 letters around one & or @
-//	ana@mail.example     an email address: runs joined by . - _, then @, then two
-//	                     or more runs joined by . or -
-//	www.example.com      runs joined by dots
-//	xy-42/7, 1,000.5     runs joined by _ - / . , where every other run has a digit
+//	apostrophes  o'neil, ana's     letters around apostrophes; a final 's is dropped
+//	acronym      u.s.a.            single letters separated by dots; the dots are dropped
+//	company      at&t              letters around one & or @
+//	email        ana@mail.example  runs joined by . - _, then @, then two or more runs
+//	                               joined by . or -
+//	host         www.example.com   runs joined by dots
+//	serial       xy-42/7, 1,000.5  runs joined by _ - / . , where every other run has a digit
 //
 // Each ideograph is a token by itself.
 
@@ -33,7 +33,8 @@ type run struct {
 }
 
 // runAt returns the run that begins at offset i, which is empty if there is no letter or digit
-// there.
+// there. It looks up each byte in asciiClasses, masked to stay inside that table, and replaces the
+// result if the byte is not ASCII.
 func runAt(text []byte, i int) run {
 	r := run{start: i, end: i}
 	for r.end < len(text) {
@@ -139,8 +140,8 @@ func runAfter(text []byte, i int, joiners string) run {
 	return run{start: i, end: i}
 }
 
-// Each of the following functions implements one rule. It returns the end offset of the match, or
-// first.end if the rule does not match.
+// Each of the following functions implements the rule of the same name, as listed at the top of
+// this file. It returns the end offset of the match, or first.end if the rule does not match.
 
 func matchApostrophes(text []byte, first run) int {
 	end := first.end

@@ -7,8 +7,11 @@ import (
 
 // stem returns the stem of a lower-case English word. It implements M. F. Porter, "An algorithm for
 // suffix stripping", Program 14 (1980) (https://tartarus.org/martin/PorterStemmer/def.txt), with
-// the three departures of the author's own implementations. A word that contains anything but the
-// letters a to z is returned unchanged.
+// the three departures of the author's own implementations: words of up to two letters are not
+// stemmed, the rule for "abli" becomes one for "bli", and there is a rule for "logi". A word that
+// contains anything but the letters a to z is returned unchanged.
+//
+// Step 1 of the paper consists of removePlural, removeEdOrIng and the change of a final y to i.
 func stem(w []byte) []byte {
 	if len(w) <= 2 || slices.ContainsFunc(w, func(c byte) bool { return c < 'a' || c > 'z' }) {
 		return w

@@ -10,6 +10,7 @@ var stopWords = map[string]bool{
 	"was": true, "will": true, "with": true,
 }
 
+// stopWordBytesMax is the length of the longest word in stopWords.
 const stopWordBytesMax = 5
 
 // stopLengths holds, for each first byte, a bit set of the lengths of the stop words that begin

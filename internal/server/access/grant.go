@@ -27,10 +27,13 @@ func (p Permission) String() string {
 	}[p]
 }
 
-// Clearance is a caller's cluster-wide role. The values are the names used in the protocol.
+// Clearance is a caller's cluster-wide role. The values are the names that clients use in the HTTP
+// API.
 type Clearance string
 
-// The clearances.
+// The clearances. Unauthenticated has only the permission Anyone. A ValidUser has access to the
+// databases that Grant.Databases lists. An Operator has the permission Operate, which includes full
+// access to all databases. ClusterAdmin and ClusterNode both have all permissions.
 const (
 	Unauthenticated Clearance = "UnauthenticatedClients"
 	ValidUser       Clearance = "ValidUser"
@@ -53,7 +56,8 @@ func (c Clearance) permission() Permission {
 	}
 }
 
-// Level is a user's access level for one database. The values are the names used in the protocol.
+// Level is a user's access level for one database. The values are the names that clients use in the
+// HTTP API.
 type Level string
 
 // The levels.
@@ -115,8 +119,8 @@ func (g Grant) MayManage(other Grant) bool {
 	return g.May(max(Operate, other.Clearance.permission()), "")
 }
 
-// Validate returns a fault.Invalid error if g has a clearance that cannot be granted, an invalid or
-// duplicate database name, or an unknown access level.
+// Validate returns a fault.Invalid error if the clearance of g is Unauthenticated or unknown, or if
+// g has an invalid or duplicate database name, or an unknown access level.
 func (g Grant) Validate() error {
 	if g.Clearance.permission() == Anyone {
 		return fault.Errorf(fault.Invalid,

@@ -10,6 +10,8 @@ func userGrant(levels map[string]access.Level) access.Grant {
 	return access.Grant{Clearance: access.ValidUser, Databases: levels}
 }
 
+// Each grant is checked against the database "shop". "Root" is an unknown clearance, for which the
+// access levels are ignored.
 func TestMay_GrantsUpToHighestPermission(t *testing.T) {
 	wantHighestPermission := func(g access.Grant, highest access.Permission) {
 		t.Helper()
@@ -29,6 +31,8 @@ func TestMay_GrantsUpToHighestPermission(t *testing.T) {
 	wantHighestPermission(access.Grant{Clearance: access.ClusterAdmin}, access.AdminCluster)
 }
 
+// A ValidUser, the first grant in the list, may manage no credential. Each other grant may manage
+// the grants up to its own position.
 func TestMayManage_RejectsHigherClearance(t *testing.T) {
 	ascendingGrants := []access.Grant{userGrant(nil), {Clearance: access.Operator}, {Clearance: access.ClusterNode}}
 	for i, g := range ascendingGrants {

@@ -18,8 +18,10 @@ const (
 	challengeHTTP       = "http-01"
 )
 
-// solveChallenges has the CA validate all names of an order. It sets all DNS records before it
-// requests any validation, because a wildcard and its base domain use the same record name.
+// solveChallenges has the CA validate all names of an order, except those whose validation an
+// earlier attempt has already started. It sets all DNS records before it requests any validation. A
+// wildcard and its base domain use the same record name, so that name should have both values
+// before the CA looks it up for either.
 func (a *attempt) solveChallenges(ctx context.Context, acmeOrder protocol.Order) error {
 	var ready []protocol.Challenge
 	var records []record
@@ -61,10 +63,14 @@ func (a *attempt) solveChallenges(ctx context.Context, acmeOrder protocol.Order)
 	return nil
 }
 
-// chooseChallenge returns the first challenge that the client can solve, trying the persistent DNS
-// record, the DNS hook and HTTP in that order. In that case unsolved is empty. If there is none,
-// unsolved is text for an error message: the domain name and, if the CA offers the persistent DNS
-// challenge, the record that would satisfy it.
+// chooseChallenge returns the first challenge that the client can solve, and an empty unsolved. It
+// tries, in this order:
+//   - dns-persist-01, if an operator has already created its permanent TXT record
+//   - dns-01, if there is a hook (see Options) that can create a TXT record
+//   - http-01, if Options.HTTPAddress is set
+//
+// If the client can solve none, unsolved is text for an error message: the domain name and, if the
+// CA offers dns-persist-01, the record that would satisfy it.
 func (a *attempt) chooseChallenge(ctx context.Context, authz protocol.Authorization) (c protocol.Challenge, unsolved string) {
 	selectIfOffered := func(kind string) bool {
 		i := slices.IndexFunc(authz.Challenges, func(c protocol.Challenge) bool { return c.Type == kind })
@@ -137,6 +143,8 @@ func (a *attempt) removeRecords(ctx context.Context) {
 	}
 }
 
+// runHook runs the operator's DNS program (Options.Hook) for the record r. operation is "SetTxt" or
+// "RemoveTxt".
 func (a *attempt) runHook(ctx context.Context, operation string, r record) error {
 	if _, err := a.opts.Hook.Call(ctx, subprocess.Request{Operation: operation, Name: r.Name, Value: r.Value}, 0); err != nil {
 		return errcode.ProgramFailed.Errorf("%s for %s: %v", operation, r.Name, err)
@@ -144,6 +152,8 @@ func (a *attempt) runHook(ctx context.Context, operation string, r record) error
 	return nil
 }
 
+// awaitAuthorization waits until the CA has finished validating the domain name whose authorization
+// is at url. If the validation has failed, it abandons the order and returns the CA's reason.
 func (a *attempt) awaitAuthorization(ctx context.Context, url string) error {
 	var authz protocol.Authorization
 	err := poll(ctx, func() (_ bool, err error) {

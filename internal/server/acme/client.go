@@ -22,7 +22,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
-// Options specifies which certificate to order, and how. All fields are required.
+// Options specifies which certificate to order, and how. Transport, Now and Logger are required. Of
+// the embedded settings, Directory is the URL of the CA, and Hook, called the hook in this package,
+// is an optional program of the operator that sets and removes TXT records in the DNS.
 type Options struct {
 	config.ACME
 	Transport http.RoundTripper // see NewTransport
@@ -36,6 +38,9 @@ type Client struct {
 	resolvers []resolver
 }
 
+// dnsNamePattern matches a lower-case domain name with at least two labels, optionally preceded by
+// "*.". The last label starts with a letter, which rules out IP addresses. New also checks the
+// limit of 253 bytes that the DNS sets for a name.
 var dnsNamePattern = regexp.MustCompile(`^(\*\.)?([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)+[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
 
 // New validates the options and returns a client. It sends no request.
@@ -79,8 +84,10 @@ func (c *Client) StateName() string {
 	return StatePrefix + shortDigest(c.opts.Directory+" "+c.opts.Profile+" "+strings.Join(c.opts.Names, " "))
 }
 
+// accountStoreName returns the name of c's account in a Store. There is one account for each CA.
 func (c *Client) accountName() string { return "account-" + shortDigest(c.opts.Directory) }
 
+// shortDigest returns the first 8 bytes of the SHA-256 hash of text, as 16 hexadecimal digits.
 func shortDigest(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }
 
 // Obtain returns a state with a certificate that is not due for renewal, and orders one if

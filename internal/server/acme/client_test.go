@@ -40,6 +40,9 @@ func TestNew_RejectsInvalidNamesAndURL(t *testing.T) {
 	wantErrorCode(t, err, errcode.ACMEUnreachable)
 }
 
+// The test covers three mistakes: the URL of the CA leads to an ordinary web server, the CA is on a
+// loopback address that the egress policy forbids, and other users can read the file with the
+// account key.
 func TestObtain_ReportsMisconfiguration(t *testing.T) {
 	web := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<html>") }))
 	defer web.Close()

@@ -14,9 +14,9 @@ type resolver struct {
 	*net.Resolver
 }
 
-// newResolver returns a resolver that queries the DNS server at address. The egress policy does not
-// apply: resolvers often have loopback or link-local addresses, and they come only from the
-// server's settings.
+// newResolver returns a resolver that queries the DNS server at address. The restrictions on
+// outgoing connections (package egress) do not apply: resolvers often have loopback or link-local
+// addresses, and they come only from the server's settings.
 func newResolver(address string) resolver {
 	return resolver{address, &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, network, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, address)
@@ -38,12 +38,17 @@ func (c *Client) resolverMissingRecord(ctx context.Context, name string, accepts
 	return ""
 }
 
-// persistentRecord describes the required content of a dns-persist-01 TXT record.
+// persistentRecord describes the required content of a dns-persist-01 TXT record. An operator
+// creates that record once, and it allows one ACME account to get certificates for the domain from
+// then on.
 type persistentRecord struct {
-	issuers  []string // the record must name one of these issuers
-	account  string
+	issuers []string // the record must name one of these issuers
+	// the URL of the ACME account that the record must name
+	account string
+	// whether the record must also allow wildcard certificates
 	wildcard bool
-	now      time.Time
+	// the time at which the record must not have expired
+	now time.Time
 }
 
 // text returns the value of a TXT record that meets the requirements.

@@ -25,9 +25,10 @@ func TestPickRenewalTime_StaysWithinLifetime(t *testing.T) {
 	wantRenewalBetween(45, none, none, 30*24, 30*24)
 	wantRenewalBetween(90, none, none, 60*24, 60*24)
 	wantRenewalBetween(90, hour(100), hour(110), 100, 110)
-	wantRenewalBetween(90, hour(110), hour(100), 60*24, 60*24)   // invalid window
-	wantRenewalBetween(90, hour(-20), hour(-10), 1, 1)           // no back-to-back orders
-	wantRenewalBetween(90, hour(9000), hour(9001), 81*24, 81*24) // not after expiration
+	wantRenewalBetween(90, hour(110), hour(100), 60*24, 60*24) // invalid window
+	wantRenewalBetween(90, hour(-20), hour(-10), 1, 1)         // a window in the past: wait for an hour
+	// a window after the expiration: renew at 90% of the lifetime
+	wantRenewalBetween(90, hour(9000), hour(9001), 81*24, 81*24)
 }
 
 func FuzzPersistentRecord(f *testing.F) {

@@ -17,8 +17,9 @@ const (
 
 	// The interval between polls doubles from pollIntervalFirst up to pollIntervalMax.
 	pollIntervalFirst, pollIntervalMax = 100 * time.Millisecond, 5 * time.Second
-	// The renewal window (ARI) is fetched as often as the CA requests, within these bounds (RFC
-	// 9773, section 4.3.2).
+	// The renewal window (ACME Renewal Information, ARI) is fetched as often as the CA requests,
+	// between ariIntervalMin and ariIntervalMax (RFC 9773, section 4.3.2). ariIntervalDefault
+	// applies if the CA requests no interval.
 	ariIntervalMin, ariIntervalDefault, ariIntervalMax = time.Minute, 6 * time.Hour, 24 * time.Hour
 	// After a rate limit error, the client waits as long as the CA requests, up to
 	// rateLimitWaitMax. It waits rateLimitWaitDefault if the CA gives no duration.

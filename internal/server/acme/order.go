@@ -51,7 +51,7 @@ func (a *attempt) runOrder(ctx context.Context) error {
 }
 
 // resumeOrder returns the order in progress, or the zero value if there is none that can still
-// succeed.
+// succeed. It abandons a saved order that the CA no longer has or has marked as invalid.
 func (a *attempt) resumeOrder(ctx context.Context) (none protocol.Order, err error) {
 	saved := a.state.Order
 	if saved == nil {
@@ -120,7 +120,9 @@ func (a *attempt) findLostOrder(ctx context.Context) (url string, err error) {
 	return "", nil
 }
 
-// placeOrder saves the intent to order along with a new key, places the order, and saves its URL.
+// placeOrder places a new order and saves its URL. Before that, it saves the order with a new
+// certificate key and without a URL, so that a later attempt knows to search for the order if the
+// response is lost (see findLostOrder).
 func (a *attempt) placeOrder(ctx context.Context) (o protocol.Order, err error) {
 	key, err := newKey()
 	if err != nil {
@@ -138,8 +140,9 @@ func (a *attempt) placeOrder(ctx context.Context) (o protocol.Order, err error) 
 	defer func() { a.recorder.noRetry = false }()
 	o, err = a.ca.NewOrder(ctx, a.account, request)
 	if p, ok := errors.AsType[protocol.Problem](err); ok && request.Replaces != "" && p.Type != protocol.ProblemTypeRateLimited {
-		// Retry without Replaces: the CA may have registered an abandoned order as the
-		// certificate's replacement, and accepts only one.
+		// Retry without the field Replaces, which names the certificate that the order renews. The
+		// CA accepts only one replacement for a certificate, and may have registered an abandoned
+		// order as that replacement.
 		request.Replaces = ""
 		o, err = a.ca.NewOrder(ctx, a.account, request)
 	}
@@ -160,6 +163,8 @@ func (a *attempt) awaitOrder(ctx context.Context, o protocol.Order) (next protoc
 	return next, err
 }
 
+// finalize sends the certificate signing request for an order whose names are all validated, and
+// returns the updated order.
 func (a *attempt) finalize(ctx context.Context, o protocol.Order) (protocol.Order, error) {
 	key, err := parseKey(a.state.Order.Key)
 	if err != nil {
@@ -175,6 +180,8 @@ func (a *attempt) finalize(ctx context.Context, o protocol.Order) (protocol.Orde
 	return o, err
 }
 
+// downloadAndSave downloads the certificate of a valid order, removes the order's TXT records, and
+// replaces the saved state with one that has the certificate and no order.
 func (a *attempt) download(ctx context.Context, o protocol.Order) error {
 	chains, err := a.ca.GetCertificateChain(ctx, a.account, o.Certificate)
 	if err != nil {

@@ -23,15 +23,18 @@ import (
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
-// harness orders certificates from Pebble. It also acts as the client's store and transport, so
-// that a test can observe each step and inject faults.
+// harness orders certificates from Pebble, the test CA of Let's Encrypt (see package acmetest). It
+// also acts as the client's store and transport, so that a test can observe each step and inject
+// faults.
 type harness struct {
 	t           *testing.T
 	pebble      *acmetest.Pebble
 	settings    config.ACME
 	clockOffset time.Duration // added to the client's clock
 
-	saved          map[string][]byte
+	// the contents of the store
+	saved map[string][]byte
+	// the transport that reaches Pebble
 	next           http.RoundTripper
 	requests       int
 	onStep         func(stepName string) error // called before and after each request and each save
@@ -111,6 +114,8 @@ func (h *harness) obtain() (acme.State, *x509.Certificate) {
 	return state, pair.Leaf
 }
 
+// wantFailure calls Obtain, checks that it fails with the error code want, and returns the error
+// message.
 func (h *harness) wantFailure(want *errcode.Descriptor) string {
 	h.t.Helper()
 	_, err := h.client().Obtain(h.t.Context(), h)
@@ -138,6 +143,8 @@ func TestPebble_WildcardCertificateFromDNSHookIsReused(t *testing.T) {
 	}
 }
 
+// The first attempt fails because nothing listens for the challenge yet, and the second succeeds. A
+// wildcard name cannot be validated over HTTP.
 func TestPebble_HTTPChallenge(t *testing.T) {
 	p := acmetest.Start(t)
 	h := newHarness(t, p, "db.test")
@@ -180,6 +187,9 @@ func TestPebble_PersistentRecordIsShownAndUsed(t *testing.T) {
 	}
 }
 
+// The same order is resumed after the hook, here the program false, has failed, and after a record
+// was missing from one resolver. The last check is separate: the CA rejects the name blocked.test,
+// which is on its blocklist.
 func TestPebble_OrderSurvivesDNSFailures(t *testing.T) {
 	p := acmetest.Start(t)
 	h := newHarness(t, p, "db.test")
@@ -198,19 +208,23 @@ func TestPebble_OrderSurvivesDNSFailures(t *testing.T) {
 // The test simulates a process crash before and after each request and each save. Each run is
 // interrupted at the first step that no earlier run was interrupted at, and must then complete with
 // only one order. The later runs share one account, so that its order list spans several pages.
+//
+// The test ends with the first run that has no new step, and fails if there were implausibly few
+// steps, fewer than 30.
 func TestPebble_StopAtEachStepLeavesOneOrder(t *testing.T) {
 	p := acmetest.Start(t)
 	accounts, tried := map[string][]byte{}, map[string]bool{}
 	ids := regexp.MustCompile(`/[^/ ]{16,}|-[0-9a-f]{16}`)
 	for stop := 0; ; stop++ {
 		h := newHarness(t, p, fmt.Sprintf("n%d.test", stop), fmt.Sprintf("*.n%d.test", stop))
-		if stop > 8 { // The earlier runs interrupt the creation of the account, so each needs a new one.
+		if stop > 8 { // The runs up to 8 interrupt the creation of the account, so each needs a new one.
 			h.saved = accounts
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		seen, stoppedAt := map[string]int{}, ""
 		// Identify steps by name and not by position, because Pebble rejects nonces at random,
-		// which adds requests.
+		// which adds requests. The random IDs in URLs and the hashes in the store's names are
+		// removed, so that a step has the same name in every run.
 		h.onStep = func(stepName string) error {
 			stepName = ids.ReplaceAllString(stepName, "")
 			seen[stepName]++
@@ -236,6 +250,8 @@ func TestPebble_StopAtEachStepLeavesOneOrder(t *testing.T) {
 	}
 }
 
+// The test drops the response to the request that creates the order. /order-plz is Pebble's path
+// for that request.
 func TestPebble_LostResponseDoesNotDuplicateOrder(t *testing.T) {
 	p := acmetest.Start(t)
 	h := newHarness(t, p, "db.test")
@@ -251,6 +267,9 @@ func TestPebble_LostResponseDoesNotDuplicateOrder(t *testing.T) {
 	wantOrders(t, p, 1)
 }
 
+// The renewal is at two thirds of the lifetime, or within the window that the CA suggests through
+// ARI. To simulate a CA without ARI, the test hides renewalInfo in Pebble's directory. It uses a
+// different directory URL for that, because the ACME library caches directories by URL.
 func TestPebble_RenewsAtScheduledTime(t *testing.T) {
 	p := acmetest.Start(t)
 	for _, days := range []int{6, 45, 90} {

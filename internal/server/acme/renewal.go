@@ -14,8 +14,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/cert"
 )
 
-// scheduleRenewal fetches the renewal window (ARI, RFC 9773) from the CA, and saves the resulting
-// renewal time. If the CA does not provide a window, the renewal time is unchanged.
+// scheduleRenewal fetches the period in which the CA suggests renewing the certificate, the renewal
+// window (ACME Renewal Information or ARI, RFC 9773). It saves the resulting renewal time, and the
+// time at which to fetch the window again. If the CA does not provide a window, the renewal time is
+// unchanged.
 func (a *attempt) scheduleRenewal(ctx context.Context) error {
 	s := &a.state
 	pair, err := s.Pair()
@@ -36,9 +38,13 @@ func (a *attempt) scheduleRenewal(ctx context.Context) error {
 	return a.save(ctx)
 }
 
-// pickRenewalTime picks a renewal time for c between start and end, or at two thirds of c's
-// lifetime if there is no valid window. The time within a window is derived from the certificate's
-// hash, so it differs between certificates but is stable across calls for the same one.
+// pickRenewalTime picks a renewal time for c in the window from start to end, or at two thirds of
+// c's lifetime if there is no valid window. The time within a window is derived from the
+// certificate's hash, so it differs between certificates but is stable across calls for the same
+// one.
+//
+// Regardless of the window, the result is neither in the last tenth of the lifetime nor immediately
+// after s.IssuedAt.
 func (s *State) pickRenewalTime(c *x509.Certificate, start, end time.Time) time.Time {
 	renewal, lifetime := cert.RenewAt(c), c.NotAfter.Sub(c.NotBefore)
 	if !start.IsZero() && end.After(start) {

@@ -60,7 +60,8 @@ type State struct {
 	RenewAt     time.Time `json:",omitzero"`
 	AskAt       time.Time `json:",omitzero"` // when to fetch the renewal window again
 	NotBefore   time.Time `json:",omitzero"` // when the CA's rate limit ends
-	Order       *order    `json:",omitempty"`
+	// the order in progress; nil if there is none
+	Order *order `json:",omitempty"`
 }
 
 // order is an order in progress. Its status is not saved, but fetched from the CA.
@@ -70,7 +71,7 @@ type order struct {
 	Records []record // TXT records that the hook may have set
 }
 
-// record is a TXT record.
+// txtRecord is a DNS TXT record.
 type record struct{ Name, Value string }
 
 // LoadState returns the state saved under name, which comes from Client.StateName. It returns the

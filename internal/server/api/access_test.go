@@ -21,12 +21,18 @@ const accessTablePath = "testdata/access.tsv"
 // permissionOrder lists the names of the permissions in ascending order.
 var permissionOrder = []string{"anyone", "valid user", "database read", "database write", "database admin", "operator", "cluster admin"}
 
+// isBelow reports whether permission comes before other in permissionOrder.
 func isBelow(permission, other string) bool {
 	return slices.Index(permissionOrder, permission) < slices.Index(permissionOrder, other)
 }
 
-// minPermission returns the lowest permission that a route may require. It is independent of the
-// route table, so it catches a route that requires too little.
+// minPermission returns the lowest permission that a route may require. It derives the permission
+// from the method and the path, independently of the route table, so it catches a route that
+// requires too little.
+//
+// In general, GET and HEAD only read, and paths that start with /admin/ are administrative. The
+// lists hold the exceptions. In addition, GET /hilo/next writes, and managing snapshots counts as
+// reading.
 func minPermission(method, route string) string {
 	public := strings.Fields("/ /build/version /debug/routes /openapi.json /.well-known/rookery-login /login /studio-session /replication/connect")
 	postedReads := strings.Fields("/docs /multi_get /queries /streams/queries /indexes/has-changed /indexes/test /analyzers/test /attachments /attachments/bulk /smuggler/export")
@@ -53,10 +59,11 @@ func minPermission(method, route string) string {
 	return "valid user"
 }
 
-// Every kind of caller calls every route of a handler whose routes only respond with 204. Exactly
-// the callers with the route's permission must get through, a refusal must not reveal whether the
-// database exists, and administrative routes must be audited. The results are also compared with
-// testdata/access.tsv.
+// Every kind of caller calls every route. The routes' handlers are replaced by one that responds
+// with 204, so that status means that the caller got through. Exactly the callers with the route's
+// permission must get through, and the others must get 403. A refusal must be the same for the
+// existing database DB1 and the missing database Missing9. Administrative routes must be audited.
+// The results are also compared with testdata/access.tsv.
 func TestAccess_EveryRouteWithEveryCaller(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartSecured(t)

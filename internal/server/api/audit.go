@@ -16,9 +16,9 @@ import (
 // Requests are audited by the middleware in this file, not by their handlers, so a handler cannot
 // forget to do it.
 
-// extraAuditedRoutes lists the routes that are audited although they are not administrative
-// changes. They expose data in bulk, a key or server internals, define indexes or subscriptions,
-// disconnect subscription workers, or retry or discard dead letters.
+// extraAuditedRoutes lists the routes that are audited in addition to the administrative changes
+// (see isAudited). They expose data in bulk, a key or server internals, define indexes or
+// subscriptions, disconnect subscription workers, or retry or discard dead letters.
 var extraAuditedRoutes = []string{
 	"GET /databases/{db}/smuggler/export", "POST /databases/{db}/smuggler/export", "PUT /databases/{db}/indexes",
 	"PUT /databases/{db}/subscriptions", "POST /databases/{db}/subscriptions/update",
@@ -27,9 +27,10 @@ var extraAuditedRoutes = []string{
 	"GET /admin/secrets/generate", "GET /admin/debug/info-package", "GET /databases/{db}/debug/info-package", "GET /admin/logs/download",
 }
 
-// beginAudit records the start of an audited request. It fails if the audit log cannot be written
-// and its backlog is full, except for a DELETE on a route that requires at least operator
-// permission: such requests are needed to free disk space and to revoke access.
+// beginAudit records the start of an audited request. While the audit log cannot be written, it
+// keeps a limited backlog of entries. Once that is full, beginAudit fails, except for a DELETE on a
+// route that requires at least operator permission: such requests are needed to free disk space and
+// to revoke access.
 func (h *Handler) beginAudit(r *web.Request) error {
 	log := h.server.AuditLog()
 	if log == nil || !isAudited(r.Route) {
@@ -81,7 +82,11 @@ func refusalReason(err error) string {
 	return err.Error()
 }
 
-// isAudited reports whether every use of a route is recorded in the audit log.
+// isAudited reports whether every use of a route is recorded in the audit log. That is the case for
+// extraAuditedRoutes and for administrative changes: routes that require at least
+// access.AdminDatabase and whose method is not GET or HEAD.
+//
+// The test with HasSuffix only saves building a string for routes that cannot match.
 func isAudited(rt *web.Route) bool {
 	if rt.Permission >= access.AdminDatabase && rt.Method != http.MethodGet && rt.Method != http.MethodHead {
 		return true

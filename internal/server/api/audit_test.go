@@ -34,6 +34,8 @@ func TestAudit_IsOffWithoutTLSOrADirectory(t *testing.T) {
 	}
 }
 
+// The console script server.Dispose() calls Options.Stop. The test uses that callback to read the
+// audit log while the handler runs, and to make the request fail.
 func TestAudit_RecordsStartBeforeHandlerRuns(t *testing.T) {
 	t.Parallel()
 	var n *apitest.Node
@@ -52,6 +54,9 @@ func TestAudit_RecordsStartBeforeHandlerRuns(t *testing.T) {
 	}
 }
 
+// While the audit log cannot be written, audited requests succeed until its backlog is full, and
+// are refused from then on. Requests that are not audited still work, and so does an operator's
+// DELETE, whose entry is written once there is space again.
 func TestAudit_OperatorsCanDeleteOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())

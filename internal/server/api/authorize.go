@@ -8,8 +8,10 @@ import (
 )
 
 // authorize authenticates the caller of r, and returns an error unless the caller may use the
-// route. Until done is called, the request's connection is closed if the caller loses that
-// permission.
+// route. A route that is open to anyone is allowed even if authentication fails.
+//
+// Until done is called, the request's connection is closed if the caller loses the permission that
+// the route requires, for example because its credential is revoked.
 func (h *Handler) authorize(r *web.Request, rt *web.Route, database string) (done func(), err error) {
 	sec, req := h.server.Security(), r.HTTP
 	if h.env.IsUnsecured(req) {

@@ -52,8 +52,8 @@ func BenchmarkQuery_Page(b *testing.B) {
 	benchRequests(b, n, "POST", query, func(int) string { return apitest.QueriesPath })
 }
 
-// benchRequests serves requests sequentially. It reuses the request objects, so that only the
-// handler's allocations are counted.
+// benchRequests serves requests sequentially. It cycles through 1,000 request objects, so that only
+// the handler's allocations are counted. target returns the path and query of the i-th of them.
 func benchRequests(b *testing.B, n *apitest.Node, method, body string, target func(i int) string) {
 	b.Helper()
 	w, text := &apitest.DiscardWriter{Headers: http.Header{}}, strings.NewReader(body)

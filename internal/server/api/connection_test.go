@@ -39,7 +39,7 @@ func TestConnection_IsReusableAfterError(t *testing.T) {
 	wantStatusThenReuse(400, "POST", "/databases/db1/nothing", lengthHeader, body)
 	// method not allowed
 	wantStatusThenReuse(405, "DELETE", "/databases/db1/stats", lengthHeader, body)
-	// rejected; body not read
+	// unsupported encoding; body not read
 	wantStatusThenReuse(501, "PATCH", apitest.DocsPath+"?id=a", "Content-Encoding: br\r\n"+lengthHeader, body)
 	// invalid JSON, chunked
 	wantStatusThenReuse(400, "PUT", apitest.DocsPath+"?id=b", "Transfer-Encoding: chunked\r\n", chunkedBody)
@@ -83,6 +83,8 @@ func TestConnection_RejectsMalformedBodies(t *testing.T) {
 	wantRejected(413, fmt.Sprintf("Content-Length: %d\r\n", web.BodyBytesMax+1), `{`) // too large
 }
 
+// Error responses must be JSON. Responses with status 400 are exempt, because net/http rejects some
+// malformed request lines itself, in plain text.
 func TestConnection_HandlesUnusualRequestTargets(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

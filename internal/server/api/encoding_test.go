@@ -21,7 +21,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// compress returns text compressed with encoding.
+// compress returns text compressed with encoding. "deflate" is the zlib format that HTTP specifies,
+// and "bare deflate" is the same without the zlib header and checksum.
 func compress(t *testing.T, encoding, text string) string {
 	t.Helper()
 	var out bytes.Buffer
@@ -49,8 +50,9 @@ func compress(t *testing.T, encoding, text string) string {
 	return out.String()
 }
 
-// Compressed bodies work on all kinds of routes: those that parse the whole body, forms and
-// streams.
+// Compressed bodies work both on routes that parse the whole body and on routes that stream it. A
+// body that is not compressed as its header says is rejected. A body may be compressed twice, but
+// not three times.
 func TestBodies_MayBeCompressed(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

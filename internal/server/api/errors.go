@@ -43,8 +43,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// exceptionPrefix starts the exception type names in error responses. Official clients choose their
-// exception class by the last segment of a name with this prefix.
+// exceptionPrefix starts the exception type names in error responses. The official RavenDB clients
+// choose their exception class by the last segment of a name with this prefix. The names therefore
+// follow RavenDB's, in which Voron is the storage engine.
 const exceptionPrefix = "Raven.Client.Exceptions."
 
 // statusByKind maps the kind of an error to its default HTTP status and exception type. statusFor
@@ -68,6 +69,9 @@ var statusByKind = map[fault.Kind]web.ErrorStatus{
 
 // statusFor returns the HTTP status and exception type for err. It uses the error's Go type if
 // clients have an exception class for that type, and otherwise the error's kind.
+//
+// For an error that does not concern subscriptions, subscriptionStatusFor returns the default from
+// statusByKind. A case that sets only Type or only Code keeps the other half of that default.
 func statusFor(err error) web.ErrorStatus {
 	status, isSubscriptionError := subscriptionStatusFor(err)
 	switch {
@@ -291,8 +295,9 @@ func (e *routeError) Error() string {
 }
 
 // maskSecrets redacts the part of the request body that err quotes if it may contain a secret,
-// because clients log their errors. That is always the case on public routes, such as login, and on
-// administrative routes if the text mentions a secret.
+// because clients log their errors. On public routes, such as login, any quoted text is redacted.
+// On administrative routes, the text is redacted if it has a word such as "password". To detect
+// that, the text is passed to config.Redact as if it were the name of a setting.
 func maskSecrets(r *web.Request, err error) {
 	invalid, ok := errors.AsType[*web.InvalidError](err)
 	if !ok || invalid.JSON == "" || r.Route == nil {

@@ -6,9 +6,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// checkExclusion rejects a request that should go to another node because the cluster has excluded
-// this one. excluded is the result of Cluster.Excluded, and database is the name in the request's
-// path.
+// checkExclusion rejects a request that should go to another node because this node is excluded:
+// the other nodes refuse it, for example because it was removed from the cluster. excluded is the
+// result of cluster.Cluster.Excluded, and database is the name in the request's path.
 //
 // The database and the cluster reject writes by themselves, but a stream or an operation would have
 // started with status 200 by then, and its client would not fail over. Reads from client libraries,
@@ -31,7 +31,9 @@ func checkExclusion(r *web.Request, excluded error, database string) error {
 	return nil
 }
 
-// isHealthCheck reports whether the request is a health check of the node or of a database.
+// isHealthCheck reports whether the request is a health check of the node or of a database. Apart
+// from the dedicated route, clients use ordinary routes for that, and mark the request with a query
+// parameter.
 func isHealthCheck(r *web.Request) bool {
 	switch r.Route.Path {
 	case "/databases/{db}/healthcheck":
@@ -46,9 +48,10 @@ func isHealthCheck(r *web.Request) bool {
 	return false
 }
 
-// changesData reports whether the route writes documents or their extensions. Killing an operation
-// or a query also needs the write permission, but does not count, because it must remain possible
-// on an excluded node.
+// changesData reports whether the route writes documents or their extensions. In general, those are
+// the routes that require the write permission. An import requires the admin permission, but
+// counts. Killing an operation or a query requires the write permission, but does not count,
+// because it must remain possible on an excluded node.
 func changesData(r *web.Request) bool {
 	switch r.Route.Path {
 	case "/databases/{db}/operations/kill", "/databases/{db}/debug/queries/kill":

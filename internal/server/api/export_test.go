@@ -29,7 +29,7 @@ func NewWithNoopHandlers(o Options) *Handler {
 }
 
 // NewWithFailingRoutes is like New, but adds GET /defect and GET /databases/{db}/defect. Their
-// handler writes part of a response and then calls fail.
+// handler sets the header X-Half, writes part of a body, and then calls fail.
 func NewWithFailingRoutes(o Options, fail func()) *Handler {
 	failingHandler := func(r *web.Request) error {
 		r.SetHeader("X-Half", "done")

@@ -48,6 +48,8 @@ func TestFault_FailedJournalRejectsWritesButServesReads(t *testing.T) {
 	n.Want(http.StatusNoContent, "GET", "/databases/db2/healthcheck", "")
 }
 
+// The test fills the disk and frees it again, twice. After a refused write, a database reports
+// itself as unhealthy for a while before it checks for space again, so the test advances the clock.
 func TestFault_FullDiskRejectsWritesUntilSpaceIsFreed(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())

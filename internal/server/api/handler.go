@@ -40,8 +40,11 @@ type Handler struct {
 	hosts   *hostGuard
 	traffic *monitorapi.Traffic
 
-	parseBudget    *web.RequestBudget
-	receiveBudget  *web.RequestBudget
+	// limits the memory for parsing and writing large request bodies
+	parseBudget *web.RequestBudget
+	// limits the memory for request bodies that are being received
+	receiveBudget *web.RequestBudget
+	// limits the memory for responses
 	responseBudget *web.ResponseBudget
 	idleTimeout    time.Duration // how long a client may go without reading or sending
 }
@@ -81,7 +84,8 @@ func WithConn(ctx context.Context, conn net.Conn) context.Context { return web.W
 // OpenSockets returns the number of open WebSockets.
 func (h *Handler) OpenSockets() int { return h.env.OpenSockets() }
 
-// TrafficWatchers returns the number of clients that are watching requests.
+// TrafficWatchers returns the number of clients that are watching a live list of this node's
+// requests.
 func (h *Handler) TrafficWatchers() int64 { return h.traffic.Watchers() }
 
 // dispatcher implements web.Dispatcher without adding to the exported methods of Handler.
@@ -139,8 +143,9 @@ func (h *Handler) serve(r *web.Request) {
 	h.writeError(r, err)
 }
 
-// dispatch finds the route of r, runs the checks that all routes share, opens the database named in
-// the path, if any, and calls the route's handler.
+// dispatch finds the route of r, runs the checks that all routes share, gets the database named in
+// the path, if any, and calls the route's handler. If that database is being restored,
+// serveFromBackup may serve the request instead.
 func (h *Handler) dispatch(r *web.Request) error {
 	if err := h.hosts.check(r.HTTP); err != nil {
 		return err
@@ -161,7 +166,9 @@ func (h *Handler) dispatch(r *web.Request) error {
 	if err := h.beginAudit(r); err != nil {
 		return err
 	}
-	if rt.Permission >= access.Operate && r.HTTP.TLS != nil { // Only these routes handle encryption keys.
+	// The server lets a request carry encryption keys if its context is marked as having arrived
+	// over TLS. Only routes for operators handle keys, so the other requests need no mark.
+	if rt.Permission >= access.Operate && r.HTTP.TLS != nil {
 		r.HTTP = r.HTTP.WithContext(server.WithTLS(r.HTTP.Context()))
 	}
 	if h.env.Silenced.Load() && rt.Path != clusterapi.ConsolePath {

@@ -42,7 +42,9 @@ func newHostGuard(c config.Config) *hostGuard {
 
 // check returns an error of kind fault.Forbidden if the Host header of r does not name this node.
 func (g *hostGuard) check(r *http.Request) error {
-	// Browsers always send Host, and reject a certificate issued for another name.
+	// A request without Host does not come from a browser. A request over TLS cannot come from a
+	// rebound page either, because the browser would reject the node's certificate, which was
+	// issued for another name. An embedded node checks requests over TLS all the same.
 	if g.allowAll || r.Host == "" || r.TLS != nil && !g.embedded {
 		return nil
 	}

@@ -16,7 +16,8 @@ import (
 )
 
 // With DNS rebinding, the browser considers a web page and the node to have the same origin. The
-// page's requests still carry its own name in the Host header.
+// page's requests still carry its own name in the Host header. The test ends with two requests as
+// such a page would send them: a write, and a WebSocket handshake.
 func TestHosts_RejectsUnknownHosts(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), api.New, "--PublicServerUrl=http://public.example",
@@ -61,7 +62,8 @@ func TestHosts_StarAllowsAll(t *testing.T) {
 }
 
 // A node in a container can be reached by the container's name, and an embedded node by any name.
-// Neither applies to loopback connections, where the request could come from a web page.
+// Neither applies to loopback connections, where the request could come from a web page. In each
+// case, local is the address on which the request arrives, or nil for a call from the same process.
 func TestHosts_AllowsContainerAndEmbeddedNames(t *testing.T) {
 	t.Parallel()
 	embeddedConfig, err := config.ParseSettings(map[string]string{"RunInMemory": "true"})

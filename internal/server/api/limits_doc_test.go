@@ -101,7 +101,8 @@ func limitCases() []limitCase {
 }
 
 // docs/limits.md shows the error response for exceeding each limit. This test exceeds each one and
-// compares the response with the page.
+// compares the response with the page. It first opens as many snapshots as a database may have, so
+// that one more request exceeds that limit.
 func TestLimits_MatchDocumentation(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -56,8 +56,9 @@ const (
 	positionWaitMax = 500 * time.Millisecond
 )
 
-// checkWriteID rejects a write ID on a route that would ignore it, because the client would wrongly
-// assume that a retry is safe.
+// checkWriteID rejects the header web.WriteIDHeader on a route that would ignore it. A client sends
+// an ID in that header so that its write is applied only once, and would wrongly assume that a
+// retry is safe.
 func checkWriteID(r *web.Request, rt *web.Route) error {
 	if r.Header[web.WriteIDHeader] == nil || rt.Path == "/databases/{db}/bulk_docs" ||
 		rt.Method == http.MethodPatch && rt.Path == "/databases/{db}/docs" {
@@ -69,7 +70,9 @@ func checkWriteID(r *web.Request, rt *web.Route) error {
 }
 
 // awaitPosition provides read-your-writes consistency: it waits, for at most positionWaitMax, until
-// this replica has the writes that the client made on other replicas.
+// this replica has the writes that the client made on other replicas. The client has received the
+// position of each write, a change vector, in its response, and sends these positions in the header
+// web.AfterHeader.
 func awaitPosition(r *web.Request) error {
 	text := web.FirstValue(r.Header[web.AfterHeader])
 	if text == "" {
@@ -86,9 +89,10 @@ func awaitPosition(r *web.Request) error {
 	return r.DB.AwaitKnown(ctx, position)
 }
 
-// supportsSnapshot reports whether a route accepts the snapshot header. The other routes read data
-// that is not part of a snapshot. They reject the header, so that a client cannot mistake the
-// latest state for the one it requested.
+// supportsSnapshot reports whether a route accepts the header web.SnapshotHeader, with which a
+// client selects a snapshot that it opened earlier. The other routes read data that is not part of
+// a snapshot. They reject the header, so that a client cannot mistake the latest state for the one
+// it requested.
 func supportsSnapshot(rt *web.Route) bool {
 	switch rt.Method + " " + rt.Path {
 	case "GET /databases/{db}/docs", "POST /databases/{db}/docs", "HEAD /databases/{db}/docs", "POST /databases/{db}/multi_get",

@@ -51,7 +51,9 @@ var missingFeatures = map[string]string{
 	"/setup":                           "the setup wizard",
 }
 
-// missingFeature returns the unsupported feature that path belongs to, or "" if there is none.
+// missingFeature returns the unsupported feature that path belongs to, or "" if there is none. It
+// looks for the longest prefix in missingFeatures that consists of whole segments of path, ignoring
+// case.
 func missingFeature(path string) string {
 	if _, rest, ok := web.SplitDatabase(path); ok {
 		path = "{db}" + rest

@@ -19,8 +19,12 @@ import (
 )
 
 // postMultiGet runs several read requests on one snapshot. Each inner request gets the response
-// that it would get on its own, and one that fails does not affect the others. The indexes that the
-// inner requests query are opened first, before the snapshot of the documents.
+// that it would get on its own, and one that fails does not affect the others.
+//
+// A query needs a snapshot of the documents that is newer than its snapshot of the index, so the
+// indexes that the inner requests query are opened first. If any inner request loads documents for
+// a cluster-wide transaction, the shared snapshot is taken as for such a load, which makes the
+// reads linearizable.
 func (h *Handler) postMultiGet(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -52,15 +56,20 @@ func (h *Handler) postMultiGet(r *web.Request) error {
 			if err := h.appendInnerResponse(r, requests.At(i), snapshots[i]); err != nil {
 				return err
 			}
-			tx.ReleasePages() // The response has been copied, so the next inner request gets the full page budget.
+			// The response has been copied, so release the pages that it has read. The limit on the
+			// pages that a transaction may hold then applies to each inner request separately.
+			tx.ReleasePages()
 		}
 		r.Str(`]}`)
 		return nil
 	})
 }
 
-// openIndex opens the index that an inner request queries, and returns nil if it needs none. Errors
-// are ignored here; they are reported when the inner request runs.
+// openIndex opens the index that an inner request queries. entry is the element of Requests that
+// describes the request. openIndex returns nil if the request is not a query on the same database,
+// only asks for an explanation of its query, or needs no index. It also returns nil if the outer
+// request names a snapshot that the client opened earlier. Errors are ignored here; they are
+// reported when the inner request runs.
 func (h *Handler) openIndex(outer *web.Request, indexes *executor.IndexSnapshotSet, v jsondoc.Value) (snapshot *executor.IndexSnapshot) {
 	inner, err := newInnerRequest(outer, v, &web.Response{})
 	rt, dbName, _ := h.router.Find(inner.Method, inner.Path)
@@ -141,7 +150,7 @@ func (h *Handler) serveInner(r *web.Request) error {
 	return rt.Handler(r)
 }
 
-// newInnerRequest builds the request that v, an element of Requests, describes. It returns a
+// newInnerRequest builds the request that entry, an element of Requests, describes. It returns a
 // request even on error, so that the caller can write an error response to it.
 func newInnerRequest(outer *web.Request, v jsondoc.Value, resp *web.Response) (*web.Request, error) {
 	r := &web.Request{
@@ -194,8 +203,9 @@ func decodePath(s string) string {
 	return s
 }
 
-// clusterWideIDs returns the document IDs that the inner requests load for a cluster-wide session.
-// Invalid requests are skipped; their errors are reported when they run.
+// clusterWideIDs returns the IDs of the documents that the inner requests load for a client session
+// that saves its changes in a cluster-wide transaction (see docapi.IsClusterWide). Invalid requests
+// are skipped; their errors are reported when they run.
 func clusterWideIDs(outer *web.Request, requests jsondoc.Value) (ids []string) {
 	for v := range requests.Items() {
 		inner, err := newInnerRequest(outer, v, &web.Response{})

@@ -10,6 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// The inner requests are, in order: a load, a load of a missing document, a conditional load, a
+// query, an invalid query, a load from another database, and a write.
 func TestMultiGet_ReturnsOneResultPerRequest(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -37,6 +39,11 @@ func TestMultiGet_ReturnsOneResultPerRequest(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "")
 }
 
+// Each invalid element of Requests gets its own error response, and the others succeed. The list of
+// statuses has one entry for each element, in order: a load, six malformed elements, two routes
+// that are not allowed inside multi_get, two unknown paths, an unknown method, two valid loads in
+// unusual forms, two invalid bodies, and a load of a missing document.
+//
 // Package apitest exempts this test from its contract check by name, so a rename must be repeated
 // there.
 func TestMultiGet_BrokenElementsFailAlone(t *testing.T) {
@@ -77,8 +84,9 @@ func TestMultiGet_BrokenElementsFailAlone(t *testing.T) {
 	n.Want(http.StatusOK, "POST", "/databases/db1/multi_get", `{"Requests":[]}`)
 }
 
-// All inner requests read the same snapshot, even if a write commits between two of them. Here it
-// commits while the first response is being sent.
+// All inner requests read the same snapshot, even if a write commits between two of them. The first
+// response is so large that it is sent before the second inner request runs, and the write commits
+// at that moment.
 func TestMultiGet_ReadsOneSnapshot(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -95,6 +103,10 @@ func TestMultiGet_ReadsOneSnapshot(t *testing.T) {
 
 // Inner queries read the same snapshot as the other inner requests. They also share one snapshot of
 // each index, which is opened before the snapshot of the documents.
+//
+// While the large first response is being sent, two documents are written and indexed, which the
+// next two queries must not see. The remaining requests are an invalid query, a query on a missing
+// index, and a request for an explanation.
 func TestMultiGet_QueriesShareTheSnapshot(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

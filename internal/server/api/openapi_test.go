@@ -18,6 +18,8 @@ func TestOpenAPI_IsServed(t *testing.T) {
 }
 
 // The contract checker must report requests and responses that deviate from the OpenAPI document.
+// In each case, want is part of the expected report, or empty if there must be none. The status is
+// 200 unless the case sets another.
 func TestContract_DetectsViolations(t *testing.T) {
 	t.Parallel()
 	c, err := apitest.NewContract()

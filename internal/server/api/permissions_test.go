@@ -23,6 +23,18 @@ import (
 
 // These cases test access rules that a route's permission alone does not cover. They share one
 // node, because starting a secured node is slow.
+//
+// sendAs sends a request as the named caller of apitest.Node.CallerKinds; the expected status 0
+// accepts any response. n.Want uses the node's unsecured address, which has full access. Some
+// details of the cases:
+//   - The server's version is "test", and `ersion":"test"` matches it in any property whose name
+//     ends in "version" or "Version". The Known-Raft-Index of an anonymous caller must be ignored,
+//     or the request would wait.
+//   - "canary" marks data that must not appear in a response.
+//   - An operation that declares no permission, here of the kind "Undeclared", is visible only to
+//     operators.
+//   - An expected audit entry is the beginning of
+//     Caller|Via|From|Action|Target|Outcome|Status|Reason.
 func TestAccess_InsideRoutes(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())

@@ -11,7 +11,8 @@ import (
 )
 
 // canReadFromBackup reports whether a request to a database that is being restored can be served
-// from its backup. Only plain loads of documents by ID can.
+// from its backup. That is possible only for a load of documents by ID that names no snapshot and
+// has no parameters other than id and metadataOnly.
 func canReadFromBackup(r *web.Request) bool {
 	return r.Route.Method == http.MethodGet && r.Route.Path == "/databases/{db}/docs" && r.SnapshotToken == "" && r.Params.Has("id") &&
 		!slices.ContainsFunc(r.Params, func(p web.QueryParam) bool { return !web.ContainsFold([]string{"id", "metadataOnly"}, p.Name) })

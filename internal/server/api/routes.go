@@ -14,7 +14,7 @@ import (
 )
 
 // routes returns every route of the API. The order of routes with the same path is the order of the
-// methods in the Allow header.
+// methods in the Allow header. stop is Options.Stop.
 func (h *Handler) routes(stop func(), monitor monitorapi.Options) []web.Route {
 	return slices.Concat(
 		docapi.Routes(h.env),
@@ -54,6 +54,8 @@ func (h *Handler) getRoutes(r *web.Request) error {
 	return nil
 }
 
+// nodeRoutes returns the two routes that describe the API itself. They are listed together with the
+// other node routes, which are in package clusterapi.
 func (h *Handler) nodeRoutes() []web.Route {
 	return web.InGroup("Node and cluster", []web.Route{
 		{
@@ -72,6 +74,8 @@ func (h *Handler) nodeRoutes() []web.Route {
 	})
 }
 
+// documentRoutes returns the route of multi_get. It is listed together with the other document
+// routes, which are in package docapi.
 func (h *Handler) documentRoutes() []web.Route {
 	return web.InGroup("Documents", []web.Route{
 		{

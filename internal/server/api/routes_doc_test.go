@@ -17,8 +17,8 @@ var update = flag.Bool("update", false, "regenerate the route descriptions in do
 
 const httpPage = "../../../docs/http.md"
 
-// docs/http.md has a section for each route. It starts with text generated from the route's
-// description, between markers, and continues with prose that is not generated.
+// docs/http.md has a section for each route. Each section starts with text that is generated from
+// the route's description, between markers, and continues with prose that is not generated.
 func TestDocument_CoversEveryRoute(t *testing.T) {
 	t.Parallel()
 	content, err := os.ReadFile(httpPage)
@@ -81,7 +81,8 @@ func updateSection(t *testing.T, page string, r *openapi.Route) string {
 	return before + heading + "\n" + startMarker + routeMarkdown(r) + endMarker + "\n" + after
 }
 
-// routeMarkdown renders the description of a route as Markdown.
+// routeMarkdown renders the description of a route as Markdown. Each query parameter is an
+// openapi.Param: a name, which ends in "!" if the parameter is required, a type and a description.
 func routeMarkdown(r *openapi.Route) string {
 	b := &strings.Builder{}
 	fmt.Fprintf(b, "%s Open to: %s.\n\n", r.Summary, r.Permission)
@@ -123,6 +124,7 @@ func inlineCode(text string) string { return "`" + strings.Join(strings.Fields(t
 // escapeCell escapes the pipe characters in text, which would end a Markdown table cell.
 func escapeCell(text string) string { return strings.ReplaceAll(text, "|", `\|`) }
 
+// routeList renders the Markdown table of all routes, with their permissions and summaries.
 func routeList(s *openapi.Spec) string {
 	b := &strings.Builder{}
 	b.WriteString("| method | path | needs | |\n|---|---|---|---|\n")
@@ -138,6 +140,7 @@ func routeList(s *openapi.Spec) string {
 	return b.String()
 }
 
+// typeList renders the named types of s as a Markdown code block.
 func typeList(s *openapi.Spec) string {
 	b := &strings.Builder{}
 	b.WriteString("```ts\n")

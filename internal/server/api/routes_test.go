@@ -34,8 +34,8 @@ func TestRoutes_ReportsUnknownRoutes(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/", "")
 }
 
-// A request for an unsupported feature gets an error that names the feature. Clients would treat
-// 404 as an empty result.
+// A request for an unsupported feature gets an error that names the feature. Its status is 501,
+// because clients would treat 404 as an empty result.
 func TestRoutes_MissingFeaturesAreNamed(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

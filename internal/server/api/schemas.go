@@ -10,7 +10,8 @@ import (
 )
 
 // sharedTypes returns the named schemas of the OpenAPI document: types that several routes use, or
-// that are too long to write inline.
+// that are too long to write inline. Package openapi explains the TypeScript-like notation of the
+// definitions.
 func sharedTypes() []openapi.Type {
 	return append(slices.Concat(queryapi.IndexTypes(), taskapi.SubscriptionTypes(), taskapi.ConnectionTypes(),
 		taskapi.RestoreTypes()), []openapi.Type{
@@ -204,7 +205,8 @@ func sharedTypes() []openapi.Type {
 	}...)
 }
 
-// requestHeaders describes the request headers that routes refer to by name.
+// requestHeaders describes the request headers that routes refer to by name. Each entry has the
+// header's name, type and description.
 func requestHeaders() []openapi.Param {
 	return []openapi.Param{
 		{

@@ -69,8 +69,11 @@ func (f logFile) read(disk vfs.FS, dir string) ([]byte, error) {
 	return data, nil
 }
 
-// writeAt truncates f to off, writes line there and syncs. It is safe to retry after a failure,
-// because the retry rewrites all the data that it syncs.
+// writeAt truncates f to off, writes line there and syncs. If off is 0, it also creates the
+// directory and makes the file's name durable.
+//
+// It is safe to retry after a failure. A failed sync may have lost the line, but the retry writes
+// the whole line again, and everything before off was synced by earlier calls.
 func (f logFile) writeAt(disk vfs.FS, dir string, line []byte, off int64) error {
 	if off == 0 {
 		if err := disk.MkdirAll(dir); err != nil {

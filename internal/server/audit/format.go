@@ -35,18 +35,23 @@ type Entry struct {
 	Credential string `json:",omitempty"`
 	Via        string `json:",omitempty"` // kind of credential
 	From       string `json:",omitempty"` // client's IP address
-	Action     string
-	Target     string `json:",omitempty"`
-	Outcome    Outcome
-	Status     int    `json:",omitempty"` // HTTP status code
-	Reason     string `json:",omitempty"` // explanation for the outcomes Refused and Damaged
-	Start      uint64 `json:",omitempty"` // number of the Started entry that this outcome belongs to
-	Count      uint64 `json:",omitempty"` // in a summary, the number of refusals that have no entry of their own
-	Previous   string // hash of the previous line; empty in entry 1
+	// Action describes what was attempted, such as "PUT /admin/databases".
+	Action string
+	// Target identifies what the action applied to, such as "name=Shop".
+	Target   string `json:",omitempty"`
+	Outcome  Outcome
+	Status   int    `json:",omitempty"` // HTTP status code
+	Reason   string `json:",omitempty"` // explanation for the outcomes Refused and Damaged
+	Start    uint64 `json:",omitempty"` // number of the Started entry that this outcome belongs to
+	Count    uint64 `json:",omitempty"` // in a summary, the number of refusals that have no entry of their own
+	Previous string // hash of the previous line; empty in entry 1
 }
 
 // Anchor records the extent of the log and the hash of its newest entry at one point in time. It is
 // stored where an attacker with write access to the log files cannot change it.
+//
+// Within this package, an Anchor without First also serves as a reference to a single entry, as in
+// Log.head.
 type Anchor struct {
 	First  uint64 // number of the oldest entry that retention keeps
 	Number uint64 // number of the newest entry; 0 if there is no anchor
@@ -78,8 +83,9 @@ func hashLine(line []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// credentialPattern matches an API key, access token or join token, which a client may have sent in
-// place of its ID.
+// credentialPattern matches an API key ("rk1-..."), an access token ("rkt1....") or a join token
+// ("rkj1-..."). Such a secret can end up in an entry if a client sends it by mistake where a
+// request expects the credential's ID.
 var credentialPattern = regexp.MustCompile(`rk[jt]?1[-.][\w.+/=-]{44,}`)
 
 // sanitized returns e with its strings truncated, stripped of credentials, and safe to print on a
@@ -97,6 +103,9 @@ func (e Entry) sanitized() Entry {
 	return e
 }
 
+// sanitize returns text with credentials masked and unprintable characters replaced, truncated to
+// bytesMax bytes. It first cuts text to twice that size, which bounds the work, and masks before
+// the final cut, so that a credential that crosses the limit is still recognized.
 func sanitize(text string, bytesMax int) string {
 	const ellipsis = "..."
 	text = text[:min(len(text), 2*bytesMax)]

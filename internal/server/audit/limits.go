@@ -22,7 +22,8 @@ const (
 	BacklogMax = 1000
 	// refusalBacklogMax is the backlog at which refusals are dropped. It is below BacklogMax, so
 	// that unauthenticated callers cannot fill the backlog and block actions. criticalBacklogMax is
-	// the backlog at which the outcomes of actions and the starts of critical actions are dropped.
+	// the backlog at which the outcomes of actions are dropped, and also the starts of critical
+	// actions, which Log.Begin never refuses.
 	refusalBacklogMax, criticalBacklogMax = BacklogMax / 2, 2 * BacklogMax
 	// PageSizeMax limits the number of entries that one call to Log.List returns.
 	PageSizeMax = 1000
@@ -33,8 +34,9 @@ const (
 	// command; an idle log stores no anchors.
 	maintainInterval = 10 * time.Second
 
-	// sourcesMax is the number of refusal sources that are tracked at a time. Authenticated and
-	// unauthenticated callers each have this many.
+	// sourcesMax is the number of refusal sources that are tracked at a time. (The type source
+	// defines which refusals have the same source.) Authenticated and unauthenticated callers each
+	// have this many.
 	sourcesMax = 100
 	// newSourceInterval limits the rate at which new refusal sources are tracked: after a burst of
 	// sourcesMax, one more is admitted per interval.

@@ -15,10 +15,13 @@ func (l *Log) List(ctx context.Context, before uint64, limit int) ([]Entry, erro
 	return List(ctx, l.opts.FS, l.opts.Dir, before, limit)
 }
 
-// List returns the newest entries numbered below before, newest first; a before of 0 means no
-// bound. It returns at most limit entries, and never more than PageSizeMax. It skips invalid lines,
-// and the Started entry of an action whose outcome is in the same file or the next. It does not
-// verify the hash chain.
+// List returns the newest entries whose numbers are less than the argument before, newest first; 0
+// means no bound. It returns at most limit entries, and never more than PageSizeMax. It skips
+// invalid lines, and does not verify the hash chain.
+//
+// So that each action appears once, List also skips a Started entry if it has seen the entry with
+// the action's outcome. To find outcomes beyond the bound, it reads as far as the first file that
+// starts at or after the bound, but no further.
 func List(ctx context.Context, disk vfs.FS, dir string, before uint64, limit int) (list []Entry, err error) {
 	files, err := listFiles(disk, dir)
 	if err != nil {

@@ -95,7 +95,8 @@ func (l *Log) addLocked(e Entry, backlogMax int) (number uint64) {
 	return number
 }
 
-// flushLocked writes the backlog until it is empty or a write fails.
+// flushLocked writes the backlog until it is empty or a write fails. If entries were dropped, the
+// first successful write makes room for a Damaged entry that reports their number.
 func (l *Log) flushLocked() {
 	for len(l.backlog) > 0 {
 		if l.writeErr = l.writeLocked(l.backlog[0]); l.writeErr != nil {
@@ -132,8 +133,10 @@ func (l *Log) writeLocked(e Entry) error {
 	return nil
 }
 
-// fitsLocked reports whether e, with a line of the given size, belongs in the current file. If the
-// file's size was changed externally, it reports false, which leaves that file untouched.
+// fitsLocked reports whether e, whose line has lineBytes bytes, belongs in the current file. A file
+// holds the entries of one day, up to fileBytesMax or a quarter of Options.KeepBytes, because
+// retention can delete only whole files. If the file's size was changed externally, fitsLocked
+// reports false, which leaves that file untouched.
 func (l *Log) fitsLocked(e Entry, bytes int) bool {
 	if l.size == 0 || !l.file.day.Equal(startOfDay(e.Time)) || l.size+int64(bytes) > min(fileBytesMax, l.opts.KeepBytes/4) {
 		return false

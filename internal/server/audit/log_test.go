@@ -117,6 +117,8 @@ func (f *fixture) files() (names []string) {
 	return names
 }
 
+// Of four actions, "act 2" never gets an outcome, so it is the only action whose Started entry is
+// listed. The test lists the log in pages of one entry.
 func TestLog_ListPagesAndShowsEachActionOnce(t *testing.T) {
 	fx := newFixture(t, memfs.New())
 	for i := range 4 {
@@ -152,6 +154,8 @@ func TestLog_SanitizesArbitraryText(t *testing.T) {
 	}
 }
 
+// Maintain and Verify run while four goroutines record entries. The test also checks that the
+// directory lock keeps a second Log from writing to the same chain.
 func TestLog_ConcurrentWritersFormOneChain(t *testing.T) {
 	fx := newFixture(t, memfs.New(memfs.WithoutCrashes()))
 	var writers sync.WaitGroup
@@ -223,6 +227,9 @@ func TestLog_LosesNothingToOneFailedOperation(t *testing.T) {
 	}
 }
 
+// While no write succeeds, refusals can fill only half of the backlog, so actions may still begin.
+// Once other entries have filled the rest, only a critical action may begin. When the disk
+// recovers, the backlog is written and the dropped refusals are reported as lost.
 func TestLog_QueuesEntriesWhileDiskIsFull(t *testing.T) {
 	disk := errorfs.New(memfs.New(memfs.WithoutCrashes()))
 	fx := newFixture(t, disk)
@@ -252,6 +259,9 @@ func TestLog_QueuesEntriesWhileDiskIsFull(t *testing.T) {
 	}
 }
 
+// The log has three files of two entries each, 15 days apart, so that only the first file is older
+// than the 30 days that the fixture keeps. A file's name starts with the number of its first entry:
+// "001-" identifies the first file, and "003-" the second.
 func TestRetention_KeepsTheChainValid(t *testing.T) {
 	fx := newFixture(t, memfs.New(memfs.WithoutCrashes()))
 	for range 3 {
@@ -283,8 +293,11 @@ func TestRetention_KeepsTheChainValid(t *testing.T) {
 }
 
 func TestRefusals_AreCountedExactlyInFewEntries(t *testing.T) {
-	// checkFlood records refusals for a whole day, and one refusal of an authenticated user halfway
-	// through. The log must count all of them in at most entriesMax entries.
+	// checkFlood records a refusal every three seconds for a whole day, from the addresses that the
+	// function from returns, and one refusal of an authenticated user halfway through. The log must
+	// count all of them in at most entriesMax entries. If every address is new, the log writes
+	// about two entries per minute: one for a newly tracked source, and one summary of all other
+	// sources.
 	checkFlood := func(name string, from func(i int) string, entriesMax int) {
 		t.Helper()
 		fx := newFixture(t, memfs.New(memfs.WithoutCrashes()))

@@ -103,9 +103,11 @@ func (l *Log) countExpired(files []logFile) (count int, err error) {
 	return count, nil
 }
 
-// updateAnchor stores a new anchor, with firstKept as the oldest entry to keep. If the files do not
-// match the old anchor, it first appends a Damaged entry; otherwise a restart and the new anchor
-// would hide the tampering.
+// updateAnchor stores a new anchor, with firstKept as the oldest entry to keep.
+//
+// If the files do not match the old anchor, it first appends a Damaged entry, and keeps the old
+// anchor until that entry is on disk. The old anchor may be the only evidence of the tampering:
+// after a restart, the log continues from the tampered files, and a new anchor would match them.
 func (l *Log) updateAnchor(ctx context.Context, firstKept uint64) error {
 	if l.opts.Anchors == nil {
 		return nil
@@ -138,9 +140,10 @@ func (l *Log) updateAnchor(ctx context.Context, firstKept uint64) error {
 	return l.opts.Anchors.Store(ctx, next, version)
 }
 
-// checkAnchor describes how the files differ from a, or returns "" if they match. It checks only
-// that the files still start at a.First and contain the anchored entry. A change in between needs
-// no Damaged entry, because it breaks the hash chain, and Verify will always find it.
+// checkAnchor describes how the files differ from the anchor a, or returns "" if they match. It
+// checks only the two ends: that the files still reach back to entry a.First, and that they contain
+// the anchored entry. A change to the entries between those two needs no Damaged entry, because it
+// breaks the hash chain, and Verify will always find it.
 func (l *Log) checkAnchor(a Anchor) (problem string, err error) {
 	files, err := listFiles(l.opts.FS, l.opts.Dir)
 	if err != nil || a.Number == 0 {

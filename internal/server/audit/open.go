@@ -64,7 +64,9 @@ func (l *Log) recoverHead() error {
 		}
 		switch {
 		case size-validBytes > lineBytesMax || size > fileBytesMax || validBytes > 0 && last.Number < f.firstNumber:
-			// A crash cannot cause this damage, so preserve the file and start a new one.
+			// The invalid data at the end is longer than a line, the file is oversized, or its last
+			// entry is numbered below the number in its name. A crash cannot cause any of these, so
+			// preserve the file as evidence. l.size stays 0, so the next entry starts a new file.
 			l.head = Anchor{Number: max(last.Number, f.firstNumber), Hash: last.Hash}
 			return nil
 		case validBytes == 0:

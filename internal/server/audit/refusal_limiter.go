@@ -20,9 +20,12 @@ type refusalLimiter struct {
 // sourceBudget tracks the sources of refusals for one class of callers. It limits both the number
 // of sources and, like a token bucket, the rate at which new sources are added.
 type sourceBudget struct {
-	sources    map[source]*refusalCounter
-	others     refusalCounter // counts refusals from sources that exceed the budget
-	refilledAt time.Time      // when the token bucket is full again; each new source adds newSourceInterval
+	sources map[source]*refusalCounter
+	others  refusalCounter // counts refusals from sources that exceed the budget
+	// fullAt is the time at which the token bucket will be full again. Each new source moves it
+	// newSourceInterval later. The bucket is empty while fullAt is at least sourcesMax intervals in
+	// the future.
+	refilledAt time.Time
 }
 
 // source is the key under which refusals are counted together. Anonymous callers are identified by

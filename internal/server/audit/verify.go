@@ -85,7 +85,7 @@ type verifier struct {
 	Report
 	anchor, head  Anchor
 	last          Anchor
-	lastHashKnown bool // whether last.Hash is known
+	lastHashKnown bool // false after an invalid line, and at the start of a log whose first entries are gone
 }
 
 func (v *verifier) checkFile(f logFile, data []byte, isNewest bool) {

@@ -30,6 +30,8 @@ func threeDayLog(t testing.TB, caller string) *fixture {
 	return fx
 }
 
+// editFile replaces the lines of a log file with the result of change. The argument file is an
+// index into f.files().
 func (f *fixture) editFile(file int, change func(lines []string) []string) {
 	data, err := vfs.ReadFile(f.disk, f.files()[file])
 	f.must(err)
@@ -38,6 +40,11 @@ func (f *fixture) editFile(file int, change func(lines []string) []string) {
 
 // Verify detects damage immediately, and still does after more entries and anchors are written,
 // whether or not the node restarts in between.
+//
+// Each call to checkDamage gives the name of the case, a part of the expected problem, whether the
+// hash chain alone reveals the damage, and a function that damages a threeDayLog. Files and lines
+// are counted from 0, entries from 1. The later check accepts any problem that mentions an "entry"
+// or "entries".
 func TestVerify_DamageStaysDetectable(t *testing.T) {
 	checkDamage := func(name, want string, detectedWithoutAnchor bool, damage func(fx *fixture)) {
 		t.Helper()

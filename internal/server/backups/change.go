@@ -13,6 +13,7 @@ import (
 
 // ChangeOptions describes the request that changes a backup task.
 type ChangeOptions struct {
+	// RequestID makes a repeated request take effect only once. It may be empty.
 	RequestID  string
 	ByOperator bool // false if the caller only administers the database
 	CheckOnly  bool // validate the change without proposing it
@@ -112,8 +113,10 @@ func (s *Service) prepareBackup(d *state.Database, old state.Backup, task backup
 	return b, err
 }
 
-// completeDefinition replaces the masks in def with the secrets of old, which it also returns. It
-// fails if the caller lacks the privileges that def requires.
+// completeDefinition completes a definition that a client has sent. Clients read secrets as the
+// placeholder redact.Mask and may send that back, so completeDefinition replaces each mask in def
+// with the secret that is stored in old. It returns the completed definition and all secrets of
+// old. It fails if the caller lacks the privileges that def requires.
 func (s *Service) completeDefinition(
 	d *state.Database, old state.Backup, def backupdef.Definition, byOperator bool,
 ) (_ backupdef.Definition, oldSecrets backupdef.Secrets, err error) {
@@ -138,7 +141,8 @@ func (s *Service) checkPrivileges(def, approvedDef backupdef.Definition, byOpera
 }
 
 // checkApproved repeats checkPrivileges on the node that runs a task. That node may have different
-// settings, and a restore can bring in tasks that no operator has reviewed.
+// settings, and a restore can bring in tasks that no operator has reviewed. On an unsecured node
+// every caller is an operator, so every task counts as approved.
 func (s *Service) checkApproved(b state.Backup, def backupdef.Definition) error {
 	if err := s.checkPrivileges(def, backupdef.Definition{}, b.ByOperator || s.security == nil); err != nil {
 		return fmt.Errorf("an operator has to save or enable this task: %w", err)
@@ -182,7 +186,8 @@ func (s *Service) Delete(ctx context.Context, database string, ref taskconfig.Re
 	}
 	b, err := ref.FindBackup(d)
 	// An unknown ID is still proposed, because the request may be a retry of a successful delete,
-	// which the cluster recognizes.
+	// which the cluster recognizes. That is impossible if ref has only a name, or if the cluster
+	// version is too old for the command.
 	if err != nil && (ref.ID == 0 || s.cluster.State().ClusterVersion() < state.BackupsVersion) {
 		return taskconfig.Result{}, err
 	}

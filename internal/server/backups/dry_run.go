@@ -35,9 +35,9 @@ type TargetTestResult struct {
 	Error            *string
 }
 
-// Test tests a definition, which may be incomplete, without saving it. database is empty for a
-// server-wide task. It returns an error only if the request is invalid; failures of targets are in
-// the result.
+// Test tests the schedules and targets of a definition, which may be incomplete, without saving it.
+// It ignores the encryption settings. database is empty for a server-wide task. Test returns an
+// error only if the request is invalid; failures of schedules and targets are in the result.
 func (s *Service) Test(ctx context.Context, database string, task backupdef.Task, byOperator bool) (result TestResult, err error) {
 	var d *state.Database
 	var old state.Backup

@@ -3,16 +3,17 @@ package backups
 import "time"
 
 const (
-	// pinWaitMax is how long retention waits for a restore that is still listing its target.
+	// pinWaitMax is how long retention waits for a restore that is still listing its target, and so
+	// has not yet chosen the backups to pin against deletion.
 	pinWaitMax = 5 * time.Second
 
-	// pinUnreachableMax is how long an unreachable node can postpone retention. Without this limit,
-	// a lost node would cause the targets to fill up.
+	// pinUnreachableMax is how long an unreachable node, whose pins are unknown, can postpone
+	// retention. Without this limit, a lost node would cause the targets to fill up.
 	pinUnreachableMax = time.Hour
 
-	// unprotectedProblemLinger is how long the problem of unprotected writes is still reported
-	// after the writes are safe, so that a target that is slightly too slow does not flood the
-	// logs.
+	// unprotectedProblemLinger is how long the problem of unprotected writes (writes that a
+	// continuous backup has not yet stored in its target) is still reported after the writes have
+	// arrived. Without it, a target that is slightly too slow would flood the logs.
 	unprotectedProblemLinger = time.Minute
 
 	// unprovenCheckInterval is how often the watcher looks for databases without a proven backup,

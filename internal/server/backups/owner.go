@@ -34,8 +34,13 @@ const (
 	requestPins      = "Pins" // sent to every node; names no database
 )
 
-// backupRequest is a request to PeerService. Ask is the request type, which determines the other
-// fields that are used. The field names are sent between nodes.
+// backupRequest is a request to PeerService. The field names are sent between nodes. Ask is the
+// request type, which determines the other fields that are used:
+//   - requestStatus: TaskID.
+//   - requestStart: TaskID, Kind, and Etag, the version of the task's definition that the sender
+//     has seen.
+//   - requestDelay: TaskID and Delay.
+//   - requestOperation (get the status of an operation) and requestCancel: OperationID.
 type backupRequest struct {
 	Database, DatabaseID, Ask string
 	TaskID, Etag              uint64        `json:",omitempty"`
@@ -219,7 +224,7 @@ func (s *Service) handleRequest(ctx context.Context, req backupRequest) (resp ba
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
 	// The database may have been created just before the task, so wait until this node has opened
-	// it and has reached the task's etag.
+	// it and has applied the Raft log up to req.Etag, the log index of the task's last change.
 	if req.Ask == requestStart {
 		if _, err := s.node.DatabaseAt(ctx, req.Database, req.Etag); err != nil {
 			return resp, err

@@ -95,7 +95,8 @@ func filterInactiveTasks(d *state.Database, tasks jsondoc.Value) ([]byte, error)
 }
 
 // isSameTask reports whether two tasks agree in the properties that every client sends back
-// unchanged. Clients with typed records drop the properties that they do not know.
+// unchanged. It ignores the other properties, including SFTP targets, because clients with typed
+// records drop the properties that they do not know.
 func isSameTask(a, b backupdef.Task) bool {
 	commonFields := func(t backupdef.Task) []byte {
 		var locations []string

@@ -24,7 +24,7 @@ type Replica struct {
 }
 
 // NewReplica returns the service's state for a replica that was just opened. The caller closes it
-// after the replica's jobs.
+// after the replica's jobs have stopped.
 func (s *Service) NewReplica(r *replica.Replica) *Replica {
 	rep := &Replica{Replica: r}
 	rep.backups = schedule.New(schedule.Options{
@@ -51,8 +51,9 @@ func (s *Service) NewReplica(r *replica.Replica) *Replica {
 // Close cancels one-time backups, and waits for them.
 func (rep *Replica) Close() { rep.backups.Close() }
 
-// Job returns the job that runs the schedule of each backup task, as one long-running pass. rep may
-// be nil if the job is only used to list tasks.
+// Job returns the job that runs backup tasks. The job's pass for a task runs the task's whole
+// schedule, and does not return between backups. rep may be nil if the job is only used to list
+// tasks.
 func Job(rep *Replica) job.Job {
 	return job.Job{
 		Name:           state.BackupKind,
@@ -66,7 +67,8 @@ func (rep *Replica) definitions(d *state.Database) iter.Seq[job.Definition] {
 	var list []job.Definition
 	for _, b := range d.Backups {
 		plan := func(o job.Options) (job.Plan, error) {
-			// The schedule reports its own progress to the task.
+			// The pass reports 0 items processed, because the schedule saves its progress itself,
+			// through o.Task.
 			pass := func(ctx context.Context) (int64, error) { return 0, rep.backups.Run(ctx, b, o.Task) }
 			return job.Plan{Interval: job.RestartPauseMax, Pass: pass}, nil
 		}
@@ -133,9 +135,9 @@ var errNoDatabaseKey = fault.Errorf(fault.Invalid,
 		"UseProvidedKey with a Key, or leave out BackupEncryptionSettings: then each encrypted database "+
 		"uses its own key")
 
-// StartOnce starts a one-time full backup on this node, which belongs to no task. id is a reserved
-// operation ID, or 0. StartOnce returns the errors of replica.Source.Await, or an error if the
-// definition is invalid.
+// StartOnce starts a one-time full backup on this node. The backup belongs to no task. id is a
+// reserved operation ID, or 0 to get a new ID. StartOnce returns the errors of
+// replica.Source.Await, or an error if the definition is invalid.
 func (s *Service) StartOnce(
 	ctx context.Context, database string, def backupdef.Definition, byOperator bool, id operation.ID,
 ) (operation.ID, error) {

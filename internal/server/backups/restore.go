@@ -35,7 +35,8 @@ type RestoreProgress struct {
 	restore.Progress
 }
 
-// RestoreResult describes a restored database.
+// RestoreResult describes a restored database. Files and Bytes count what was read from the backup.
+// TasksOff names the tasks that the restore has paused, and Notes holds remarks for the user.
 type RestoreResult struct {
 	Message          string
 	DatabaseName     string
@@ -54,8 +55,8 @@ type RestoreResult struct {
 	TasksOff, Notes  []string
 }
 
-// Open lists the backups in source, within the limits of this node's settings. It does not check
-// the caller's permissions. The caller closes the result.
+// Open opens source and lists the backups in it. It fails if this node's settings do not allow the
+// target, but does not check the caller's permissions. The caller closes the result.
 func (s *Service) Open(ctx context.Context, source restore.Source) (*restore.Backup, error) {
 	return s.openBackup(ctx, source, nil)
 }
@@ -106,12 +107,17 @@ func (s *Service) StartRestore(ctx context.Context, request RestoreRequest) (ope
 
 // restoration holds the state of one restore, from its request to its end. Only one goroutine uses
 // it at a time.
+//
+// A restore reads one of three things: a snapshot backup, whose pages and journal records are
+// copied; a logical backup, whose dump files are imported; or exports, which are dump files without
+// a backup's manifest.
 type restoration struct {
 	service          *Service
 	request          RestoreRequest
 	name, databaseID string
 	registration     *runningRestore
-	report           func(any)
+	// report publishes the progress of the operation.
+	report func(any)
 
 	backup  *restore.Backup
 	path    plan.RestorePath // the backups to restore; empty if there are exports
@@ -122,7 +128,9 @@ type restoration struct {
 	// encrypted. sourceKey is the key of a snapshot's pages, or nil if they are not encrypted.
 	key, sourceKey *[archive.KeyBytes]byte
 
+	// origin is the point in the original database's history that is restored.
 	origin state.Origin
+	// copied counts the files and bytes that have been read from the backup.
 	copied restore.Progress
 	result RestoreResult
 }

@@ -26,6 +26,8 @@ func (r *restoration) prepare(ctx context.Context) error {
 	return nil
 }
 
+// checkRequest validates the properties of the request, and parses its EncryptionKey, if any, into
+// r.key.
 func (r *restoration) checkRequest(context.Context) error {
 	req := &r.request
 	switch nodes := len(r.service.cluster.State().Nodes); {
@@ -72,6 +74,8 @@ func (r *restoration) checkName(context.Context) error {
 	return err
 }
 
+// findRestorePoint opens the source as r.backup, and selects what to restore from it: either
+// r.exports or r.path.
 func (r *restoration) findRestorePoint(ctx context.Context) (err error) {
 	source := r.request.Source
 	if source.FromTask == nil { // Official clients send a single key for both an encrypted database and its backup.
@@ -96,6 +100,8 @@ func (r *restoration) findRestorePoint(ctx context.Context) (err error) {
 	return restore.CheckFormat(r.path)
 }
 
+// isSnapshot reports whether the restore copies the pages of a snapshot backup, rather than
+// importing dump files.
 func (r *restoration) isSnapshot() bool {
 	return len(r.exports) == 0 && r.path.Last().Kind == archive.Snapshot
 }
@@ -144,8 +150,8 @@ func (r *restoration) needsConversion() bool {
 }
 
 // checkDiskSpace returns an error if the restored database will not fit on the disk. A conversion
-// needs room for a second copy of the documents. It also needs no index files, so checkDiskSpace
-// removes them from r.path.
+// (see needsConversion) needs room for a second copy of the documents. It does not use the backup's
+// index files, so in that case checkDiskSpace also removes them from r.path.
 func (r *restoration) checkDiskSpace(context.Context) error {
 	needed := int64(replica.InitialBytes)
 	for _, e := range r.exports {

@@ -22,8 +22,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// DocumentsRequest is the body of a request for documents of a backup. It contains secrets and must
-// not be logged.
+// DocumentsRequest is the body of a request for documents of a backup. It selects them either by
+// IDs or by Collection. If Preview is set, the documents are only shown, not restored. The request
+// contains secrets and must not be logged.
 type DocumentsRequest struct {
 	restore.Source
 	IDs         []string `json:"Ids"`
@@ -70,7 +71,8 @@ func (req *DocumentsRequest) check() error {
 	return nil
 }
 
-// documentsSource is the restore point that a DocumentsRequest names.
+// documentsSource holds the restore point that a DocumentsRequest names, and the database into
+// which the documents are restored, which is nil if the request names none.
 type documentsSource struct {
 	*DocumentsRequest
 	backup      *restore.Backup
@@ -79,8 +81,8 @@ type documentsSource struct {
 	destination *database.DB
 }
 
-// findDocuments finds the restore point and the destination of a request. It returns the errors
-// that can be detected before any page is fetched. The caller closes the result.
+// openDocumentsSource finds the restore point and the destination of a request. It returns the
+// errors that can be detected before any page is fetched. The caller closes the result.
 func (s *Service) findDocuments(ctx context.Context, req *DocumentsRequest) (d *documentsSource, err error) {
 	if err := req.check(); err != nil {
 		return nil, err
@@ -143,7 +145,8 @@ func (req *DocumentsRequest) selection() browse.Selection {
 }
 
 // openRestorePoint opens a restore point as a database in a scratch directory. The caller calls
-// cleanup to close and remove it. pagesKey is nil unless the pages of a snapshot are encrypted.
+// cleanup to close and remove it. archiveKey decrypts the files of the backup. pagesKey is the key
+// of the original database; it is nil unless the pages of a snapshot are encrypted.
 func (s *Service) openRestorePoint(
 	ctx context.Context, t objstore.Target, key *archive.Key, p plan.RestorePath, pagesKey *[archive.KeyBytes]byte, selection browse.Selection,
 ) (b *browse.Backup, cleanup func(), err error) {
@@ -225,6 +228,9 @@ func (s *Service) StartDocumentsRestore(ctx context.Context, req DocumentsReques
 	return id, err
 }
 
+// restoreDocuments writes the selected documents into d.destination. It reads the part of the
+// cluster state that the backup contains only to learn which documents had atomic guards, and
+// recreates those guards.
 func (s *Service) restoreDocuments(ctx context.Context, d *documentsSource, report func(any)) (result DocumentsResult, err error) {
 	var data clusterdata.Data
 	dataErr := d.backup.ClusterData(ctx, d.path, data.Add)

@@ -15,7 +15,8 @@ import (
 type restoreReads struct {
 	// mu guards the fields below. It is held during a read, since requests to the target are sent
 	// one at a time anyway.
-	mu      sync.Mutex
+	mu sync.Mutex
+	// open opens the restore point. It is nil while reads are not enabled.
 	open    func() (*browse.Backup, func(), error)
 	backup  *browse.Backup
 	cleanup func()
@@ -24,7 +25,7 @@ type restoreReads struct {
 // enableReads lets ViewRestoring read the documents of a snapshot until disable is called. The
 // caller must call disable before the backup is released.
 func (r *restoration) enableReads(ctx context.Context) (disable func()) {
-	if !r.isSnapshot() { // a logical backup has no index to look up a document by ID
+	if !r.isSnapshot() { // a logical backup is a dump, in which a document cannot be looked up by ID
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -46,8 +47,9 @@ func (r *restoration) enableReads(ctx context.Context) (disable func()) {
 }
 
 // ViewRestoring calls fn with the documents that a database will have when its restore on this node
-// has finished. fn must not wait for a client. The error is a *state.RestoringError if the backup
-// cannot be read in this way, or if the restore has ended.
+// has finished. fn must not wait for a client, because it blocks other readers and the end of the
+// restore. The error is a *state.RestoringError if the backup cannot be read in this way, or if the
+// restore has ended.
 func (s *Service) ViewRestoring(name string, fn func(*database.DB) error) (err error) {
 	id, _ := s.cluster.State().DatabaseID(name)
 	running := s.restores.find(id)

@@ -10,9 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// A restore can only run in the process that started it, because its credentials exist nowhere
-// else. A record that is marked as being restored on a node that is not running that restore is
-// therefore left over from a crash, and the node proposes to delete the database. See ADR 0086.
+// A restore can only run in the process that started it, because the credentials for reading the
+// backup exist nowhere else. If a database record says that this node is restoring the database,
+// but the registry has no such restore, the record is therefore left over from a crash, and the
+// node proposes to delete the database. See ADR 0086.
 
 // restoreRegistry holds the restores that are running on this node, by database ID.
 type restoreRegistry struct {
@@ -20,7 +21,8 @@ type restoreRegistry struct {
 	running map[string]*runningRestore
 }
 
-// runningRestore lets other goroutines cancel a restore, wait for it, and read from its backup.
+// runningRestore lets other goroutines cancel a restore (by calling stop), wait for it, and read
+// from its backup.
 type runningRestore struct {
 	stopped    context.Context //nolint:containedctx // ends when the database is deleted
 	stop       context.CancelFunc

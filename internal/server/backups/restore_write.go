@@ -92,8 +92,8 @@ func (r *restoration) readClusterData(ctx context.Context) (data *clusterdata.Da
 	return data, err
 }
 
-// databaseOptions stores the chosen key of the new database, if any, and returns the options to
-// open the database.
+// storeKeyAndLoadOptions stores the chosen key of the new database, if any, and returns the options
+// to open the database.
 func (r *restoration) databaseOptions(ctx context.Context) (database.Options, error) {
 	record, err := r.service.cluster.State().Find(r.name)
 	if err != nil {
@@ -107,6 +107,9 @@ func (r *restoration) databaseOptions(ctx context.Context) (database.Options, er
 	return r.service.node.DatabaseOptions(ctx, record)
 }
 
+// copySnapshot writes the files of a snapshot backup into the directory of the new database, and
+// records the point that they reach in r.origin. If the encryption must change, it copies the files
+// into convertDirName first, and converts them from there.
 func (r *restoration) copySnapshot(ctx context.Context, opts database.Options) error {
 	from := opts
 	if r.needsConversion() {
@@ -132,6 +135,8 @@ func (r *restoration) copySnapshot(ctx context.Context, opts database.Options) e
 	return database.AdoptIndexes(opts)
 }
 
+// setOrigin fills in r.origin from r.path, and records the kind and the name of the last backup in
+// r.result.
 func (r *restoration) setOrigin() {
 	last := r.path.Last()
 	r.origin = state.Origin{Database: last.Database, DatabaseID: last.DatabaseID, Timeline: r.path.Point.Timeline, Time: r.path.Point.Time}
@@ -174,7 +179,8 @@ func explainKeyError(err error) error {
 }
 
 // adoptSnapshot verifies a snapshot after recovery, and records that this replica has the writes of
-// the replica that the snapshot was taken from.
+// the replica that the snapshot was taken from. The manifest gives that replica's node tag and ID;
+// adoptSnapshot validates them by parsing them as a change vector entry.
 func (r *restoration) adoptSnapshot(ctx context.Context, db *database.DB) error {
 	r.reportStage("Checking")
 	if err := db.Env().CheckAll(ctx.Err); err != nil {
@@ -214,7 +220,9 @@ func (w *inheritWrites) Run(tx *storage.WriteTx, store *bundle.Store) error {
 // SizeBytes returns 0, because the command carries no data.
 func (w *inheritWrites) SizeBytes() int { return 0 }
 
-// importFiles imports logical backups, or exports, into the empty database.
+// importFiles imports logical backups, or exports, into the empty database. data is the cluster
+// data of the backup. If it is nil, the changes to the database record are taken from the files
+// themselves; see importingCluster.
 func (r *restoration) importFiles(ctx context.Context, db *database.DB, data *clusterdata.Data) error {
 	opts := logical.RestoreOptions{SkipIndexes: r.request.SkipIndexes, Note: func(text string) { r.addNotes(text) }}
 	if data == nil {
@@ -259,6 +267,8 @@ type logicalFile struct {
 	open logical.File
 }
 
+// prepareLogicalFiles returns the files to import, in order. It also fills in r.origin and r.result
+// from the last of them.
 func (r *restoration) logicalFiles(ctx context.Context) (files []logicalFile) {
 	for _, e := range r.exports {
 		files = append(files, logicalFile{e.Name, e.Size, func() (io.ReadCloser, error) { return r.backup.Target.Get(ctx, e.Name, 0, -1) }})
@@ -320,11 +330,16 @@ func (c importingCluster) Propose(ctx context.Context, cmd state.Command) error 
 		return err
 	}
 	setCompression(c.db, record.Field("DocumentsCompression"))
-	// An index that needs an invalid analyzer is skipped with a note.
+	// The error is ignored, because the import later skips, with a note, each index that needs an
+	// invalid analyzer.
 	_ = c.db.Indexes().SetAnalyzers(c.service.cluster.State().Code(record, state.Analyzers))
 	return nil
 }
 
+// applyClusterData restores the database's part of the cluster state from data, including the
+// changes that were made before the first commit that is not restored. If the backup has no cluster
+// data, applyClusterData only creates atomic guards for the documents that cluster-wide
+// transactions have written.
 func (r *restoration) applyClusterData(ctx context.Context, db *database.DB, opts database.Options, data *clusterdata.Data) error {
 	if data == nil {
 		return clusterdata.GuardDocuments(ctx, r.service.executor.ClusterAccess(db), db)

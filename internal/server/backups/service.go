@@ -43,7 +43,8 @@ type Node interface {
 	// DatabaseOptions returns the options with which this node opens a database. The caller
 	// destroys their key unless it opens the database.
 	DatabaseOptions(ctx context.Context, record *state.Database) (database.Options, error)
-	// CheckEncryption returns an error if the request of ctx cannot create an encrypted database.
+	// CheckEncryption returns an error if this node cannot create an encrypted database for the
+	// request to which ctx belongs, for example because its keyring is not ready.
 	CheckEncryption(ctx context.Context, name string) error
 	// AwaitRemoval waits until the files of a deleted database have been removed from this node.
 	AwaitRemoval(ctx context.Context, name string) error
@@ -103,7 +104,8 @@ type Service struct {
 	backupSlots chan struct{}                    // semaphore with one element for each running backup or drill
 	problems    atomic.Pointer[[]gossip.Problem] // problems of the backup tasks that this node owns
 	restores    restoreRegistry
-	pins        restore.Pins
+	// pins protects the backups that restores on this node are reading from retention.
+	pins restore.Pins
 }
 
 // New returns a Service. It starts no goroutines.

@@ -20,12 +20,13 @@ type Status struct {
 	HasSchedule bool               // whether at least one task is enabled
 	LastProven  time.Time          // when a restore drill last passed
 	Warnings    []schedule.Warning // most severe first
-	// Unknown is true if this node cannot read the status, because the database is encrypted and
-	// not open on this node.
+	// Unknown is true if this node cannot read the saved status of the tasks. The saved status of
+	// an encrypted database is encrypted too, and can be read only where the database is open.
 	Unknown bool
 }
 
-// Task is a backup task with its status.
+// Task is a backup task with its status. JobStatus holds what every kind of task has, such as its
+// owner and whether it is paused, and Status holds what is specific to backups.
 type Task struct {
 	state.Backup
 	Task   job.TaskStatus
@@ -33,8 +34,9 @@ type Task struct {
 	Live   bool // whether Status is the owner's current status rather than the last saved status
 }
 
-// SavedStatus returns the status of a database's backups from the information on this node. It
-// never waits, and needs no replica on this node.
+// SavedStatus returns the status of a database's backups without contacting other nodes: the live
+// status of each task that runs on this node, and the last saved status of the others. It never
+// waits, and needs no replica on this node.
 func (s *Service) SavedStatus(st *state.State, d *state.Database) Status {
 	status, rep := Status{Record: d}, s.replicas.Find(d.Name, d.ID)
 	var jobs *job.Set
@@ -90,7 +92,7 @@ func (s *Service) Status(ctx context.Context, database string) (Status, error) {
 	return status, nil
 }
 
-// Find returns one of the tasks. The error is a *state.BackupMissingError.
+// Find returns the task that ref selects. The error is a *state.BackupMissingError.
 func (s *Status) Find(ref taskconfig.Ref) (Task, error) {
 	for _, t := range s.Tasks {
 		if ref.Matches(t.ID, t.Name) {

@@ -19,8 +19,8 @@ import (
 // target. It is emptied each time the server starts.
 const backupTempName = "BackupTemp"
 
-// openTarget opens a backup target within the limits of this node's settings. It does not check the
-// caller's permissions.
+// openTarget opens a backup target, if this node's settings allow that target. It does not check
+// the caller's permissions.
 func (s *Service) openTarget(ctx context.Context, d objstore.Destination) (objstore.Target, error) {
 	return s.targets.Open(ctx, d)
 }

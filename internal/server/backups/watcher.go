@@ -45,7 +45,9 @@ type seenProblem struct {
 	lastSeen time.Time
 }
 
-// RunWatcher checks the backup tasks of this node for problems once a second, until ctx ends.
+// RunWatcher checks the backup tasks of this node for problems once a second, until ctx ends. It
+// also releases what is retained for tasks that no longer run here (see checkDatabase), and warns
+// about databases without a recent proven backup (see warnUnproven).
 func (s *Service) RunWatcher(ctx context.Context) {
 	w := backupWatcher{service: s, problems: map[problemKey]seenProblem{}, checkedAt: s.now()}
 	ticker := time.NewTicker(watchInterval)
@@ -96,7 +98,8 @@ func (w *backupWatcher) checkDatabase(st *state.State, d *state.Database, rep *R
 	s := w.service
 	var keep []uint64
 	for _, b := range d.Backups {
-		// A task without an owner may return to this node.
+		// Also keep what is retained for a task that has no owner, because the task may return to
+		// this node.
 		if t := d.Task(b.Task()); !t.Paused && cmp.Or(st.TaskOwner(d, t).Tag, s.cluster.Tag()) == s.cluster.Tag() {
 			keep = append(keep, b.ID)
 		}

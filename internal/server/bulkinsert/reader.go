@@ -165,7 +165,8 @@ func (r *Reader) advance(n int) {
 }
 
 // fill appends more input to the buffer. It retries reads that return neither data nor an error,
-// which io.Reader permits.
+// which io.Reader permits. The end of the input is a *SyntaxError, because fill is only called
+// before the stream's closing bracket.
 func (r *Reader) fill() error {
 	r.prepareBuffer()
 	for range emptyReadsMax {

@@ -15,7 +15,10 @@ type scanner struct {
 }
 
 // findEnd returns the length of the object at the start of text, or 0 if text ends before the
-// object does.
+// object does. The caller may then call it again with the same text plus more bytes.
+//
+// It scans with scanWords as far as possible, and uses scanByte for the next eight bytes whenever
+// scanWords has stopped.
 func (s *scanner) findEnd(text []byte) int {
 	for s.pos < len(text) {
 		if !s.escaped && s.scanWords(text) {
@@ -51,12 +54,15 @@ func (s *scanner) scanByte(c byte) bool {
 // ones has the lowest bit of each byte set.
 const ones = 0x0101_0101_0101_0101
 
-// scanWords is like scanByte, but processes eight bytes at a time (SWAR). It stops at the first
-// word that contains a backslash, or when fewer than eight bytes remain.
+// scanWords is like scanByte, but processes eight bytes at a time, as one uint64 word (SWAR, "SIMD
+// within a register"). It stops at the first word that contains a backslash, or when fewer than
+// eight bytes remain.
 //
 // A byte is inside a string if an odd number of quotes precedes it (Langdale and Lemire, "Parsing
-// Gigabytes of JSON per Second", 2019). Multiplying the quote mask by ones computes that prefix
-// count for all eight bytes at once.
+// Gigabytes of JSON per Second", 2019). Multiplying the quote mask by the constant ones computes
+// that prefix count for all eight bytes at once, and the lowest bit of each count is its parity.
+// The inner loop then visits the brackets outside strings from the first byte to the last:
+// brackets&-brackets isolates the lowest set bit, and brackets&(brackets-1) clears it.
 func (s *scanner) scanWords(text []byte) (ended bool) {
 	i, carry := s.pos, uint64(0) // carry equals ones if the word starts inside a string
 	if s.inString {

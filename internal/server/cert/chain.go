@@ -10,6 +10,8 @@ func ParseChain(data []byte, password, source string) (leaf *x509.Certificate, i
 	if leaf, err = Parse(data, password, source); err != nil {
 		return nil, nil, err
 	}
-	_, all, _ := decode(data, password) // fails for DER, which holds only one certificate
+	// The error is ignored: Parse has succeeded, so decode can fail only for DER, which holds no
+	// other certificates.
+	_, all, _ := decode(data, password)
 	return leaf, slices.DeleteFunc(all, func(c *x509.Certificate) bool { return c == nil || !c.IsCA || c.Equal(leaf) }), nil
 }

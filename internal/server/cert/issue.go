@@ -87,8 +87,10 @@ func NewSelfSigned(name string, now, notAfter time.Time) (*Pair, error) {
 // directory.
 type Node struct {
 	ClusterID, Instance string
-	Admission           string   // unique for each time that the node joins; empty for the cluster's first node
-	Hosts               []string // DNS names and IP addresses
+	// Admission is a random string that is chosen each time the node joins, so that its
+	// certificates from before a removal stay revoked. It is empty for the cluster's first node.
+	Admission string
+	Hosts     []string // DNS names and IP addresses
 }
 
 // URI returns the URI that identifies the node in its certificate. Of the certificates that a
@@ -143,7 +145,8 @@ func (p *Pair) IssueClient(name string, key crypto.Signer, now, notAfter time.Ti
 	return &Pair{Key: key, Leaf: leaf, Issuers: []*x509.Certificate{p.Leaf}}, nil
 }
 
-// Sign issues a certificate from template, with a random serial number, signed by p.
+// Sign issues a certificate for key from template, signed by p. The serial number is random, unless
+// template sets one.
 func (p *Pair) Sign(template *x509.Certificate, key crypto.PublicKey) (*x509.Certificate, error) {
 	der, err := x509.CreateCertificate(rand.Reader, template, p.Leaf, key, p.Key)
 	if err != nil {
@@ -152,7 +155,8 @@ func (p *Pair) Sign(template *x509.Certificate, key crypto.PublicKey) (*x509.Cer
 	return x509.ParseCertificate(der)
 }
 
-// RenewAt returns the time at which two thirds of c's lifetime have passed.
+// RenewAt returns the time at which c should be renewed: when two thirds of its lifetime have
+// passed.
 func RenewAt(c *x509.Certificate) time.Time {
 	return c.NotBefore.Add(c.NotAfter.Sub(c.NotBefore) / 3 * 2)
 }

@@ -65,8 +65,9 @@ func KeyPEM(key crypto.Signer) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), err
 }
 
-// ParsePair parses a certificate chain and its private key from PEM or PFX data, in which they may
-// be in any order. Errors are of type *errcode.Error. source describes the data in their messages.
+// ParsePair parses a certificate chain and its private key from PEM or PFX data. The certificates
+// and the key may be in any order. Errors are of type *errcode.Error. The argument source names the
+// data in error messages, as in "the file".
 func ParsePair(data []byte, password, source string) (*Pair, error) {
 	key, certs, err := decode(data, password)
 	signer, hasKey := key.(crypto.Signer)
@@ -90,7 +91,7 @@ func ParsePair(data []byte, password, source string) (*Pair, error) {
 
 // Parse parses a certificate from DER, PEM or PFX data, which may also contain a key. If the data
 // holds a chain, Parse returns the first certificate that is not a CA, or else the first
-// certificate.
+// certificate. The arguments password and source are as for ParsePair.
 func Parse(data []byte, password, source string) (*x509.Certificate, error) {
 	if c, err := x509.ParseCertificate(data); err == nil {
 		return c, nil
@@ -139,7 +140,7 @@ func Fingerprint(c *x509.Certificate) string { return sha256Hex(c.Raw) }
 // KeyHash returns the hex SHA-256 hash of a certificate's public key, which identifies the key.
 func KeyHash(c *x509.Certificate) string { return sha256Hex(c.RawSubjectPublicKeyInfo) }
 
-// Thumbprint returns the SHA-1 hash of a certificate in upper-case hex. The protocol and Windows
+// Thumbprint returns the SHA-1 hash of a certificate in upper-case hex. The HTTP API and Windows
 // identify certificates by it.
 func Thumbprint(c *x509.Certificate) string { return fmt.Sprintf("%X", sha1.Sum(c.Raw)) }
 

@@ -18,6 +18,8 @@ func must[T any](v T, err error) T {
 	return v
 }
 
+// Each call to check gives the content of a file, its password, and the expected error code. A nil
+// code means that the file must yield Ada's certificate, with the CA as its only issuer.
 func TestParsePair_HandlesRealWorldFiles(t *testing.T) {
 	now := time.Now()
 	ca := must(cert.NewAuthority(now))

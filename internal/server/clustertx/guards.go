@@ -26,8 +26,9 @@ type Guards struct {
 
 	recreated map[string]bool // keys of the guards that values.RestoreGuards has recreated
 
-	// logEpochStart is the first index of the Raft log's epoch, which is unrelated to the epochs of
-	// replicas. Earlier entries may have been lost in a recovery of the cluster.
+	// logEpochStart is the first index of the Raft log's current epoch. Each recovery of the
+	// cluster makes the log skip ahead to a new epoch (see state.IndexAfterRecovery), so entries
+	// before this index may have been lost. These epochs are unrelated to the epochs of replicas.
 	logEpochStart uint64
 }
 
@@ -67,10 +68,11 @@ func (s *Service) Guards(name string, ids []string) (Guards, error) {
 	return g, err
 }
 
-// Vector returns the change vector of a document, including its guard. That is normally
+// Vector returns the change vector to send to a client for a document whose stored change vector is
+// changeVector: the stored vector with the document's guard as its RAFT entry. That is normally
 // changeVector itself, because ordinary writes keep the entry of the last cluster-wide transaction.
 // It differs if the guard was recreated (see values.RestoreGuards), or if a user has changed or
-// removed it directly.
+// removed the guard directly.
 func (g *Guards) Vector(id, changeVector string) string {
 	v, err := changevector.Parse(changeVector)
 	guardIndex := int64(g.indexByKey[values.GuardKey(id)])
@@ -90,8 +92,9 @@ func (g *Guards) Vector(id, changeVector string) string {
 	}).String()
 }
 
-// ForMissingDocument returns the guard that remains for a missing document, and a change vector
-// with which the document can be created again. ok is false if there is no guard.
+// ForMissingDocument returns the index of the guard that remains for a missing document, as it does
+// after an ordinary delete, and a change vector with which the document can be created again. ok is
+// false if there is no guard.
 func (g *Guards) ForMissingDocument(id string) (index uint64, changeVector string, ok bool) {
 	index, ok = g.indexByKey[values.GuardKey(id)]
 	if !ok {
@@ -140,8 +143,9 @@ func (s *Service) resolveExpectedGuards(ctx context.Context, cmd *values.Transac
 	}
 }
 
-// storedVersion is the change vector of a document or of its tombstone. It is empty if the
-// database has neither.
+// storedVersion describes what the database has for a document ID. vector is the change vector of
+// the document or of its tombstone, and is empty if the database has neither. exists is true only
+// for a document.
 type storedVersion struct {
 	vector changevector.Vector
 	exists bool
@@ -163,7 +167,8 @@ func loadVersion(tx *storage.ReadTx, store *docstore.Store, id string) (storedVe
 }
 
 // setExpectedGuards sets the guard that each write expects. A delete without a loaded change vector
-// accepts any guard.
+// accepts any guard. A put without one creates the document, and so expects no guard (index 0),
+// except for a guard that an ordinary delete has left behind.
 //
 // It returns the documents whose guards are missing or outdated (see isOutdated). The caller must
 // recreate these guards with values.RestoreGuards, and then call setExpectedGuards again.
@@ -221,9 +226,11 @@ func (g *Guards) isInherited(v changevector.Vector) bool {
 	})
 }
 
-// expectedGuard returns the guard that corresponds to loadedVector, the change vector with which
-// the caller loaded a document. It returns a *StaleDocumentError if the document has changed in a
-// way that the guard would not reveal.
+// expectedGuard returns the index of the guard that corresponds to loadedVector, the change vector
+// with which the caller loaded a document. It returns a *StaleDocumentError if the document has
+// changed in a way that the guard would not reveal. In particular, ordinary writes do not change
+// the guard, so expectedGuard detects them by comparing the other entries of the stored and the
+// loaded change vector.
 func (g *Guards) expectedGuard(id, loadedVector string, stored storedVersion) (uint64, error) {
 	stale := &StaleDocumentError{ID: id, Expected: loadedVector}
 	loaded, err := changevector.Parse(loadedVector)
@@ -245,11 +252,15 @@ func (g *Guards) expectedGuard(id, loadedVector string, stored storedVersion) (u
 		}
 		return index, nil
 	}
-	// The order Before is accepted: the caller has read from a node that is ahead of this node.
+	// The document is stale if the stored version has writes that the loaded version lacks. A
+	// stored version that is older is accepted: the caller has read from a node that is ahead of
+	// this node.
 	if order == changevector.After || order == changevector.Conflict {
 		return 0, stale
 	}
-	// Queries and ordinary loads return the stored change vector, which lacks a recreated guard.
+	// Queries and ordinary loads return the stored change vector, which does not contain the index
+	// of a recreated guard. If the caller has loaded the current version in that way, expect the
+	// recreated guard rather than the index in the vector.
 	key := values.GuardKey(id)
 	if g.recreated[key] && index == g.clusterTxIndex(stored.vector) && index < g.indexByKey[key] {
 		return g.indexByKey[key], nil

@@ -18,8 +18,9 @@ import (
 type Node interface {
 	// Database returns an open database, and waits while it is being opened.
 	Database(ctx context.Context, name string) (*database.DB, error)
-	// ProposeValues commits a command that opens and closes no database, and returns when this node
-	// has applied it.
+	// ProposeValues commits a command, and returns when this node has applied it to the cluster
+	// state. It is only for commands, such as changes of values, after which the server has no
+	// database to open or close.
 	ProposeValues(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
 }
 

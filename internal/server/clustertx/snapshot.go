@@ -24,11 +24,14 @@ type Snapshot struct {
 
 // View performs a linearizable read of the documents with the given IDs. It calls read once, with a
 // snapshot that has every cluster-wide transaction committed before the call, and in which these
-// documents show each transaction either completely or not at all. hold has the same meaning as in
-// database.DB.ViewHeld.
+// documents show each transaction either completely or not at all. The argument hold tracks the
+// snapshot, as in database.DB.ViewHeld.
 //
 // View returns the errors of cluster.Cluster.Barrier, Node.Database and read, or an error of kind
 // fault.Unavailable.
+//
+// The deliberate bug mutation.StaleLoad skips the barrier, so that tests can show that they detect
+// stale reads.
 func (s *Service) View(ctx context.Context, name string, ids []string, hold *database.SnapshotHold, read func(Snapshot) error) error {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
@@ -67,7 +70,9 @@ func (s *Service) View(ctx context.Context, name string, ids []string, hold *dat
 }
 
 // indexAheadOfLog returns the index of the newest transaction that has written one of the documents
-// and that the snapshot may contain only in part. It returns 0 if there is none.
+// and that the snapshot may contain only in part, because it arrived by replication before this
+// node applied it from the log. It returns 0 if there is none. It also returns 0 for a single
+// document, which cannot show only a part of a transaction.
 func (s *Snapshot) indexAheadOfLog(ids []string) (aheadIndex uint64, err error) {
 	if len(ids) < 2 {
 		return 0, nil
@@ -113,9 +118,9 @@ func (g *Guards) lastWriteIndex(tx *storage.ReadTx, store *docstore.Store, id st
 	return uint64(v.Etag(docstore.ClusterTxTag, g.clusterTxID)), err
 }
 
-// checkComplete returns an error if this node's replica is still being filled, or is leaving. Such
-// a replica may lack documents whose guards it knows, and a session would overwrite them without
-// having read them.
+// checkReplicaIsComplete returns an error if this node's replica is a promotable, which is still
+// receiving the documents, or is leaving the group. Such a replica may lack documents whose guards
+// it knows, and a session would overwrite them without having read them.
 func (s *Service) checkComplete(d *state.Database) error {
 	if tag := s.cluster.Tag(); slices.Contains(d.Topology.Promotables, tag) {
 		return fault.Errorf(fault.Unavailable,

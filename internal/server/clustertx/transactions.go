@@ -103,7 +103,9 @@ func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction
 	if err != nil || newest <= s.cluster.State().Index {
 		return err
 	}
-	if err := s.cluster.Barrier(ctx); err != nil { // replicated documents can arrive before their log entry
+	// The log may only be lagging, because replicated documents can arrive before their log entry.
+	// Catch up before judging.
+	if err := s.cluster.Barrier(ctx); err != nil {
 		return err
 	}
 	if index := s.cluster.State().Index; newest > index {
@@ -112,8 +114,9 @@ func (s *Service) checkLogIsCurrent(ctx context.Context, cmd *values.Transaction
 	return nil
 }
 
-// setBaseVectors sets the Base of each write to the merge of two change vectors: the document's
-// current one on this node, and the one with which the caller loaded it.
+// setBaseVectors sets the Base of each write (see docstore.ClusterTx.Base) to the merge of two
+// change vectors: the document's current vector on this node, and the vector with which the caller
+// loaded the document.
 func setBaseVectors(db *database.DB, writes []values.DocumentWrite, loadedVectors []string) error {
 	return db.View(func(tx *storage.ReadTx) error {
 		for i := range writes {
@@ -131,12 +134,16 @@ func setBaseVectors(db *database.DB, writes []values.DocumentWrite, loadedVector
 	})
 }
 
-// rejectUnlessRetry returns rejection, this node's reason not to propose a transaction. It returns
-// nil if the cluster already has a result for requestID: a retry gets the original result, whatever
-// has happened to the documents since.
+// rejectUnlessRetry is called when this node has found a reason not to propose a transaction, and
+// normally returns that error, the argument rejection. It returns nil if the cluster already has a
+// result for requestID: a retry gets the original result, whatever has happened to the documents
+// since.
 func (s *Service) rejectUnlessRetry(ctx context.Context, requestID string, rejection error) error {
 	if _, stale := errors.AsType[*StaleDocumentError](rejection); stale && requestID != "" && !s.cluster.HasRequestResult(requestID) {
-		if err := s.cluster.Barrier(ctx); err != nil { // replicated documents can arrive before their log entry
+		// The change that makes the document look stale may be the first attempt of this very
+		// request, because replicated documents can arrive before their log entry. Catch up with
+		// the log to find out.
+		if err := s.cluster.Barrier(ctx); err != nil {
 			return err
 		}
 	}
@@ -181,7 +188,8 @@ func (rep *Replica) ApplyUpTo(ctx context.Context, index uint64) error {
 		return err
 	}
 	for rep.appliedIndex.Load() < index {
-		// all transactions up to this index can be read from the cluster's storage
+		// Read the index first. All transactions up to it are already in the cluster's storage, so
+		// once nextTransactions finds no more, the database has all of them.
 		stateIndex := s.cluster.State().Index
 		batch, more, err := rep.nextTransactions(s.cluster)
 		if err == nil && len(batch.Commands) > 0 {
@@ -285,7 +293,8 @@ func (s *Service) ApplyPending(ctx context.Context) {
 // applyAndConfirm applies the pending transactions of a database if it is open, and confirms them
 // to the cluster. The parameter oldest is the index of the oldest transaction that still has a row.
 // Nothing is confirmed until the database has applied that transaction, or while this node retains
-// the rows for a backup.
+// the rows for a backup, or if the open database is not the database of record but another with the
+// same name.
 func (s *Service) applyAndConfirm(ctx context.Context, record *state.Database, oldest uint64) error {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()
@@ -308,8 +317,8 @@ func (s *Service) applyAndConfirm(ctx context.Context, record *state.Database, o
 }
 
 // announceAppliedTransactions passes the index of the last transaction that all replicas have
-// applied to the replication links of each open database. The tombstones of a transaction are
-// purged only after that.
+// applied to the replication links of each open database. The tombstones that a transaction has
+// written are not purged until it has been announced in this way.
 func (s *Service) announceAppliedTransactions() {
 	st := s.cluster.State()
 	if st.ClusterVersion() < state.DurabilityVersion {

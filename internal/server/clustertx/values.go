@@ -31,8 +31,9 @@ func (s *Service) RunExpiration(ctx context.Context) {
 	}
 }
 
-// ExpireValues deletes the expired compare-exchange values of all databases. It proposes nothing if
-// none has expired. A failure is logged, and the next call tries again.
+// ExpireValues deletes the expired compare-exchange values of all databases, except restored
+// databases that must keep their expired data (see state.Database.KeepsExpired). It proposes
+// nothing if no value has expired. A failure is logged, and the next call tries again.
 func (s *Service) ExpireValues(ctx context.Context) {
 	for d := range s.cluster.State().Databases() {
 		if d.KeepsExpired() {

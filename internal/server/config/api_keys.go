@@ -11,7 +11,7 @@ func apiKeySettings() []Setting {
 
 // PlainHTTPIsOpen reports whether the node's http addresses grant full access without
 // authentication. On a secured node, that requires Security.UnsecuredAccessAllowed to be set
-// explicitly.
+// explicitly, to a value other than None.
 func (c Config) PlainHTTPIsOpen() bool {
 	return !c.Secured() || c.UnsecuredAccess != AccessNone && c.Origin("Security.UnsecuredAccessAllowed").Source != Default
 }

@@ -19,7 +19,9 @@ const LetsEncryptURL = "https://acme-v02.api.letsencrypt.org/directory"
 // Certificates holds the settings for certificates that are not issued by the cluster's own CA.
 type Certificates struct {
 	Path, Password string
-	// External programs. The Path of a program that is not configured is empty.
+	// External programs. PasswordProgram prints the password of the certificate file. Load prints
+	// this node's certificate, and Renew a certificate for all nodes. Change receives a replaced
+	// certificate. The Path of a program that is not configured is empty.
 	PasswordProgram, Load, Renew, Change subprocess.Program
 
 	AdminThumbprints []string // SHA-1 or SHA-256 thumbprints, in upper-case hex
@@ -32,15 +34,17 @@ type Certificates struct {
 // Configured reports whether the node gets a certificate from a file or a program.
 func (c Certificates) Configured() bool { return c.Path != "" || c.Load.Path != "" }
 
-// ACME holds the settings for ordering a public certificate.
+// ACME holds the settings for ordering a public certificate with the ACME protocol, as from Let's
+// Encrypt. See certificateSettings for their meanings.
 type ACME struct {
 	Enabled                           bool
 	Directory, CAPath, Email, Profile string
 	Names                             []string
-	Hook                              subprocess.Program
-	Resolvers                         []string // DNS servers; empty means the system's resolver
-	DNSTimeout                        time.Duration
-	HTTPAddress                       string // empty disables HTTP-01 challenges
+	// Hook is the program that sets and removes the TXT records of DNS-01 challenges.
+	Hook        subprocess.Program
+	Resolvers   []string // DNS servers; empty means the system's resolver
+	DNSTimeout  time.Duration
+	HTTPAddress string // empty disables HTTP-01 challenges
 }
 
 func certificateSettings() []Setting {
@@ -157,8 +161,9 @@ func certificateSettings() []Setting {
 }
 
 // completeCertificates derives and validates the settings for certificates and outgoing
-// connections. It must run before completeSecurity. Most values are only validated on a secured
-// node, because earlier releases accepted any value.
+// connections. It must run before completeSecurity, because a configured certificate sets
+// Security.Required. Most values are only validated on a secured node, because earlier releases
+// accepted any value.
 func (c *Config) completeCertificates() error {
 	for _, text := range splitList(c.rawValue("Outgoing.AllowedHosts")) {
 		rule, ok := egress.ParseRule(text)

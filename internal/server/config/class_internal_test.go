@@ -19,6 +19,8 @@ func TestTable_EveryKeyHasAClass(t *testing.T) {
 	}
 }
 
+// The first two arguments are default values in unusual spellings, and the other two set settings
+// that are not compared. The result must therefore equal the result for the defaults.
 func TestComparedSettings_NormalizesValues(t *testing.T) {
 	c, _, err := Parse([]string{"--cluster.operationtimeoutinsec=+015", "--Security.Production=FALSE", "--DataDir=elsewhere", "--License=secret"}, nil, nil)
 	if err != nil {

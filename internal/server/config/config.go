@@ -9,6 +9,9 @@ import (
 )
 
 // Config is the result of Parse. It must not be modified, because copies share its slices.
+//
+// The meaning of a field is given by the Doc of the setting that stores it; see the function
+// settings. The comments here mostly state what Parse guarantees.
 type Config struct {
 	ServerURLs      []Endpoint // never empty
 	TCPURLs         []Endpoint // never empty
@@ -21,7 +24,7 @@ type Config struct {
 	// Embedded means that the node runs inside another program, and only that program knows its
 	// addresses.
 	Embedded                 bool
-	ConcurrentLoads          int           // at least 1
+	ConcurrentLoads          int           // databases that load in parallel at startup; at least 1
 	TombstoneCleanupInterval time.Duration // positive
 	HeldTombstonesMax        int64         // tombstones kept for a disconnected replica; at least 0
 	ParentProcessID          int           // 0 means that no parent process is watched

@@ -8,6 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
+// Only the first override takes effect. The others are, in order: an invalid value, an empty value,
+// a setting that a database cannot override, and an unknown key.
 func TestForDatabase_AppliesOverrides(t *testing.T) {
 	node := config.Defaults()
 	db, err := node.ForDatabase(map[string]string{

@@ -8,8 +8,8 @@
 // records the Origin of each setting.
 //
 // An unknown key is an error that suggests the closest known key. In the environment it only causes
-// a warning, because other programs may set variables with the same prefix. Keys that other servers
-// of this protocol use, and that this one does not need, are accepted so that existing start
+// a warning, because other programs may set variables with the same prefix. The server speaks
+// RavenDB's protocol, and it accepts keys of RavenDB that it does not need, so that existing start
 // scripts keep working. Such a key causes a warning if users could notice that it has no effect.
 //
 // CheckExposure (exposure.go) refuses to serve other machines without authentication unless two

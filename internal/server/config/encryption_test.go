@@ -10,6 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
+// Each call to check gives the expected result, the environment, and the command-line arguments.
 func TestEncryption_SettingsAreParsed(t *testing.T) {
 	check := func(want config.Encryption, env []string, args ...string) {
 		t.Helper()
@@ -29,7 +30,7 @@ func TestEncryption_SettingsAreParsed(t *testing.T) {
 }
 
 // Parse rejects two sources of the master key, and a key given where other users can read it. No
-// message reveals the key.
+// message reveals the key, which is "c2VjcmV0" in all cases.
 func TestEncryption_RejectsAmbiguousOrExposedMasterKey(t *testing.T) {
 	wantError := func(want string, env []string, args ...string) {
 		t.Helper()

@@ -55,7 +55,7 @@ func parsePort(text string) (int, bool) {
 }
 
 // completeTCP adds a default TCP endpoint if there is none. TCP endpoints without a host get the
-// host of the first HTTP endpoint.
+// host of the first HTTP endpoint. It returns an error if there is no HTTP endpoint.
 func (c *Config) completeTCP() error {
 	if len(c.ServerURLs) == 0 { // the value consisted only of separators
 		return &InvalidSettingError{Key: "ServerUrl", Value: ";", Origin: c.Origin("ServerUrl"), Want: "at least one URL"}
@@ -72,8 +72,8 @@ func (c *Config) completeTCP() error {
 	return nil
 }
 
-// SharesTLSPort reports whether the node serves other nodes and TCP workers on its https port
-// instead of a dedicated port.
+// SharesTLSPort reports whether the node serves other nodes and TCP subscription workers on its
+// https port instead of a dedicated port.
 func (c Config) SharesTLSPort() bool {
 	return c.Secured() && c.Origin("ServerUrl.Tcp").Source == Default
 }

@@ -41,7 +41,7 @@ func (e *InvalidSettingError) Error() string {
 // ArgumentError reports a command-line argument that is not a setting, or that lacks its value.
 type ArgumentError struct {
 	Arg string
-	// Want says what is wrong with the argument, such as "needs a value".
+	// Problem says what is wrong with the argument, such as "needs a value".
 	Want string
 }
 

@@ -52,7 +52,9 @@ func requiredAccess(addr netip.Addr) Access {
 }
 
 // CheckExposure returns an *ExposureError if the server would listen without authentication on an
-// address that Security.UnsecuredAccessAllowed does not permit. Addresses with TLS are exempt.
+// address that Security.UnsecuredAccessAllowed does not permit. Addresses that authenticate their
+// callers are exempt: https addresses, the TCP addresses of a secured node, and http addresses that
+// require an API key.
 //
 // The lookup function resolves host names. Every address of a name must be permitted. A name that
 // cannot be resolved is treated as public, since it could later resolve to anything. The caller

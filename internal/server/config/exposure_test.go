@@ -33,7 +33,8 @@ func fakeLookup(host string) ([]netip.Addr, error) {
 func TestCheckExposure_EachLevelPermitsExactlyItsRanges(t *testing.T) {
 	levels := []string{"None", "Local", "PrivateNetwork", "PublicNetwork"}
 	// check verifies that levels[lowest] is the lowest level that permits host. Every lower level
-	// must reject host with an error that names the required level.
+	// must reject host with an error that names the required level. The details of the error are
+	// not checked for None (i == 0), which may reject the other, loopback address first.
 	check := func(host string, lowest int) {
 		t.Helper()
 		for i, level := range levels {

@@ -5,8 +5,9 @@ import (
 	"slices"
 )
 
-// HostNames returns the server's host names from the settings, exactly as written. The name "*"
-// matches every name.
+// HostNames returns the names by which the settings let clients address the server: AllowedHosts,
+// and the hosts of its listen addresses and public URLs. They are returned exactly as written. The
+// name "*" matches every name.
 func (c Config) HostNames() []string {
 	names := slices.Clone(c.AllowedHosts)
 	for _, e := range slices.Concat(c.ServerURLs, c.TCPURLs) {

@@ -29,6 +29,8 @@ func TestMarkdown_MatchesDocs(t *testing.T) {
 	}
 }
 
+// The minimum of 80 settings ensures that the test does not pass merely because Entries yields too
+// little.
 func TestTable_KeysAreUniqueAndHaveNoUnderscore(t *testing.T) {
 	seen := map[string]bool{}
 	for e := range config.Defaults().Entries() {

@@ -171,7 +171,8 @@ func (s *Setting) entry(raw rawSetting) Entry {
 	}
 }
 
-// unsupportedReason returns the reason that this version rejects raw, or "" if it accepts raw.
+// refusalReason returns the reason to refuse raw regardless of its syntax, or "" if there is none:
+// raw comes from a source that s forbids, or s.reject objects to it.
 func (s *Setting) unsupportedReason(c *Config, raw rawSetting) string {
 	if s.environmentOnly && raw.text != "" && (raw.origin.Source == File || raw.origin.Source == CommandLine) {
 		return "other users could read it there: set it in the environment only"
@@ -202,7 +203,7 @@ func (s *Setting) redact(text string) string {
 // Redact returns value in a form that is safe for listings: masked if the name of key suggests a
 // secret. The key need not be a known setting.
 func Redact(key, value string) string {
-	if key = strings.ToLower(key); key == "security.apikeys.allowhttp" { // a boolean, despite its name
+	if key = strings.ToLower(key); key == "security.apikeys.allowhttp" { // contains "apikey", but is only a boolean
 		return value
 	}
 	for _, secret := range [...]string{

@@ -23,6 +23,8 @@ func fakeReadFile(text string) func(string) ([]byte, error) {
 	}
 }
 
+// mustParse calls config.Parse, and fails the test on an error. fileContent is the content of
+// "s.json", which is read only if args names it.
 func mustParse(t *testing.T, args, env []string, file string) (config.Config, []config.Warning) {
 	t.Helper()
 	c, warnings, err := config.Parse(args, env, fakeReadFile(file))
@@ -158,6 +160,8 @@ func TestParse_WarnsAboutIneffectiveSettings(t *testing.T) {
 	}
 }
 
+// Each call to wantError gives a part of the expected message, the content of "s.json", and the
+// command-line arguments.
 func TestParse_RejectsInvalidInput(t *testing.T) {
 	wantError := func(want string, file string, args ...string) {
 		t.Helper()
@@ -267,6 +271,7 @@ func TestParse_MemoryLimitsAreAutomaticUnlessSet(t *testing.T) {
 	}
 }
 
+// "here.example" is listed twice, because the default TCP address takes the host of ServerUrl.
 func TestParse_ValidatesAndListsAllowedHosts(t *testing.T) {
 	c, _, err := config.Parse([]string{
 		"--Security.AllowedHosts= db.example ;proxy", "--ServerUrl=http://here.example:1", "--PublicServerUrl=http://there.example",

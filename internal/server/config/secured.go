@@ -63,6 +63,8 @@ func (c Config) CheckPlainHTTPAllowed() error {
 		"start it with --secure and https addresses only, or set Security.UnsecuredAccessAllowed=Local if you mean it")
 }
 
+// refusedError returns the error for a setting whose value is well-formed, but is refused for the
+// given reason, usually a conflict with another setting.
 func (c Config) unsupportedError(key, reason string) error {
 	return fault.Errorf(fault.Invalid, "setting %s=%s (%s) is refused: %s",
 		key, c.byKey[strings.ToLower(key)].Value, c.Origin(key), reason)

@@ -93,8 +93,9 @@ type Setting struct {
 
 	// store writes the value to the Config. It is nil if no field receives the value directly.
 	store func(c *Config, v value)
-	// reject returns the reason that this version does not support a well-formed value, or "" if
-	// the value is supported. It may be nil.
+	// reject returns the reason to refuse a value, such as a conflict with another setting, or ""
+	// to accept it. It is called before text is parsed, when c holds only the settings that come
+	// earlier in the table. It may be nil.
 	reject func(c *Config, text string) (reason string)
 }
 

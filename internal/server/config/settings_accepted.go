@@ -1,5 +1,7 @@
 package config
 
+// securitySettings returns the general security settings. Those for certificates, API keys,
+// encryption and the audit log have their own files.
 func securitySettings() []Setting {
 	return []Setting{
 		{
@@ -80,8 +82,10 @@ func acceptedSettings() []Setting {
 	}
 }
 
-// acceptedPrefixes returns the prefixes under which any key is accepted and has no effect. They
-// belong to components that take their settings from the database record, or that have none yet.
+// acceptedPrefixes returns the prefixes under which a key that is not in the table is accepted with
+// a warning, and has no effect. The exception is a likely typo; see table.hasAcceptedPrefix. Such
+// keys configure components that here take their settings from the database record, or that have no
+// such setting yet.
 func acceptedPrefixes() []string {
 	return []string{
 		"Indexing.", "Query.", "Patching.", "Databases.", "Memory.", "Storage.", "Http.", "Tombstones.", "Replication.",

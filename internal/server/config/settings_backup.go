@@ -14,7 +14,7 @@ type Backup struct {
 	Programs        []string // programs that backup definitions may run
 	BytesPerSecond  int64    // upload rate of each task; 0 means no limit
 	HeldLogBytesMax int64    // limit of the journals that a database retains for an unreachable backup target
-	ConcurrentMax   int      // at least 1
+	ConcurrentMax   int      // backups and restore drills that run at a time; at least 1
 	// WarnAfter is the time without a successful restore drill that causes a warning; 0 disables
 	// it.
 	WarnAfter time.Duration

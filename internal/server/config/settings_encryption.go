@@ -66,8 +66,9 @@ func encryptionSettings() []Setting {
 	}
 }
 
-// masterKeyConflict returns the reason to reject a second source of the master key, or "" if text
-// or other is empty. With two sources, it would be ambiguous which one applies.
+// masterKeyConflict returns the reason to reject a second source of the master key. text is the
+// value of the setting that is being checked, and otherText is the value of the setting otherKey.
+// It returns "" unless both are set. With two sources, it would be ambiguous which one applies.
 func masterKeyConflict(text, otherKey, other string) string {
 	if text == "" || other == "" {
 		return ""

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// ETL holds the settings for ETL tasks.
+// ETL holds the settings for ETL tasks. See etlSettings for their meanings.
 type ETL struct {
 	DocumentsMax, FileDocumentsMax int // documents per batch, and per batch of Parquet files; at least 1
 	BatchBytesMax                  int

@@ -29,7 +29,7 @@ func readSettingsFile(path string, readFile func(string) ([]byte, error)) ([]raw
 }
 
 // decodeSettings returns the settings in text, in order of appearance. On error, offset is the byte
-// offset of the error.
+// offset of the error, but at least 1, because FileError uses 0 for a file that could not be read.
 func decodeSettings(text []byte, origin Origin) (list []rawSetting, offset int64, err error) {
 	text = bytes.TrimPrefix(text, []byte("\uFEFF")) // some editors start every file with a byte order mark
 	dec := json.NewDecoder(bytes.NewReader(text))

@@ -2,8 +2,9 @@ package config
 
 import "time"
 
-// Memory holds the settings for the memory of the process. If LimitBytes or LowBytes is zero, the
-// server determines it automatically.
+// Memory holds the settings for the memory of the process. LimitBytes is the most memory that the
+// server should use. When less than LowBytes is available, the server frees its caches. If either
+// is zero, the server determines it automatically.
 type Memory struct {
 	LimitBytes        int64
 	LowBytes          int64

@@ -29,7 +29,8 @@ func TestStart_WithTLSAndProductionMode(t *testing.T) {
 			t.Errorf("arguments %s: got message %q, want %q", args, got, want)
 		}
 	}
-	// An address with TLS needs no permission, and neither does the TCP port of a secured node.
+	// Security.UnsecuredAccessAllowed does not restrict an address with TLS, or the TCP port of a
+	// secured node. It does restrict the TCP port of an unsecured node.
 	for _, host := range []string{"0.0.0.0", "[::]", "[::ffff:203.0.113.9]", "[2001:db8::1]", "example.test", "unknown.test"} {
 		check("--ServerUrl=https://"+host+" --allow=None", "")
 		check("--ServerUrl=https://localhost --ServerUrl.Tcp=tcp://"+host+":2", "")

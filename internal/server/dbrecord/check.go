@@ -24,7 +24,8 @@ type Request struct {
 	Stored, ClientView *state.Database
 	// ClientIndexes is the stored property Indexes as clients read it, with the defaults filled in.
 	ClientIndexes []byte
-	Config        config.Config
+	// Config holds the node's settings, against which the database's own settings are checked.
+	Config config.Config
 	// CheckPolicy validates a property that this version implements, such as Revisions. It returns
 	// nil for a property that it does not know.
 	CheckPolicy func(property string, value []byte) error
@@ -42,7 +43,8 @@ type Result struct {
 	ReplicationFactor int
 }
 
-// UnsupportedError reports an active part of a record that would have no effect.
+// UnsupportedError reports a part of a record that enables something, but would have no effect in
+// this version.
 type UnsupportedError struct {
 	Property string
 	Feature  string
@@ -88,13 +90,15 @@ func (c *checker) warnf(format string, args ...any) {
 }
 
 // checkProperty checks one top-level property of the record, under the name that the client has
-// sent.
+// sent. Most properties take effect only in their canonical spelling, so a name that differs from
+// it in case is an error, unless the value is empty or the stored record already has that name.
 func (c *checker) checkProperty(name string, text json.RawMessage) error {
 	value := decode(text)
 	if value == nil {
 		return nil
 	}
-	// Node.js clients change the case of the first letter when they send and receive a record.
+	// Look up the name case-insensitively, because Node.js clients change the case of the first
+	// letter when they send and receive a record.
 	stored := lookup(c.clientView, name)
 	canonical, known := canonicalName(name)
 	if feature, ok := unsupportedFeatures[canonical]; ok {
@@ -190,10 +194,13 @@ func (c *checker) checkUnsupported(name, feature string, value, stored any) erro
 	return &UnsupportedError{Property: name, Feature: feature}
 }
 
-// checkTasks rejects new tasks, because a task only runs if it is created through its own route. A
-// task that is disabled, or that is already stored in the record without running, only causes a
-// warning. Tasks that already run are ignored here: the server compares them with their entries in
-// the record separately.
+// checkTasks checks the task list in the property name. A task only runs if it is created through
+// its own route, so there are three cases:
+//   - A task that already runs is accepted here. It is in the client's view but not in the stored
+//     record, and the server compares it with its entry separately.
+//   - A task that is disabled, or that the stored record already has as enabled, causes a warning
+//     that it never runs.
+//   - Any other task is new or newly enabled, and is rejected.
 func (c *checker) checkTasks(name string, value any) error {
 	tasks, isList := value.([]any)
 	if !isList {
@@ -242,8 +249,8 @@ func (c *checker) checkSettings(text json.RawMessage) error {
 	return err
 }
 
-// checkTopology applies the replication factor of a new record, and warns about the parts of a
-// topology that a record cannot set.
+// checkTopology warns about the parts of a topology that a record cannot set. For a new database,
+// it also sets the ReplicationFactor of the result.
 func (c *checker) checkTopology(text json.RawMessage) {
 	var sent struct {
 		Members, Promotables, Rehabs, PriorityOrder []string

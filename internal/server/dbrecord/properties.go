@@ -73,7 +73,9 @@ func canonicalName(name string) (string, bool) {
 	return name, false
 }
 
-// isActive reports whether the value of an unsupported property enables its feature.
+// isActive reports whether the value of an unsupported property enables its feature. That is
+// normally true for any value that is not empty. In the property Studio, however, the Environment
+// "None" enables nothing, so only DisableAutoIndexCreation counts then.
 func isActive(name string, value any) bool {
 	object, _ := value.(map[string]any)
 	switch name {
@@ -93,8 +95,8 @@ func isActive(name string, value any) bool {
 	return !isEmpty(value)
 }
 
-// isDefaultStatus reports whether the value of a status property describes a database in normal
-// use.
+// isDefaultStatus reports whether the value of one of the statusProperties describes a database in
+// normal use: it is empty, is the DatabaseState "Normal", or reports no deletion on any node.
 func isDefaultStatus(value any) bool {
 	if byNode, ok := value.(map[string]any); ok {
 		for _, status := range byNode {

@@ -15,8 +15,9 @@ type schema map[string]schema
 // anyName is the only key in the schema of an object whose keys are chosen by the user.
 const anyName = "*"
 
-// policySchemas returns the schema of each policy in a record. A schema has the properties that the
-// server reads, and the ones that the official clients add automatically, such as LastModifiedTime.
+// policySchemas returns the schema of each policy, that is, of each property of a record that
+// configures a feature, such as Revisions. A schema has the properties that the server reads, and
+// the ones that the official clients add automatically, such as LastModifiedTime.
 func policySchemas() map[string]schema {
 	revisions := schema{
 		"Disabled": nil, "PurgeOnDelete": nil, "MinimumRevisionsToKeep": nil, "MinimumRevisionAgeToKeep": nil,

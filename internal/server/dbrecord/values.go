@@ -27,7 +27,8 @@ func lookup(object map[string]any, name string) any {
 	return nil
 }
 
-// isEmpty reports whether a value consists of nothing but zero values and disabled objects.
+// isEmpty reports whether a value consists of nothing but zero values and objects that have
+// "Disabled": true.
 func isEmpty(value any) bool {
 	switch value := value.(type) {
 	case map[string]any:
@@ -76,7 +77,8 @@ func taskName(task any) string {
 	return name
 }
 
-// isSameTask reports whether two entries of a task list describe the same task.
+// isSameTask reports whether two entries of a task list describe the same task: they have the same
+// nonzero TaskId or the same name. If a has no name, it is the same task if b contains all of a.
 func isSameTask(a, b any) bool {
 	objectA, _ := a.(map[string]any)
 	objectB, _ := b.(map[string]any)

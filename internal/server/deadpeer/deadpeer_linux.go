@@ -23,8 +23,9 @@ func Detect(socket net.Conn) (dead bool) {
 	}
 	_ = raw.Control(func(fd uintptr) { // fails only for a closed socket
 		info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
-		// Probes must exceed 1, because a single zero-window probe may be in flight to a healthy
-		// peer.
+		// info.Probes counts unanswered probes. It must exceed 1, because a single zero-window
+		// probe, which TCP sends while the peer's receive buffer is full, may be in flight to a
+		// healthy peer.
 		dead = err == nil && (info.Retransmits > 0 || info.Probes > 1) && time.Duration(info.Last_ack_recv)*time.Millisecond >= Timeout
 	})
 	return dead

@@ -12,7 +12,8 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the table in docs/security.md")
 
-// The table of error codes must be the last thing in docs/security.md.
+// The table of error codes must be the last thing in docs/security.md, because the test compares,
+// or with -update replaces, everything after the table's header.
 func TestDocs_ListAllErrorCodes(t *testing.T) {
 	const page, tableHeader = "../../../docs/security.md", "| code | cause | fix |\n|---|---|---|\n"
 	text, err := os.ReadFile(page)

@@ -4,7 +4,8 @@ import "github.com/rookerydb/rookery/internal/base/fault"
 
 const fixNewToken = "create a new token with rookery cluster token create"
 
-// Errors of a node that tries to join a secured cluster.
+// Errors of a node that starts up and tries to join a secured cluster. PortInUse can occur at any
+// start.
 var (
 	PortInUse = &Descriptor{
 		"port-in-use", fault.Unavailable, "Another program, or another node, listens on the port.",

@@ -2,7 +2,7 @@ package errcode
 
 import "github.com/rookerydb/rookery/internal/base/fault"
 
-// Errors with secrets and encryption keys.
+// Errors with the secret store, and with secrets in files.
 var (
 	NoSecretStore = &Descriptor{
 		"no-secret-store", fault.Invalid, "Only a secured server has the cluster key, which encrypts the secret store.",

@@ -2,7 +2,8 @@ package errcode
 
 import "github.com/rookerydb/rookery/internal/base/fault"
 
-// Errors with server certificates from files, programs and public certificate authorities.
+// Errors with certificates that the cluster's own CA did not issue: server certificates from files,
+// programs and public certificate authorities (ACME), and the issuers of client certificates.
 var (
 	NoCertificateFile = &Descriptor{
 		"certificate-file", fault.Invalid, "The certificate file is missing, or the server cannot read it.",

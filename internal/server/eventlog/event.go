@@ -38,7 +38,9 @@ func (e Event) sanitized() Event {
 }
 
 // sanitize makes text printable, and truncates it to at most bytesMax bytes at a rune boundary.
-// Truncated text ends with an ellipsis.
+// Truncated text ends with an ellipsis. To bound the work, it first cuts off the input after
+// utf8.UTFMax*slotBytes bytes, which is more than can fit in a slot even if every rune shrinks to
+// one byte.
 func sanitize(text string, bytesMax int) string {
 	const ellipsis = "…"
 	text = Printable(text[:min(len(text), utf8.UTFMax*slotBytes)])

@@ -13,11 +13,15 @@ const (
 	ElectionEvent   Kind = "Election"
 	MembershipEvent Kind = "Membership"
 	RefusalEvent    Kind = "Refusal" // a join or a connection was refused
-	ObserverEvent   Kind = "Observer"
-	ReplicaEvent    Kind = "Replica"
-	TaskEvent       Kind = "Task"
-	SettingsEvent   Kind = "Settings"
-	VersionEvent    Kind = "Version"
+	// ObserverEvent is a decision of the cluster observer, which manages database groups.
+	ObserverEvent Kind = "Observer"
+	// ReplicaEvent is a change in the state of a database's replica on a node.
+	ReplicaEvent Kind = "Replica"
+	TaskEvent    Kind = "Task"
+	// SettingsEvent reports that a setting differs between nodes, or is the same again.
+	SettingsEvent Kind = "Settings"
+	// VersionEvent is about the cluster version and its upgrade.
+	VersionEvent Kind = "Version"
 )
 
 // Kinds returns all kinds of events.

@@ -137,7 +137,8 @@ func (l *Log) List(q Query) ([]Event, Status) {
 			number = after + i + 1
 		}
 		// If the slot holds an event with a different number, the wanted event was lost in a crash,
-		// or its slot was corrupt.
+		// or its slot was corrupt. For the same reasons the ring may end before the slot; min then
+		// selects another event, whose number does not match either.
 		if e := &l.ring[min(slotIndex(number), len(l.ring)-1)]; e.Number == number && q.matches(e) {
 			list = append(list, *e)
 		}

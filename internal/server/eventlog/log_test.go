@@ -44,6 +44,9 @@ func listNumbers(l *Log, q Query) (list []uint64) {
 	return list
 }
 
+// The log is reopened after each of four runs, which leave the ring almost empty, just full,
+// wrapped around, and overwritten twice. Each run ends with an event that uses every field and has
+// a text that must be truncated.
 func TestLog_KeepsNewestEventsInFixedSizeFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := memfs.New(memfs.WithoutCrashes())
@@ -64,6 +67,10 @@ func TestLog_KeepsNewestEventsInFixedSizeFile(t *testing.T) {
 	})
 }
 
+// The test adds five events, and cuts the power at each disk operation in turn, until a run
+// completes without an error. base.AfterCrash only serves to copy the disk for each run. After
+// every kind of crash, the five newest events that were reported as saved must be present, and no
+// listed event may be garbled.
 func TestLog_SurvivesPowerCuts(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -183,7 +190,8 @@ func TestLog_ListFilters(t *testing.T) {
 }
 
 // One event occurs twice a minute for a day, and 1000 distinct events arrive in one burst. Every
-// occurrence must be counted, but in only a few slots.
+// occurrence must be counted, but in only a few slots: at most 31 for the frequent event, and
+// repeatCountersMax+1 for the burst.
 func TestLog_CoalescesRepeats(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := openLog(t, memfs.New(memfs.WithoutCrashes()))
@@ -226,6 +234,9 @@ func TestFormat_IsAsDocumented(t *testing.T) {
 	}
 }
 
+// FuzzDecodeSlot checks that decoding never panics, and that a decoded event is printable and
+// survives a round trip. It gives the input a valid checksum, because random input would otherwise
+// never get past that check.
 func FuzzDecodeSlot(f *testing.F) {
 	f.Add(appendSlot(nil, &Event{Number: 1, Kind: "Node", Text: "\x1b[2J\u009b\u202e\xff\n"}))
 	f.Add(appendSlot(nil, &Event{Number: 9, Node: strings.Repeat("\xff", textsBytesMax)}))

@@ -15,6 +15,9 @@ type repeatCounter struct {
 
 // AddRepeated is like Add, for events that may recur frequently. It logs the first occurrence
 // immediately, and only counts later identical events. Tick then logs their count as one event.
+//
+// While repeatCountersMax events are being counted, any other event is replaced by a generic event
+// that keeps only its kind and severity.
 func (l *Log) AddRepeated(e Event) {
 	now := l.opts.Now()
 	e = e.sanitized()

@@ -16,6 +16,8 @@ var authority = &x509.Certificate{RawSubjectPublicKeyInfo: []byte("key")}
 // validToken is a valid token for authority.
 const validToken = "rkj1-fryock32azdpsitz6qt4pm4oom2nrzjy-aaaqeayeaudaocajbifqydiob4ibdqbd"
 
+// Besides parsing, the test checks that a token matches only its own CA, that two tokens have
+// different hashes, and that printing a token masks it.
 func TestToken_ToleratesWhitespaceAndCase(t *testing.T) {
 	token := join.NewToken(authority)
 	for _, text := range []string{token.Text(), " " + token.Text() + "\r\n", strings.ToUpper(token.Text())} {

@@ -22,17 +22,20 @@ const (
 	refusalRunesMax = 500
 )
 
-// Hello is the first message, sent by the cluster member. Certificates in all messages are
+// Hello is the first message, sent by the cluster member that the new node has connected to. The
+// two then alternate: Request, Admitted, Ready, Joined. Certificates in all messages are
 // DER-encoded.
 type Hello struct {
 	Authorities [][]byte // the cluster's CAs, including retired ones that a token may refer to
-	Now         time.Time
+	// Now is the member's current time, with which the new node checks its own clock.
+	Now time.Time
 }
 
 // Request is the joining node's request for admission. The node's public key is taken from its TLS
 // certificate.
 type Request struct {
-	Token    string
+	Token string
+	// Instance is the GUID that identifies the node's data directory.
 	Instance string
 	URL      string   // URL of the node's HTTP API
 	Address  string   // address at which other nodes connect to the node
@@ -44,13 +47,15 @@ type Request struct {
 type Admitted struct {
 	Chain       [][]byte // certificate chain, starting with the node's own certificate
 	Authorities [][]byte // CAs that the node must trust
-	ClusterKey  []byte
+	// ClusterKey is the key that all nodes share, which encrypts the cluster's secret store.
+	ClusterKey []byte
 }
 
 // Ready confirms that the joining node has stored its credentials.
 type Ready struct{}
 
-// Joined is the last message of the exchange.
+// Joined is the last message of the exchange. It reports that the node was added to the cluster,
+// with the node tag Tag.
 type Joined struct{ Tag string }
 
 // envelope is the wire form of a message: either a body or a refusal.

@@ -53,7 +53,9 @@ func ParseToken(text string) (t Token, err error) {
 	return t, nil
 }
 
-// Text returns the token as the secret string that is given to the user.
+// Text returns the token as the secret string that is given to the user: tokenPrefix, the CA's key
+// hash, "-", and then the secret with a checksum that reveals typos. Both parts are 32 characters
+// of base32.
 func (t Token) Text() string {
 	return tokenPrefix + tokenEncoding.EncodeToString(t.caKeyHash[:]) + "-" +
 		tokenEncoding.EncodeToString(slices.Concat(t.secret[:], t.sum()[:checksumBytes]))
@@ -71,6 +73,8 @@ func (t Token) MatchesAuthority(authority *x509.Certificate) bool {
 	return t.caKeyHash == authorityHash(authority)
 }
 
+// sum returns the SHA-256 hash of the token. Its first checksumBytes bytes are the checksum in
+// Text, and the rest is Hash.
 func (t Token) sum() []byte {
 	sum := sha256.Sum256(slices.Concat(t.caKeyHash[:], t.secret[:]))
 	return sum[:]

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// Reason classifies why a source did not provide a usable key.
+// Reason classifies why the source of a key (a file, a program or a setting) did not provide a
+// usable key.
 type Reason uint8
 
 // The reasons.
@@ -20,7 +21,7 @@ const (
 	TooShort                      // too short for a raw key
 	TooLong                       // too long for a base64 key
 	WrongLength                   // longer than a raw key, but shorter than a base64 key
-	NotBase64                     // the length of a base64 key, but not valid base64
+	NotBase64                     // the length of a base64 key, but not the base64 encoding of 32 bytes
 	CannotStart                   // the program cannot be started
 	TimedOut                      // the program did not exit in time
 	Failed                        // the program exited with an error

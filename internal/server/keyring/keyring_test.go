@@ -232,8 +232,9 @@ func TestKeyring_HonorsCanceledContext(t *testing.T) {
 	k := openKeyring(t, fileOptions(newDisk(t)))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	// select chooses randomly between the free lock and the canceled context. Either way, Load must
-	// return an ordinary error.
+	// The select in Load chooses randomly between the free lock and the canceled context, so Load
+	// either finds that the key is missing or reports the cancellation. Neither may be an internal
+	// error.
 	for range 20 {
 		if _, err := k.Load(ctx, database("a", idA)); err == nil || fault.Of(err) == fault.Internal {
 			t.Errorf("Load with a canceled context = %v, want an error that is not fault.Internal", err)

@@ -70,7 +70,7 @@ func (k *Keyring) setMaster(m *masterKey) {
 	k.master = m
 }
 
-// newMaster seals key in a masterKey, and takes ownership of key.
+// newMaster seals key in a masterKey. It takes ownership of key, which secret.Seal wipes.
 func (k *Keyring) newMaster(key *[crypt.KeyBytes]byte) (*masterKey, error) {
 	m := &masterKey{id: crypt.MasterID(key)}
 	var err error
@@ -93,6 +93,8 @@ func (k *Keyring) readMaster(ctx context.Context, key *[crypt.KeyBytes]byte) err
 	}
 }
 
+// readMasterFile reads the master key file into key. If the file does not exist, it tries to create
+// the file with a new key; see createMasterFile.
 func (k *Keyring) readMasterFile(key *[crypt.KeyBytes]byte) error {
 	master := &k.options.Master
 	source := describeFile(master.Path)

@@ -61,6 +61,8 @@ func wantReason(t *testing.T, err error, reason keyring.Reason, kind fault.Kind,
 	}
 }
 
+// A path that the user has configured comes without CreateIfMissing, so a missing file is an error
+// even if there are no keys yet.
 func TestMasterFile_ExplicitPathMustExist(t *testing.T) {
 	opts := fileOptions(newDisk(t))
 	opts.Master = keyring.MasterSource{Path: "elsewhere.key"}
@@ -77,6 +79,8 @@ func TestMasterFile_IsReadInEitherForm(t *testing.T) {
 	}
 }
 
+// Each call to wantRejected gives the content of the file, the expected reason, and parts of the
+// expected message. The last case is valid base64, but decodes to 33 bytes.
 func TestMasterFile_RejectsInvalidContent(t *testing.T) {
 	wantRejected := func(text string, reason keyring.Reason, substrings ...string) {
 		t.Helper()

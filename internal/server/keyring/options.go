@@ -12,12 +12,14 @@ import (
 // Options configures a Keyring. FS, Databases, Random and Now are required.
 type Options struct {
 	FS        vfs.FS
-	Databases string     // directory that has one subdirectory per database
-	Others    []Database // keys outside that directory that are also wrapped under the master key, if they exist
-	Random    io.Reader  // must be cryptographically secure, such as crypto/rand.Reader
-	Now       func() time.Time
-	Master    MasterSource
-	Memory    secret.Options // how keys are protected in memory
+	Databases string // directory that has one subdirectory per database
+	// Others lists keys outside that directory that are also wrapped under the master key, such as
+	// the cluster key. Their key files need not exist.
+	Others []Database
+	Random io.Reader // must be cryptographically secure, such as crypto/rand.Reader
+	Now    func() time.Time
+	Master MasterSource
+	Memory secret.Options // how keys are protected in memory
 }
 
 // MasterSource specifies where the master key comes from: Program if it is set, otherwise Text if
@@ -33,7 +35,7 @@ type MasterSource struct {
 	// which the user is not expected to provide a key.
 	CreateIfMissing bool
 
-	Program   string        // prints the key in either form, and exits with status 0
+	Program   string        // prints the key, as 32 bytes or in base64, and exits with status 0
 	Arguments string        // separated by spaces; quotes preserve spaces
 	Timeout   time.Duration // timeout of Program; 0 means 30 seconds
 

@@ -26,7 +26,8 @@ func TestMain(m *testing.M) {
 func fakeKeyProgram(args []string) int {
 	request, _ := io.ReadAll(os.Stdin)
 	key := sequentialKey(9)
-	// Any value other than "yes" names a file in which the test counts the runs.
+	// If the variable is not "yes", it names a file to which each run appends a line, so that the
+	// test can count the runs.
 	if file := os.Getenv("ROOKERY_TEST_KEEPER"); file != "yes" {
 		f, _ := os.OpenFile(file, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 		fmt.Fprintln(f, "ran")

@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/keyring"
 )
 
-// When a script that waits for a child process times out, the child is killed too.
+// The program that supplies the master key is a shell script that waits for a child process. When
+// the script times out, the child is killed too.
 func TestProgram_IsStoppedWithItsChildren(t *testing.T) {
 	dir := t.TempDir()
 	script := "#!/bin/sh\nsleep 600 &\necho $! > " + dir + "/child\nwait\n"
@@ -42,7 +43,8 @@ func TestProgram_IsStoppedWithItsChildren(t *testing.T) {
 	}
 }
 
-// isDead reports whether the process has exited, even if it is still a zombie.
+// isDead reports whether the process has exited, even if its parent has not reaped it yet. In
+// /proc/PID/stat, such a process has the state Z (zombie) or X (dead).
 func isDead(pid int) bool {
 	if syscall.Kill(pid, 0) != nil {
 		return true

@@ -57,6 +57,8 @@ func (k *Keyring) AddMasterKey(ctx context.Context, next *[crypt.KeyBytes]byte) 
 	return count, err
 }
 
+// addMasterKey implements AddMasterKey; the caller holds k.sem. It works on a copy of next, because
+// newMaster wipes its argument.
 func (k *Keyring) addMasterKey(ctx context.Context, current *masterKey, next *[crypt.KeyBytes]byte) (count int, err error) {
 	copied := *next
 	added, err := k.newMaster(&copied)

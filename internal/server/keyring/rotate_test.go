@@ -16,7 +16,8 @@ import (
 
 var databaseNames = []string{"a", "b", "c"}
 
-// createAll creates the keys of three databases.
+// createAll creates a key for each database in databaseNames, and returns the keys by database
+// name.
 func createAll(t *testing.T, k *keyring.Keyring) map[string][32]byte {
 	t.Helper()
 	keys := map[string][32]byte{}
@@ -33,6 +34,9 @@ func wantKeys(t *testing.T, k *keyring.Keyring, want map[string][32]byte) {
 	}
 }
 
+// After a rotation, all database keys are unchanged. That includes the key stored under the name
+// "waiting" without a database ID: its database does not exist yet, so a database with any ID can
+// load it.
 func TestRotate_ChangesOnlyTheMasterKey(t *testing.T) {
 	disk := newDisk(t)
 	k := openKeyring(t, fileOptions(disk))
@@ -136,7 +140,8 @@ func TestAddAndDropMasterKeys_RotateExternalKey(t *testing.T) {
 		wantKeys(t, openKeyring(t, textOptions(disk, old)), keys)
 		wantKeys(t, openKeyring(t, textOptions(disk, next)), keys)
 	}
-	// Calling DropOtherMasterKeys before the source has changed removes the new master key again.
+	// The keyring k still reads the old master key, so its DropOtherMasterKeys removes the new
+	// master key again.
 	if n, err := k.DropOtherMasterKeys(t.Context()); n != 3 || err != nil {
 		t.Fatalf("rewrapped %d keys, %v, want 3, nil", n, err)
 	}
@@ -157,8 +162,9 @@ func TestAddAndDropMasterKeys_RotateExternalKey(t *testing.T) {
 	}
 }
 
-// If one key file has no slot for the new master key, DropOtherMasterKeys fails and changes
-// nothing, so the old master key still unwraps every key.
+// A key file has one slot for each master key, which holds the database key wrapped with that
+// master key. If one key file has no slot for the new master key, DropOtherMasterKeys fails and
+// changes nothing, so the old master key still unwraps every key.
 func TestDropOtherMasterKeys_RequiresAllKeysToUnwrap(t *testing.T) {
 	disk := newDisk(t)
 	old, next := sequentialKey(1), sequentialKey(2)

@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// multiListener accepts connections from several listeners. It returns them unwrapped, because
-// callers set socket options on them.
+// multiListener accepts connections from several listeners. It does not wrap the connections in a
+// type of its own, because callers set socket options on them.
 type multiListener struct {
 	listeners []net.Listener
 	// accepted is unbuffered, so that no listener runs ahead of the caller, even if its Accept

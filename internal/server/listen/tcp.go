@@ -30,6 +30,9 @@ func IsLocalhost(host string) bool {
 // program.
 func TCP(address string) (net.Listener, error) { return binder(systemBind).listenTCP(address) }
 
+// listenTCP implements TCP. With localhost and port 0, the system selects a port that is free on
+// 127.0.0.1, but that port may be in use on ::1. In that case listenTCP tries again, up to
+// freePortAttemptsMax times in all.
 func (bind binder) listenTCP(address string) (net.Listener, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || !IsLocalhost(host) {

@@ -31,6 +31,8 @@ func mustListen(t *testing.T, bind binder, address string) (l net.Listener, port
 	return l, port
 }
 
+// wantAccepts connects to the port of l at each of hosts, and checks that l returns each connection
+// as a plain *net.TCPConn.
 func wantAccepts(t *testing.T, l net.Listener, hosts ...string) {
 	t.Helper()
 	_, port, _ := net.SplitHostPort(l.Addr().String())
@@ -94,6 +96,8 @@ func TestTCP_FallsBackToAvailableFamily(t *testing.T) {
 	wantAccepts(t, l, loopback6)
 }
 
+// If the port is in use on ::1, TCP never settles for 127.0.0.1 alone. With port 0 it tries other
+// ports, up to freePortAttemptsMax in all; with a fixed port it fails.
 func TestTCP_NeedsThePortOnBothAddresses(t *testing.T) {
 	skipWithoutIPv6(t)
 	l, _ := mustListen(t, failingBinder(loopback6, 3, errAddrInUse), "localhost:0")

@@ -2,8 +2,8 @@
 // retains the most recent lines in memory.
 //
 // Start at New. The level only filters what is forwarded to the next handler, which usually writes
-// to standard error. Lines are retained in memory regardless of that level, so that an operator who
-// investigates a problem can see what led up to it. Repeated warnings are rate-limited
+// to standard error. Lines at slog.LevelInfo and above are retained in memory regardless of that
+// level, so that an operator can see what led up to a problem. Repeated warnings are rate-limited
 // (repeats.go).
 package logbuffer
 
@@ -37,12 +37,12 @@ type Line struct {
 type Handler struct {
 	*sharedState
 	next slog.Handler // writes the actual log
-	text slog.Handler // formats records into sharedState.line
+	text slog.Handler // formats records into sharedState.renderBuffer
 }
 
 type sharedState struct {
 	level slog.LevelVar
-	mu    sync.Mutex // guards line
+	mu    sync.Mutex // guards renderBuffer
 	line  bytes.Buffer
 	lines *ringbuffer.Log[Line]
 
@@ -125,7 +125,7 @@ type Mode struct {
 	Level slog.Level
 }
 
-// Modes returns all modes, from the least to the most verbose.
+// Modes returns all modes, from the least to the most verbose. Even the mode "None" logs errors.
 func Modes() [3]Mode {
 	return [...]Mode{{"None", slog.LevelError}, {"Operations", slog.LevelWarn}, {"Information", slog.LevelInfo}}
 }

@@ -16,11 +16,13 @@ const (
 	repeatWindowDuration = 30 * time.Second
 )
 
-// repeatLimiter suppresses repeated warnings. Two warnings count as repeats if their text differs
-// only in digits.
+// repeatLimiter suppresses repeated warnings and errors; this file calls both warnings. Two
+// warnings count as repeats if their formatted lines differ only in digits, such as those of the
+// timestamp.
 type repeatLimiter struct {
-	seed    maphash.Seed
-	mu      sync.Mutex // guards windows
+	seed maphash.Seed
+	mu   sync.Mutex // guards windows
+	// windows holds the open windows, by the hashWithoutDigits of their lines.
 	windows map[uint64]*repeatWindow
 }
 

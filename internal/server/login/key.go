@@ -26,11 +26,14 @@ func ParseID(text string) (id ID, ok bool) {
 // Key is an API key, including its secret. The server holds a Key only while it creates it, or
 // while a user signs in with it.
 type Key struct {
-	ID   ID
+	ID ID
+	// seed is the secret. The signing key (see Public) and the proof secret (see Proof) are derived
+	// from it.
 	seed [32]byte
 }
 
-// NewKey generates a key with crypto/rand. Keys cannot be chosen in any other way.
+// NewKey generates a key with crypto/rand. There is no way to create a key from a secret that a
+// user has chosen.
 func NewKey() (k Key) {
 	_, _ = rand.Read(k.ID[:]) // never fails
 	_, _ = rand.Read(k.seed[:])
@@ -38,7 +41,8 @@ func NewKey() (k Key) {
 }
 
 // ParseKey parses the output of Key.Text. It returns false for anything else, such as a key with a
-// typo.
+// typo. It verifies the prefix and the checksum by formatting the parsed key and comparing the
+// result with text.
 func ParseKey(text string) (k Key, ok bool) {
 	parts := strings.SplitN(text, "-", 4)
 	if len(parts) != 4 || !decodeHex(k.ID[:], parts[1]) || !decodeHex(k.seed[:], parts[2]) || !hmac.Equal([]byte(k.Text()), []byte(text)) {
@@ -57,8 +61,8 @@ func (k Key) Text() string {
 // String masks the secret, in case a key is ever printed.
 func (k Key) String() string { return KeyPrefix + k.ID.String() + "-***" }
 
-// Public returns the public key that verifies the key holder's signatures. It cannot be used to log
-// in.
+// Public returns the public key that verifies the key holder's signatures. The cluster stores it
+// instead of the seed, because the public key is not enough to log in.
 func (k Key) Public() ed25519.PublicKey {
 	return ed25519.NewKeyFromSeed(mac(k.seed[:], []byte("rookery key 1 sign"))).Public().(ed25519.PublicKey)
 }
@@ -74,6 +78,8 @@ func mac(key []byte, parts ...[]byte) []byte {
 	return h.Sum(nil)
 }
 
+// decodeHex decodes text into dst, and reports whether text is valid hex for exactly len(dst)
+// bytes.
 func decodeHex(dst []byte, text string) bool {
 	if len(text) != hex.EncodedLen(len(dst)) {
 		return false

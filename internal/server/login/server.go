@@ -34,8 +34,8 @@ const (
 
 	// The server replaces its key pair after keyPairLifetime, or when it has recorded loginsMax
 	// logins (about 2 MiB) for replay detection. Requests for the old pair can then no longer be
-	// decrypted, so the server can forget its logins. As a result, replay protection does not
-	// depend on the client's clock.
+	// decrypted, so the server can forget the logins that used that pair. As a result, replay
+	// protection does not depend on the client's clock.
 	keyPairLifetime = 24 * time.Hour
 	loginsMax       = 1 << 16
 )
@@ -91,12 +91,17 @@ func (s *Server) PublicKey(now time.Time) ([]byte, error) {
 // Request is a decrypted login request. It is not authenticated until Accept succeeds, because any
 // client can build a request for any key ID.
 type Request struct {
+	// KeyID identifies the API key that the client claims to hold.
 	Key ID
 
-	server            *Server
-	pair              *keyPair
-	message           []byte
-	clientKey         hpke.PublicKey
+	server *Server
+	pair   *keyPair
+	// message is the encrypted request as it was received. The MAC in the response covers it.
+	message []byte
+	// clientKey is the client's ephemeral public key, to which the response is encrypted.
+	clientKey hpke.PublicKey
+	// signed holds the bytes that signature must cover: requestLabel, the server's public key,
+	// KeyID, clientKey and the origin.
 	signed, signature []byte
 }
 
@@ -128,8 +133,9 @@ func (s *Server) Open(now time.Time, message []byte, origin string) (*Request, e
 	}, nil
 }
 
-// Accept reports whether the request was signed for this server with the private key for public,
-// and has not been accepted before.
+// Accept verifies the request with publicKey, the result of Key.Public for the API key that r.KeyID
+// identifies. It reports whether the request was signed with that API key for this server, and is
+// not a replay. It records each correctly signed request, so it accepts a request only once.
 func (r *Request) Accept(public ed25519.PublicKey) bool {
 	if len(public) != ed25519.PublicKeySize || !ed25519.Verify(public, r.signed, r.signature) {
 		return false

@@ -9,8 +9,8 @@ import (
 )
 
 // Announce stores this node's addresses in the cluster's state if they have changed. The parameter
-// url is the URL of the HTTP API. Other nodes connect to address; an empty address keeps the
-// current one.
+// url is the URL of the HTTP API; if it is empty, Announce does nothing. Other nodes connect to
+// address; an empty address keeps the current one.
 //
 // Announce retries in the background until the change is committed, because the nodes may need each
 // other's new addresses to elect a leader. On a single node, which commits at once, it waits for

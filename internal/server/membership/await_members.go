@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// OtherMembers returns how many nodes besides this one are members or rehabs of a database group.
-// Any error comes from replica.Source.Await.
+// CountOtherMembers returns how many nodes besides this one are members or rehabs of a database
+// group. Any error comes from replica.Source.Await.
 func (s *Service) OtherMembers(ctx context.Context, name string) (int, error) {
 	rep, err := s.replicas.Await(ctx, name)
 	if err != nil {
@@ -20,8 +20,12 @@ func (s *Service) OtherMembers(ctx context.Context, name string) (int, error) {
 }
 
 // AwaitMembers waits until this replica and n other members or rehabs have durably stored the
-// writes up to position. The zero position means all writes to this replica before the call. If ctx
-// ends first, confirmed is the number of other replicas that have stored the writes.
+// writes up to position. If ctx ends first, confirmed is the number of other replicas that have
+// stored the writes.
+//
+// The zero position means all writes to this replica before the call. If position has a DatabaseID
+// other than the one under which this replica writes, AwaitMembers first waits until this replica
+// has those writes.
 func (s *Service) AwaitMembers(ctx context.Context, name string, position changevector.Entry, n int) (confirmed int, err error) {
 	rep, err := s.replicas.Await(ctx, name)
 	if err != nil {

@@ -10,7 +10,8 @@ import (
 )
 
 // RunComparison compares the settings and builds of the nodes until ctx ends. It logs and records
-// an event when they begin to differ, and reports when they agree again.
+// an event when they begin to differ, and reports when they agree again. At the start, it also
+// warns if the cluster version is already above the limit in this node's settings.
 func (s *Service) RunComparison(ctx context.Context) {
 	if allowed, version := s.config.Cluster.VersionMax, s.cluster.State().ClusterVersion(); allowed > 0 && allowed < version {
 		s.log.Warn("the cluster version is above Cluster.MaximalAllowedClusterVersion already, and cannot be lowered",
@@ -25,6 +26,8 @@ func (s *Service) RunComparison(ctx context.Context) {
 
 // reportDifferences returns the settings that currently differ between nodes. It logs and records
 // the differences that have appeared or disappeared since previous, the result of the last call.
+// One setting can have several differences, one for each deviating node. That the setting agrees
+// again is reported only once, when all of them are gone.
 func (s *Service) reportDifferences(previous []cluster.Difference) []cluster.Difference {
 	current := s.cluster.Differences()
 	for _, d := range current {
@@ -69,7 +72,8 @@ func (s *Service) reportUpgrade(previous string) string {
 	return upgrade.Text
 }
 
-// FinishUpgrade raises the cluster version. Any error comes from cluster.FinishUpgrade.
+// FinishUpgrade raises the cluster version to the highest one that all nodes support. Any error
+// comes from cluster.Cluster.FinishUpgrade.
 func (s *Service) FinishUpgrade(ctx context.Context, requestID string) (cluster.Upgrade, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
 	defer cancel()

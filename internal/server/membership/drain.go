@@ -76,8 +76,9 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// availableNodes returns the tags of the other nodes that can take over from this one: they are
-// reachable, not marked as away, and not draining.
+// availableNodes returns the tags of the other nodes that can take over from this one: this node
+// can reach them, the leader has not marked them as away (not responding), and they are not
+// draining.
 func (s *Service) availableNodes(ctx context.Context, st *state.State) map[string]bool {
 	unreachable, available := s.Unreachable(ctx), map[string]bool{}
 	for _, n := range st.Nodes {
@@ -126,6 +127,11 @@ type moveStep struct {
 // planMove returns the next step for the replica of d on the node with this tag. A move adds a
 // replica on the available node with the fewest replicas, waits until the new replica is a member,
 // and then drops the old one.
+//
+// If the only nodes that could take a replica are unavailable, or are still deleting an earlier
+// replica of d, the move waits for them. If every node that is not draining already has a replica,
+// the old one is dropped without a replacement. A replica is never dropped unless an available node
+// is a member of the group.
 func planMove(st *state.State, d *state.Database, tag string, available map[string]bool) moveStep {
 	topology := &d.Topology
 	target, isMoving := topology.MoveTarget(tag)

@@ -37,12 +37,21 @@ type ReplicaDrainStatus struct {
 
 // The states of a ReplicaDrainStatus.
 const (
-	drainReplicated  = "Replicated"
+	// drainReplicated means that all available members have the replica's writes.
+	drainReplicated = "Replicated"
+	// drainReplicating means that other members do not have all of the replica's writes yet, or
+	// that this cannot be confirmed yet.
 	drainReplicating = "Replicating"
-	drainOnlyHere    = "OnlyHere"
-	drainDisabled    = "Disabled"
-	drainFailed      = "Failed"
-	drainMoving      = "Moving"
+	// drainOnlyHere means that the database has no member on another node.
+	drainOnlyHere = "OnlyHere"
+	// drainDisabled means that the database is disabled, and so does not replicate.
+	drainDisabled = "Disabled"
+	// drainFailed means that the replica cannot be opened or read.
+	drainFailed = "Failed"
+	// drainMoving means that the replica has yet to move to another node; see planMove.
+	drainMoving = "Moving"
+	// drainHandingOver means that the replica has left its group, and sends its last writes to the
+	// other replicas before it is deleted.
 	drainHandingOver = "HandingOver"
 )
 
@@ -74,6 +83,8 @@ func newDrainProgress(n state.Node) DrainProgress {
 	}
 }
 
+// fetchDrainProgress requests the progress from the draining node. That node first applies the Raft
+// log up to index, so that it knows about its drain.
 func (s *Service) fetchDrainProgress(ctx context.Context, tag string, index uint64, progress *DrainProgress) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*drainCheckTimeout)
 	defer cancel()
@@ -125,7 +136,9 @@ func (s *Service) localDrainProgress(ctx context.Context) DrainProgress {
 	return progress
 }
 
-// checkQuorum records in p whether the cluster keeps its majority without the node self.
+// checkQuorum checks whether the available voters are a majority of all voters once the node self
+// has stopped. If they are not, it adds a reason to p.Waiting, or a warning to p.Warnings if
+// waiting would not help.
 func (p *DrainProgress) checkQuorum(st *state.State, self state.Node, available map[string]bool) {
 	var unavailable []string
 	for _, n := range st.Nodes {
@@ -145,7 +158,8 @@ func (p *DrainProgress) checkQuorum(st *state.State, self state.Node, available 
 }
 
 // checkReplica records in progress whether the available members have all writes to this node's
-// replica of d, and whether tasks still have to move. It waits for lagging members until ctx ends.
+// replica of d, whether clients have written to the replica within drainQuietPeriod, and whether
+// tasks still have to move. It waits for lagging members until ctx ends.
 func (s *Service) checkReplica(ctx context.Context, progress *DrainProgress, d *state.Database, available map[string]bool) {
 	others := slices.DeleteFunc(slices.Clone(d.Topology.Members), func(tag string) bool { return tag == progress.NodeTag })
 	switch {

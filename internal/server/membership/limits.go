@@ -26,7 +26,7 @@ const (
 	announceRetryInterval = 2 * time.Second
 
 	// peerPollInterval is how often a caller that waits for other nodes checks whether they are
-	// reachable.
+	// reachable. It is also the time between the steps of RunDrain.
 	peerPollInterval = 200 * time.Millisecond
 
 	// replicaPollInterval is how often a draining node checks whether other replicas have its last

@@ -37,11 +37,14 @@ func (s *Service) PublishAddress(url, address string) {
 type NodeInfo struct {
 	NodeAddress string // host and port to which other nodes connect
 	NodeTag     string
-	ServerID    string `json:"ServerId"`
+	// ServerID identifies the node's data directory, like state.Node.Instance.
+	ServerID string `json:"ServerId"`
 }
 
-// AddNode adds the node whose HTTP API is at nodeURL to the cluster. The error is a
-// *cluster.JoinError or a *state.NodeExistsError, or comes from cluster.ChangeMembers.
+// AddNode adds the node whose HTTP API is at nodeURL to the cluster. If watcher is set, the node
+// receives the Raft log but never votes. AddNode refuses in a secured cluster (one with TLS), which
+// nodes join with a token; see ServeJoins. Other errors are a *cluster.JoinError or a
+// *state.NodeExistsError, or come from cluster.ChangeMembers.
 func (s *Service) AddNode(ctx context.Context, requestID, nodeURL, tag string, watcher bool) (cluster.MemberResult, error) {
 	if security.HasAuthority(s.cluster.State()) || s.security != nil {
 		return cluster.MemberResult{}, errcode.TokenMissing.Errorf("a node cannot be added to a secured cluster by its URL")
@@ -76,8 +79,8 @@ func (s *Service) ServeJoins(l net.Listener) {
 }
 
 func (s *Service) addNode(ctx context.Context, requestID string, n cluster.NewNode) (cluster.MemberResult, error) {
-	// Reserved tags are rejected here and not in state.Apply, because older builds would apply the
-	// same command with a different result.
+	// Tags that have a special meaning in change vectors are rejected here and not in state.Apply,
+	// because older builds would apply the same command with a different result.
 	if tag := strings.ToUpper(n.Tag); changevector.IsExternalTag(tag) || tag == changevector.RaftTag || tag == changevector.TransactionTag {
 		return cluster.MemberResult{}, &state.InvalidCommandError{
 			Field: "Tag", Reason: tag + " has a meaning of its own in change vectors: choose another",
@@ -89,8 +92,8 @@ func (s *Service) addNode(ctx context.Context, requestID string, n cluster.NewNo
 	return s.ChangeMembers(ctx, cluster.MemberChange{Request: requestID, Add: &n})
 }
 
-// MoveNode records that the HTTP API of the node with this tag is now at nodeURL. It returns an
-// *AddressError for an invalid URL, a *cluster.JoinError if no node responds there, a
+// UpdateNodeURL records that the HTTP API of the node with this tag is now at nodeURL. It returns
+// an *AddressError for an invalid URL, a *cluster.JoinError if no node responds there, a
 // *state.InvalidCommandError if a different node responds, or an error from cluster.SetAddress.
 func (s *Service) MoveNode(ctx context.Context, requestID, tag, nodeURL string) (cluster.MemberResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.config.Cluster.OperationTimeout)
@@ -109,8 +112,9 @@ func (s *Service) MoveNode(ctx context.Context, requestID, tag, nodeURL string) 
 	return cluster.MemberResult{Index: result.Index, Tag: tag}, err
 }
 
-// Discover learns the current addresses of the cluster's nodes from the node whose HTTP API is at
-// nodeURL. The result isBehind is true if the cluster was recovered without this node, which must
+// Discover learns the current addresses of the cluster's nodes through a handshake with the node
+// whose HTTP API is at nodeURL. The result isBehind is true if that node refuses the handshake
+// because the cluster has lost its majority and was recovered without this node. This node must
 // then join again.
 func (s *Service) Discover(ctx context.Context, nodeURL string) (isBehind bool, err error) {
 	info, err := s.fetchNodeInfo(ctx, strings.TrimRight(nodeURL, "/"))
@@ -244,8 +248,8 @@ func (s *Service) TransferLeadership(ctx context.Context) {
 	}
 }
 
-// RecordFailedJoin adds an event with the reason that this node cannot join the cluster of the node
-// at seed.
+// RecordFailedJoin adds an event with the reason that this node cannot join a cluster. The
+// parameter seed is the URL of the node through which it has tried to join.
 func (s *Service) RecordFailedJoin(seed string, cause error) {
 	s.events.AddRepeated(eventlog.Event{
 		Kind: eventlog.RefusalEvent, Severity: eventlog.Warning,

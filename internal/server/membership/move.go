@@ -8,7 +8,8 @@ import (
 )
 
 // MoveDatabase places the replicas of a database on exactly these nodes, and returns the log index
-// of its last command. It does not wait until new replicas have caught up, or until old ones have
+// of its last command. It adds the missing replicas, removes the others, and puts the members in
+// the order of nodes. It does not wait until new replicas have caught up, or until old ones have
 // handed over their writes and are deleted.
 //
 // Calling it again with the same nodes performs the remaining steps. An error from CheckLastMember

@@ -19,13 +19,15 @@ const checksPerElectionTimeout = 5
 // observerLoop holds the state of RunObserver, which runs the cluster observer while this node is
 // the leader.
 type observerLoop struct {
-	service     *Service
-	leader      string                    // tag of the last known leader
+	service *Service
+	// tag of the last known leader; a new detector receives it as the former leader
+	leader      string
 	term        uint64                    // the Raft term for which detector was created
 	detector    *observer.FailureDetector // nil unless this node is the leader
 	lastDecided time.Time                 // when decideGroups last ran
 	decideSoon  bool                      // a database group is changing, so decideGroups runs at the next tick
-	reports     map[string]cachedReport
+	// reports caches the decoded health reports, by node tag.
+	reports map[string]cachedReport
 }
 
 // cachedReport is the decoded health report of a node. The cache avoids decoding a report twice.
@@ -34,9 +36,11 @@ type cachedReport struct {
 	record     *gossip.Record
 }
 
-// RunObserver runs the cluster observer whenever this node is the leader, until ctx ends. While the
-// cluster version has no observer, or the cluster is a single node that is not marked as away, it
-// does not poll, and only waits for the cluster's state to change.
+// RunObserver runs the cluster observer whenever this node is the leader, until ctx ends.
+//
+// It does not poll, and only waits for the cluster's state to change, while the cluster version is
+// below state.ObserverVersion or the cluster has a single node. The exception is a single node that
+// is still marked as away (not responding), because the observer has to remove that mark.
 func (s *Service) RunObserver(ctx context.Context) {
 	o := observerLoop{service: s}
 	ticker := time.NewTicker(s.config.Cluster.ElectionTimeout / checksPerElectionTimeout)
@@ -103,7 +107,9 @@ func (o *observerLoop) step(ctx context.Context, st *state.State) {
 	}
 }
 
-// decideGroups proposes the next change for each database group that needs one.
+// decideGroups proposes the next change for each database group that needs one. It sets decideSoon
+// if it has committed a change, or if a replica is catching up and the observer is not suspended,
+// so that the next step follows without delay.
 func (o *observerLoop) decideGroups(ctx context.Context, st *state.State, now time.Time) {
 	reports := o.recentReports(now)
 	changes := observer.Decide(o.detector.View(st, reports), o.service.ObserverOptions())
@@ -136,7 +142,8 @@ func (o *observerLoop) recentReports(now time.Time) map[string]*gossip.Record {
 }
 
 // propose proposes a decision of the observer, logs it, and reports whether it was committed. It
-// does not wait for a new leader, which makes its own observations.
+// gives up after two election timeouts: if this node has lost its leadership, the new leader
+// decides from its own observations.
 func (o *observerLoop) propose(ctx context.Context, cmd state.Command) bool {
 	s := o.service
 	proposeCtx, cancel := context.WithTimeout(ctx, 2*s.config.Cluster.ElectionTimeout)

@@ -21,7 +21,8 @@ type Removal struct {
 
 // RemoveNode removes a node from the cluster. A reachable node first hands over the writes that no
 // other node has. An unreachable node is removed at once, and warnings describes what may be lost.
-// If ReplaceNode has reserved the tag, the reservation is canceled.
+// If ReplaceNode has reserved the tag for a replacement node, the reservation is canceled, even if
+// the old node is already gone.
 //
 // The error is a *RemovalError or an error of kind fault.Conflict, or comes from ChangeMembers.
 func (s *Service) RemoveNode(ctx context.Context, removal Removal) (result cluster.MemberResult, warnings []string, err error) {
@@ -104,7 +105,7 @@ func (s *Service) leaveDatabaseGroups(ctx context.Context, tag string) (pending 
 
 // sharedDatabases returns the databases that have a replica both on the node with this tag and on
 // other nodes. serving lists the databases that the node still serves, and leaving lists the ones
-// that it is handing over.
+// that it is handing over. Databases that are being deleted altogether are skipped.
 func sharedDatabases(st *state.State, tag string) (serving, leaving []string) {
 	for d := range st.Databases() {
 		switch _, isLeaving := d.Topology.LeavingReplica(tag); {
@@ -127,8 +128,9 @@ func (s *Service) Unreachable(ctx context.Context) map[string]bool {
 	return unreachable
 }
 
-// dropReplicas proposes to delete a node's replicas of the named databases. It deletes none of them
-// if any database has no other member that can receive the node's writes.
+// dropReplicas proposes to delete a node's replicas of the named databases; with hardDelete, their
+// files are erased too. It deletes none of them if any database is disabled, or has no other member
+// that can receive the node's writes.
 func (s *Service) dropReplicas(ctx context.Context, tag string, names []string, unreachable map[string]bool, hardDelete bool) error {
 	if len(names) == 0 {
 		return nil

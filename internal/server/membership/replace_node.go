@@ -14,10 +14,10 @@ import (
 
 // ReplaceNode removes a node that is down, and reserves its tag for an empty node that joins from
 // nodeURL, or from the old URL if nodeURL is empty. The new node gets new Raft and replica IDs,
-// because it knows neither the votes nor the writes of the old one. The call is idempotent.
+// because it knows neither the Raft votes nor the writes of the old one. The call is idempotent.
 //
-// It returns *AddressError, fault.Conflict, *state.NodeMissingError, *state.VersionError, or any
-// error that RemoveNode returns.
+// The error is an *AddressError, a *state.NodeMissingError, a *state.VersionError, an error of kind
+// fault.Conflict if the node is still running, or any error that RemoveNode returns.
 func (s *Service) ReplaceNode(ctx context.Context, removal Removal, nodeURL string) (result cluster.MemberResult, warnings []string, err error) {
 	tag := removal.Tag
 	if u, err := url.Parse(nodeURL); nodeURL != "" && (err != nil || u.Host == "" || u.User != nil || u.Scheme != s.scheme()) {
@@ -55,7 +55,7 @@ func (s *Service) scheme() string {
 
 // awaitDown waits until a node is unreachable or no longer in the cluster, and returns an error of
 // kind fault.Conflict if it keeps responding. It waits because a node that has just stopped may
-// still appear to be reachable.
+// still appear to be reachable. For this node's own tag, it returns the error at once.
 func (s *Service) awaitDown(ctx context.Context, tag string) error {
 	ctx, cancel := context.WithTimeout(ctx, s.heartbeatIdleTimeout+2*s.config.Cluster.ElectionTimeout+downDetectionDelay)
 	defer cancel()

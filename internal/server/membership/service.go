@@ -26,7 +26,7 @@ type Node interface {
 	Go(work func(ctx context.Context))
 }
 
-// Options holds the dependencies of a Service. All are required.
+// Options holds the dependencies of a Service. All are required, except for Security.
 type Options struct {
 	Node                 Node
 	Replicas             replica.Source[*replica.Replica]

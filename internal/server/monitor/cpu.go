@@ -21,7 +21,8 @@ func (s *Service) CPUTimes() (t CPUTimes, ok bool) {
 }
 
 // SharesSince returns the fractions of total CPU capacity that this process and the whole machine
-// have used since the earlier reading prev. They are nil if the system does not provide CPU times.
+// have used since the earlier reading prev. Both are nil if the machine's total time has not
+// advanced, as on a system that does not provide CPU times.
 func (t CPUTimes) SharesSince(prev CPUTimes) (process, machine *float64) {
 	total := t.Machine - prev.Machine
 	if total <= 0 {
@@ -44,7 +45,9 @@ func readCPUTimes(root fs.FS) (t CPUTimes, ok bool) {
 	firstLine, _, _ := strings.Cut(string(machine), "\n")
 	fields := strings.Fields(firstLine)
 	const userField, idleField, ioWaitField, stealField = 1, 4, 5, 8
-	// Skip to the last ')', because the command name may contain any character, even ')'.
+	// Skip to the last ')', because the command name may contain any character, even ')'. The
+	// indexes below count from the field after it; they select utime and stime, fields 14 and 15 in
+	// proc(5).
 	processFields := strings.Fields(string(process[strings.LastIndexByte(string(process), ')')+1:]))
 	const userTimeField, systemTimeField = 11, 12
 	if len(fields) <= stealField || fields[0] != "cpu" || len(processFields) <= systemTimeField {

@@ -6,6 +6,10 @@ import (
 	"time"
 )
 
+// Times in /proc are in ticks of 10 ms. In self, the command name "a ) b" contains a parenthesis,
+// and the user and system times are 250 and 50 ticks. In the first case, the first eight columns of
+// the cpu line add up to 1,000 ticks, of which 800 (idle) and 50 (iowait) count as idle; the last
+// two columns are ignored.
 func TestReadCPUTimes(t *testing.T) {
 	check := func(stat, self string, want CPUTimes, wantOK bool) {
 		t.Helper()

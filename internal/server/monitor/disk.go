@@ -47,8 +47,9 @@ func (d *Disk) StalledRecently() bool { return d.fs.StalledWithin(stallCooldown)
 // DiskStalled reports whether a durable write is overdue right now.
 func (s *Service) DiskStalled() bool { return s.disk.fs.Stalled() }
 
-// DiskProblem returns an error of kind fault.Unavailable while clients and tasks should prefer
-// another node. It always returns nil in a cluster of one node.
+// DiskProblem returns an error of kind fault.Unavailable while the disk is stalled, and for
+// stallCooldown afterward, so that clients and tasks prefer another node. It always returns nil in
+// a cluster of one node.
 func (s *Service) DiskProblem() error {
 	if !s.disk.StalledRecently() || s.cluster.IsAlone() {
 		return nil

@@ -11,8 +11,9 @@ func (s *Service) Events(q eventlog.Query) ([]eventlog.Event, eventlog.Status) {
 	return s.events.List(q)
 }
 
-// RecordStart adds the start of a node to its event log. It is a warning if the last event in the
-// log is not the one that RecordStop writes. version may be empty.
+// RecordStart adds the start of a node to its event log. If the log's last event is not the one
+// that RecordStop writes, the node did not shut down cleanly, and the new event is a warning.
+// version may be empty.
 func RecordStart(events *eventlog.Log, tag, version string) {
 	e := eventlog.Event{Kind: eventlog.NodeEvent, Severity: eventlog.Info, Node: tag, Text: fmt.Sprintf("Node %s started", tag)}
 	if version != "" {

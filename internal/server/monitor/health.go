@@ -15,8 +15,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// RunHealthReports gossips this node's health until ctx ends. Sampling can block on a stalled disk,
-// so it runs in a second goroutine, and a stale sample is reported as a stall.
+// RunHealthReports gossips this node's health until ctx ends or a report cannot be published.
+// Sampling can block on a stalled disk, so it runs in a second goroutine, and a stale sample is
+// reported as a stall. While a replica on this node is catching up, each report is also pushed
+// straight to the leader, whose observer promotes the replica.
 func (s *Service) RunHealthReports(ctx context.Context) {
 	var latest atomic.Pointer[healthSample]
 	latest.Store(&healthSample{sampledAt: s.now(), record: gossip.Record{Started: s.startedAt.UTC(), Version: s.version}})
@@ -88,17 +90,22 @@ type healthSample struct {
 type healthSampler struct {
 	service       *Service
 	lastSampledAt time.Time // time of the previous sample
-	requests      uint64
-	cpuTimes      CPUTimes
-	databases     map[string]databaseSample // the databases that were open at the previous sample, by name
-	slowOps       uint64                    // number of slow disk operations since the current problem began
-	lastSlowOp    time.Time                 // when the last slow disk operation was noticed
+	// lastRequests and cpuTimes are the results of Node.Requests and Service.CPUTimes at the
+	// previous sample.
+	requests   uint64
+	cpuTimes   CPUTimes
+	databases  map[string]databaseSample // the databases that were open at the previous sample, by name
+	slowOps    uint64                    // number of slow disk operations since the current problem began
+	lastSlowOp time.Time                 // when the last slow disk operation was noticed
 }
 
-// databaseSample caches the statistics of an open database. They are read again only after a
-// commit.
+// databaseSample is the last sample of an open database. Its etag and document count are read again
+// only after a commit; its replication links are read for every sample.
 type databaseSample struct {
-	tx     storage.TxID
+	// statsTx is the last committed transaction at the time that the etag and the document count
+	// were read.
+	tx storage.TxID
+	// slowIO is the database's count of slow disk operations at the last sample.
 	slowIO uint64
 	gossip.Database
 }
@@ -180,8 +187,8 @@ func writeProblem(rep *Replica) (gossip.Problem, bool) {
 	return p, true
 }
 
-// readDatabase returns the sample of an open database, and adds its pending writes to the load in
-// report.
+// readDatabase returns the sample of an open database. It also adds the database's pending writes
+// to the load in report, and its new slow disk operations to hs.slowOps.
 func (hs *healthSampler) readDatabase(rep *Replica, report *gossip.Record) (sample databaseSample, err error) {
 	stats := rep.DB.StorageStats()
 	sample, known := hs.databases[rep.Record.Name]

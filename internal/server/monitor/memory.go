@@ -12,8 +12,8 @@ import (
 )
 
 // memoryMonitor checks memory periodically. It publishes the status, logs changes, and returns
-// unused memory to the operating system. The memory that leased snapshots retain is freed when they
-// expire.
+// unused memory to the operating system. It also ends the expired snapshots that clients have
+// leased, which frees the memory that they retain.
 type memoryMonitor struct {
 	service   *Service
 	pressure  *memory.PressureMonitor
@@ -25,7 +25,7 @@ type memoryMonitor struct {
 }
 
 // MemoryLoop takes a first reading of memory, so that MemoryStatus is valid from now on, and
-// returns the loop that monitors memory until its context ends. The service must have a Machine.
+// returns the loop that monitors memory until its context ends. Options.Machine must not be nil.
 func (s *Service) MemoryLoop() func(context.Context) { return newMemoryMonitor(s).run }
 
 // newMemoryMonitor returns a monitor that has run its first check, so that a status is available at

@@ -25,7 +25,7 @@ type Node interface {
 	Requests() uint64
 }
 
-// Options holds the dependencies of a Service. All are required.
+// Options holds the dependencies of a Service. All are required, except for Machine.
 type Options struct {
 	Node         Node
 	Replicas     replica.Source[*Replica]

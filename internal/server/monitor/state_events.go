@@ -10,6 +10,10 @@ import (
 
 // stateEvents returns the events for the changes between two states of the cluster. Every node
 // derives the same events.
+//
+// States and their database records are immutable, so an equal pointer means that nothing has
+// changed. An unchanged database is still examined if the nodes have changed, because mentors and
+// task owners depend on the nodes.
 func stateEvents(before, after *state.State) (list []eventlog.Event) {
 	if before == after {
 		return nil
@@ -167,8 +171,12 @@ func taskEvents(before, after *state.State, prev, d *state.Database) (list []eve
 	return list
 }
 
-// taskChanges returns events for the changes from old to t. Their texts do not name the task ("was
-// paused"), so that taskEvents can group equal changes.
+// taskChanges returns events for the changes from old to t, the same task in the states before and
+// after. Their texts do not name the task ("was paused"), so that taskEvents can group equal
+// changes.
+//
+// The owner (state.State.TaskOwner) is the node that should run the task, and the holder
+// (state.Task.Holder) is the node that has claimed it. They differ while the task is moving.
 func taskChanges(before, after *state.State, prev, d *state.Database, old, t state.Task) (list []eventlog.Event) {
 	add := func(severity eventlog.Severity, tag, change string) {
 		list = append(list, eventlog.Event{Kind: eventlog.TaskEvent, Severity: severity, Node: tag, Database: d.Name, Text: change})

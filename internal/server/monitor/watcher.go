@@ -25,7 +25,7 @@ type watcher struct {
 	joinedAt time.Time
 	// failing holds the nodes that this node cannot connect to, by tag.
 	failing      map[string]failingLink
-	lastRefusal  uint64 // number of the last refused connection that was recorded
+	lastRefusal  uint64 // sequence number of the last refused connection that was recorded
 	lastElection uint64 // sequence number of the last leader change that was recorded
 }
 
@@ -47,7 +47,9 @@ func (s *Service) RunWatcher(ctx context.Context) {
 		case <-ticker.C:
 			w.checkReports()
 		case <-ctx.Done():
-			w.checkState() // a leader that is shutting down has just transferred leadership
+			// Record the last changes: a leader that is shutting down has just transferred its
+			// leadership.
+			w.checkState()
 			return
 		}
 	}
@@ -122,8 +124,8 @@ func (w *watcher) compareLiveness(current ClusterOverview) {
 	for _, n := range current.Nodes {
 		switch prev, _ := w.previous.Node(n.Tag); {
 		case !prev.LastReport.After(w.joinedAt) || n.LastReport.IsZero() || n.Tag == w.service.cluster.Tag():
-			// There is nothing to compare: n is this node, or this node has just started or joined,
-			// or was paused.
+			// There is nothing to compare: n is this node, or one of the two overviews has no
+			// report from n, as after this node has started or joined another cluster.
 		case prev.Responsive && !n.Responsive:
 			w.record(eventlog.Event{Severity: eventlog.Warning, Node: n.Tag, Text: fmt.Sprintf("Node %s does not respond", n.Tag)})
 		case prev.generation != n.generation:

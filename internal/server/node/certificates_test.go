@@ -34,7 +34,8 @@ type certFixture struct {
 	t            *testing.T
 	ca           *cert.Pair
 	dir, address string
-	kill         func()
+	// kill kills the node that tryStart has started last. It may be called more than once.
+	kill func()
 }
 
 func newCertFixture(t *testing.T) *certFixture {
@@ -80,6 +81,7 @@ func (f *certFixture) issue(ca *cert.Pair, days int, key crypto.Signer, change f
 	return &cert.Pair{Key: key, Leaf: leaf, Issuers: []*x509.Certificate{ca.Leaf}}
 }
 
+// newCert returns a certificate from the fixture's CA that is valid for 30 days.
 func (f *certFixture) newCert() *cert.Pair { return f.issue(f.ca, 30, nil, nil) }
 
 func withUsage(usage x509.ExtKeyUsage) func(*x509.Certificate) {
@@ -173,7 +175,8 @@ func (f *certFixture) wantResponse(client *cert.Pair, method, path string, body 
 }
 
 // wantCaller asks the node to identify the client certificate, and checks that the response
-// contains want: a clearance, an error code or a status.
+// contains want: a clearance, an error code or a status. A client that authenticates with the
+// node's own configured server certificate has the clearance ClusterNode.
 func (f *certFixture) wantCaller(client *cert.Pair, want string) {
 	f.t.Helper()
 	transport := f.newTransport(client)
@@ -187,7 +190,8 @@ func (f *certFixture) wantCaller(client *cert.Pair, want string) {
 }
 
 // presents reports whether the node presents pair to a client that requests the given server name
-// and ALPN protocols.
+// and ALPN protocols. A client that offers a protocol starting with "rookery-" counts as another
+// node.
 func (f *certFixture) presents(pair *cert.Pair, name string, protocols ...string) bool {
 	conn, err := tls.Dial("tcp", f.address, &tls.Config{ServerName: name, NextProtos: append(protocols, "http/1.1"), InsecureSkipVerify: true})
 	f.must(err)
@@ -202,6 +206,10 @@ func (f *certFixture) awaitPresented(pair *cert.Pair) {
 
 const refreshPath, replacePath = "/admin/certificates/refresh", "/admin/certificates/replace-cluster-cert?replaceImmediately=true"
 
+// The node presents the certificate from its file only to clients that ask for one of its names. A
+// refresh rejects a damaged or expired file, and the node picks up a valid new file by itself.
+// Neither a replaced certificate nor one that is only for server authentication identifies a
+// client.
 func TestCertificateFile_IsPresentedForItsNamesAndReloaded(t *testing.T) {
 	fixture := newCertFixture(t)
 	first := fixture.newCert()
@@ -261,6 +269,10 @@ func TestCertificateSettings_ErrorsPreventStartup(t *testing.T) {
 	wantStartError(errcode.BadFile.Code, fixture.writeScript("Load", "true")...)
 }
 
+// The file "vault" plays an external secret store. The Load script prints it, provided that its
+// standard input asks for LoadCertificate. The Password script appends one byte to the file "asked"
+// each time it runs. After a restart, the Renew script supplies a new certificate, and the Change
+// script stores it in the vault, from which a third start loads it.
 func TestCertificatePrograms_LoadRenewAndStore(t *testing.T) {
 	fixture := newCertFixture(t)
 	first, renewed := fixture.newCert(), fixture.issue(fixture.ca, 60, nil, nil)
@@ -282,6 +294,10 @@ func TestCertificatePrograms_LoadRenewAndStore(t *testing.T) {
 	fixture.wantCaller(renewed, "ClusterNode")
 }
 
+// An uploaded certificate replaces the one in the configured file, and a later change of that file
+// replaces the uploaded one. Outside short mode, the node restarts before each check. The final
+// refresh may have any status, because the node may already have noticed the new file and locked
+// out the caller's certificate.
 func TestReplace_TheLastChangeWins(t *testing.T) {
 	fixture := newCertFixture(t)
 	first, uploaded, last := fixture.newCert(), fixture.newCert(), fixture.newCert()
@@ -346,6 +362,9 @@ func (f *certFixture) lookalikeCA(ca *cert.Pair) *cert.Pair {
 	})
 }
 
+// The node accepts an unregistered client certificate as the renewal of a registered one if it has
+// the same key and subject, and is signed by an issuer that was registered along with the old one.
+// A certificate whose holder also has the issuer's key cannot be renewed in this way.
 func TestRenewedCertificate_NeedsTheSameKeyAndIssuer(t *testing.T) {
 	fixture := newCertFixture(t)
 	admin, userCA := fixture.newCert(), fixture.newCA()

@@ -4,6 +4,11 @@
 // The entry point is Start. A listener may be a socket or a Pipe, which lets a client in the same
 // process speak HTTP to the node without a socket.
 //
+// Besides HTTP, a node accepts connections from other nodes and from TCP workers, which are clients
+// that consume a subscription over the TCP protocol. An unsecured node has a separate TCP port for
+// both. A secured node, which is a node with an https address, serves them over TLS, by default on
+// its https port.
+//
 // A node runs goroutines that serve each listener, and optionally one that joins a cluster and one
 // that repeats a warning about exposed addresses. Node.Stop and Node.Kill end them.
 package node

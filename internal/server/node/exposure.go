@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// exposureWarnInterval is how often the warning is repeated, so that it appears in whichever part
-// of the log an operator reads.
+// exposureWarnInterval is how often the warning about an unauthenticated address is repeated, so
+// that it appears in whichever part of the log an operator reads.
 const exposureWarnInterval = time.Hour
 
 // checkExposure returns an error if an unauthenticated listener is reachable from a wider network
@@ -56,7 +56,8 @@ func plainAddresses(o Options, nodeListener net.Listener) (list []config.BoundAd
 		}
 	}
 	for i, l := range o.Listeners {
-		// An http address that is not open requires an API key, so it is not listed.
+		// On a secured node, an http address requires an API key unless the settings allow
+		// unauthenticated access. In that default case, the address is not listed.
 		if !o.Config.ServerURLs[i].IsTLS() && o.Config.PlainHTTPIsOpen() {
 			add("ServerUrl", "http", l)
 		}

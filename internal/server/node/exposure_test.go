@@ -35,7 +35,8 @@ func (w exposureWarnings) Write(line []byte) (int, error) {
 }
 
 // Each case gives the settings, the addresses that the listeners report, the number of warnings
-// expected at startup and again an hour later, and a part of the expected startup error.
+// expected at startup and again an hour later, and a part of the expected startup error. The last
+// case is a secured node, which warns even about an unauthenticated loopback address.
 func TestStart_ChecksExposureOfBoundAddresses(t *testing.T) {
 	check := func(settings string, bound []string, warningsPerHour int, wantErr string) {
 		t.Helper()

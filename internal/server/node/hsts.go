@@ -8,7 +8,7 @@ import (
 )
 
 // withHSTS adds the Strict-Transport-Security header (RFC 6797), which makes browsers use only TLS
-// with this host name for 30 days.
+// with this host name for 30 days. The settings can disable the header.
 //
 // The header applies to all ports of the host, so it is omitted for localhost and on a node that
 // still has an http address. It is also omitted if the client sent no server name: such a client

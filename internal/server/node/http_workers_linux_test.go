@@ -13,8 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
-// A filter on the worker's own socket drops all incoming packets, which simulates a host that has
-// lost power.
+// A filter on a worker's own socket drops all incoming packets, which simulates a host that has
+// lost power. The server must notice this within a minute, and deliver the unacknowledged batch to
+// a standby worker.
 func TestStream_DetectsDeadPeer(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for kernel timers in real time")

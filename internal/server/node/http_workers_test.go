@@ -27,6 +27,7 @@ type shopClient struct {
 	t    *testing.T
 	url  string // URL of the node
 	http *http.Client
+	// stop stops the node. Only withSynctestNode sets it.
 	stop func() error
 }
 
@@ -100,6 +101,8 @@ func wantParts(t *testing.T, text string, parts ...string) {
 	}
 }
 
+// putOrder stores a document in the collection Orders. The string properties is empty, or holds
+// JSON properties with a trailing comma.
 func (s *shopClient) putOrder(id, properties string) {
 	s.t.Helper()
 	s.wantResponse(http.StatusCreated, "PUT", "/databases/Shop/docs?id="+id, `{`+properties+`"@metadata":{"@collection":"Orders"}}`)
@@ -112,6 +115,8 @@ type streamReader struct {
 	io.Closer
 }
 
+// openStream connects a worker to the subscription. The string query holds further URL parameters,
+// each starting with "&".
 func (s *shopClient) openStream(query string) *streamReader {
 	s.t.Helper()
 	response := s.send("POST", "stream?name=s"+query, "")
@@ -123,7 +128,8 @@ func (s *shopClient) openStream(query string) *streamReader {
 }
 
 // wantBatch reads to the end of a batch or of the stream, checks that the text contains all parts,
-// and returns the ID of the batch.
+// and returns the ID of the batch, which is empty at the end of the stream. It skips heartbeats,
+// which are empty lines, and fails the test after 100 of them.
 func (r *streamReader) wantBatch(parts ...string) (batch string) {
 	r.t.Helper()
 	text := ""
@@ -151,6 +157,10 @@ func advanceTime(d time.Duration) {
 	synctest.Wait()
 }
 
+// Without ack=explicit, a worker acknowledges nothing, yet a later worker does not receive the same
+// documents again. An idle stream gets a heartbeat at once and then one per second. The test also
+// checks the last line of a stream that runs out of documents, is taken over, or loses its
+// subscription.
 func TestStream_AcknowledgesAutomatically(t *testing.T) {
 	withSynctestNode(t, "", func(s *shopClient) {
 		s.wantResponse(http.StatusCreated, "PUT", "/databases/Shop/docs?id=c", `{"Name":"Acme"}`)
@@ -179,6 +189,9 @@ func TestStream_AcknowledgesAutomatically(t *testing.T) {
 	})
 }
 
+// With ack=explicit, a batch expires when its worker disconnects, and is delivered again. A worker
+// can extend a batch beyond the visibility timeout. A document that fails twice becomes a dead
+// letter, which starts again at try 1 when it is retried.
 func TestStream_WaitsForAcknowledgements(t *testing.T) {
 	withSynctestNode(t, `,"Retries":2,"VisibilityTimeout":"00:00:10"`, func(s *shopClient) {
 		s.putOrder("a", "")
@@ -229,6 +242,9 @@ func TestStop_DisconnectsWorkersPromptly(t *testing.T) {
 	})
 }
 
+// The route "next" returns one batch per request. If there is none, it responds with 204, at once
+// or after the time in the parameter wait. A batch that is not acknowledged in time is delivered
+// again, and its old ID is then rejected.
 func TestNext_LongPollsAndExpiresUnacknowledgedBatches(t *testing.T) {
 	withSynctestNode(t, "", func(s *shopClient) {
 		fetchBatch := func(query string, parts ...string) string {

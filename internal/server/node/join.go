@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	// joinRetryInterval is the time between attempts to join. The seed node may not be running yet.
+	// joinRetryInterval is the time between attempts to join. The seed node, through which this
+	// node joins the cluster, may not be running yet.
 	joinRetryInterval = 500 * time.Millisecond
 	// joinTimeout is how long the seed node may take to add this node.
 	joinTimeout = 20 * time.Second
@@ -25,10 +26,11 @@ const (
 	joinResponseBytesMax = 64 << 10
 )
 
-// join asks the node at seed to add this node, reachable at ownURL, to its cluster. It retries
-// until it succeeds, fails permanently, or ctx is canceled. A node that is already in a cluster
-// with other nodes uses seed to find them, and only joins again if the cluster has recovered
-// without it.
+// join asks the node at the URL seed to add this node, reachable at ownURL, to its cluster. It
+// retries until it succeeds, fails permanently, or ctx is canceled.
+//
+// A node that is already in a cluster with other nodes only uses seed to find them. It joins again
+// only if the cluster has lost its majority and was recovered without this node.
 func (n *Node) join(ctx context.Context, seed, ownURL string) {
 	lastLogged := ""
 	for {
@@ -55,18 +57,22 @@ func (n *Node) join(ctx context.Context, seed, ownURL string) {
 	}
 }
 
-// tryJoin makes one attempt to join, and reports whether there is nothing more to do.
+// tryJoin makes one attempt to join, and reports whether there is nothing more to do. That is the
+// case once this node is in a cluster with other nodes, and has either completed a handshake with
+// the seed or knows a leader.
 func (n *Node) tryJoin(ctx context.Context, seed, ownURL string) (isDone bool, err error) {
 	nodeCluster := n.Server.Cluster()
 	switch {
 	case n.Server.Security() != nil:
 		return n.tryJoinSecured(ctx, seed, ownURL)
 	case len(nodeCluster.State().Nodes) == 1:
-		// The join is not done until the Raft log arrives, because the seed may itself join another
-		// cluster first.
+		// Even if the request succeeds, the join is not done until the seed's Raft log arrives,
+		// because the seed may itself join another cluster first.
 		return false, requestJoin(ctx, seed, ownURL)
 	case nodeCluster.IsForming():
-		return false, nil // another node is joining this node, which may still join the seed later
+		// Other nodes have joined this one, but none of them votes yet. Until one does, this node
+		// may still join the seed's cluster.
+		return false, nil
 	}
 	isBehind, err := n.Server.Membership().Discover(ctx, seed)
 	if isBehind {
@@ -76,7 +82,8 @@ func (n *Node) tryJoin(ctx context.Context, seed, ownURL string) (isDone bool, e
 }
 
 // tryJoinSecured is like tryJoin, but joins with a token. A node that is already a member only uses
-// the token if the other nodes reject its certificate, or have recovered without it.
+// the token if the other nodes reject its certificate because its CA was retired, or if the cluster
+// was recovered without it.
 func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone bool, err error) {
 	nodeCluster, sec := n.Server.Cluster(), n.Server.Security()
 	if !sec.NeedsToJoin() {
@@ -84,7 +91,8 @@ func (n *Node) tryJoinSecured(ctx context.Context, seed, ownURL string) (isDone 
 			return true, nil
 		}
 		isBehind, err := n.Server.Membership().Discover(ctx, seed)
-		// The other node's refusal arrives as plain text, so search the text for the error code.
+		// The other node's refusal arrives as plain text, so search the text for the code of
+		// errcode.NodeRetired.
 		if !isBehind && (err == nil || !strings.Contains(err.Error(), errcode.NodeRetired.Code)) {
 			return false, err // not done yet: this node may still learn that it was removed
 		}
@@ -107,7 +115,8 @@ func isPermanent(err error) bool {
 }
 
 // abortJoin reports a permanent failure to join. If the node has nothing to serve without joining,
-// the error is also sent on the channel returned by Failed. A node that has data keeps running.
+// the error is also sent on the channel returned by JoinFailed. A node that is already part of a
+// secured cluster keeps running.
 func (n *Node) abortJoin(seed string, cause error) {
 	n.log.Error("cannot join the cluster", "seed", seed, "err", cause)
 	n.Server.Membership().RecordFailedJoin(seed, cause)

@@ -63,6 +63,11 @@ func TestJoin_ThreeNodesShareUsersAndEncryptedDatabases(t *testing.T) {
 	wantText(t, a.Want(a.Admin, 400, "PUT", "/admin/cluster/node?url=http://127.0.0.1:1", ""), errcode.TokenMissing.Code)
 }
 
+// When a join is refused, both the joining node and the seed node a log the error code, and neither
+// logs the token. The node named unreachable advertises the URL of a instead of its own, so the
+// cluster cannot connect to it; since it has not joined, it cannot admit other nodes either. Some
+// mistakes keep a node from starting at all: a missing or malformed token, or a data directory that
+// already has its own CA or databases.
 func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 	t.Parallel()
 	var clockOffset atomic.Int64
@@ -121,8 +126,8 @@ func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 }
 
 // Six nodes start to join with a token that allows six uses, and each is killed at a random step.
-// All are then restarted on other ports with the same token, and must join without using it up
-// again.
+// All are then restarted on other ports with the same token. They must all join, and each must
+// count as only one use of the token.
 func TestJoin_KilledNodesResumeWithTheSameToken(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts twelve nodes")
@@ -178,6 +183,9 @@ func TestNodes_BothSidesLogRejectedCertificate(t *testing.T) {
 	c.Want(a.Admin, 201, "PUT", "/admin/databases?name=Shop", `{"DatabaseName":"Shop"}`)
 }
 
+// A rotation of the cluster's CA does not finish, and a second one is refused, until a stopped node
+// is back. Client certificates and join tokens from the first CA still work after rotations.
+// Authorities lists the newest CA first, so all[1] is the CA that was replaced last.
 func TestRotation_WaitsForOfflineNode(t *testing.T) {
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(2)

@@ -48,8 +48,9 @@ type Options struct {
 	URL       string         // URL at which clients reach the node, which is published to the cluster
 	Listeners []net.Listener // one for each of Config.ServerURLs; Start takes ownership of them, even if it fails
 	Hosts     []string       // hosts to include in a secured node's certificate
-	Machine   *memory.Machine
-	Studio    http.Handler // serves /studio and the paths below it; if nil, the node has no user interface
+	// Machine reports the memory of the machine. If it is nil, memory is not monitored.
+	Machine *memory.Machine
+	Studio  http.Handler // serves /studio and the paths below it; if nil, the node has no user interface
 	// ListenNodes binds the port for other nodes and TCP workers, and returns the address to
 	// advertise to them. The argument last is the previously advertised address, if any, at which
 	// other nodes may still expect to find this node. If ListenNodes is nil, the node cannot be in
@@ -75,8 +76,9 @@ type Node struct {
 	joinErr      chan error     // receives a permanent failure to join a cluster; has capacity 1
 	nodeListener net.Listener   // listener of the TCP port, if that port has no TLS; owned by an element of ports
 	acceptors    sync.WaitGroup // goroutines that accept TCP workers, and nodes that join with a token
-	ports        []*tlsport.Port
-	workers      *tcpapi.Server
+	// ports distribute the connections of the https listeners and of the TCP port by protocol.
+	ports   []*tlsport.Port
+	workers *tcpapi.Server
 	// stopJoin stops the attempts to join a cluster, and waits for them to end.
 	stopJoin func()
 	log      *slog.Logger
@@ -196,8 +198,8 @@ func (n *Node) Handler() http.Handler { return n.http.Handler }
 // Stop is called, that is a failure.
 func (n *Node) ServeErrors() <-chan error { return n.serveErrs }
 
-// Failed returns a channel that receives an error if the node can never join the cluster that it is
-// configured to join. The caller should then stop the node.
+// JoinFailed returns a channel that receives an error if the node can never join the cluster that
+// it is configured to join. The caller should then stop the node.
 func (n *Node) Failed() <-chan error { return n.joinErr }
 
 // Stop shuts the node down gracefully: it lets in-flight requests finish, and then closes the data.

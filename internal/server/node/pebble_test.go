@@ -8,6 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
+// Pebble is the test ACME server of Let's Encrypt, not the storage engine. One node orders a
+// wildcard certificate from it, and the nodes that join present that certificate without placing
+// orders of their own.
 func TestPebble_ANodeThatJoinsGetsThePublicCertificate(t *testing.T) {
 	acmeServer := acmetest.Start(t)
 	a := nodetest.Start(t, t.TempDir(), acmeServer.Arguments("*.db.test")...)

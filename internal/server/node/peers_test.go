@@ -24,7 +24,8 @@ type dialFunc func(ctx context.Context, address string) (net.Conn, error)
 
 func (f dialFunc) Dial(ctx context.Context, address string) (net.Conn, error) { return f(ctx, address) }
 
-// dialAs connects to n with the node protocol, using an arbitrary certificate and instance ID.
+// dialAs connects to a service of n with the node protocol. It presents pair, which may be nil, and
+// claims the given instance ID, which identifies a node's data directory.
 func dialAs(t *testing.T, n *nodetest.Node, pair *cert.Pair, instance, service string) (*transport.Conn, error) {
 	t.Helper()
 	tlsConfig := n.TLS(pair)
@@ -44,6 +45,10 @@ func dialAs(t *testing.T, n *nodetest.Node, pair *cert.Pair, instance, service s
 	return endpoint.DialAddress(t.Context(), strings.TrimPrefix(n.URL, "https://"), service)
 }
 
+// Node A refuses a connection without a certificate, with a user's certificate, with a node
+// certificate from a foreign CA, with node B's certificate but another instance ID, and with a
+// certificate of another cluster. It accepts B's certificate and instance ID only until B is
+// removed, which also closes the open connection.
 func TestPeers_OnlyMembersCanConnect(t *testing.T) {
 	t.Parallel()
 	nodes := nodetest.Start(t, t.TempDir()).Grow(1)

@@ -60,7 +60,7 @@ func (p *Pipe) Dial(ctx context.Context) (net.Conn, error) {
 }
 
 // HTTPClient returns a client that sends all requests through the pipe, regardless of their host.
-// It does not follow redirects, since the node sends none.
+// It does not follow redirects, since it cannot reach any other node.
 func (p *Pipe) HTTPClient() *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{

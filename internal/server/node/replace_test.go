@@ -7,6 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
+// An empty node starts at the URL of a stopped node, and logs that an operator must run "rookery
+// node replace". After that request, it joins under the old tag and receives a replica of the
+// encrypted database.
 func TestReplace_ASecuredNodeGetsItsEncryptedDatabaseBack(t *testing.T) {
 	if testing.Short() {
 		t.Skip("waits for a node to be marked as down")

@@ -22,8 +22,8 @@ func (n *Node) openPorts(o Options) []net.Listener {
 	return listeners
 }
 
-// openPort wraps l in TLS, starts serving other nodes and TCP workers on it, and returns the
-// listener for its HTTP connections.
+// openPort wraps l in TLS, and returns the listener for its HTTP connections. Unless o.ListenNodes
+// is nil, it also starts serving other nodes, nodes that join with a token, and TCP workers on l.
 func (n *Node) openPort(l net.Listener, o Options, certificate func(*tls.ClientHelloInfo) (*tls.Certificate, error)) net.Listener {
 	sec := n.Server.Security()
 	options := tlsport.Options{

@@ -73,6 +73,10 @@ func TestSecured_AcceptsOnlyRegisteredCertificates(t *testing.T) {
 	}
 }
 
+// The client's error names the cause of a failed connection, and so does the server's log. The
+// function get returns the client's error, or else the status followed by the Location header: a
+// plain HTTP request to the TLS port gets status 400, or a redirect to https if it comes from a
+// browser.
 func TestSecured_BothSidesExplainConnectionFailure(t *testing.T) {
 	t.Parallel()
 	n := nodetest.Start(t, t.TempDir())
@@ -104,6 +108,8 @@ func TestSecured_BothSidesExplainConnectionFailure(t *testing.T) {
 	wantText(t, get("https://127.0.0.1:0", "", unchanged), errcode.Unreachable.Code)
 }
 
+// The administrator's certificate still works after a restart. The node refuses to start on a
+// secured data directory without TLS, in memory, or if other users can read its certificate file.
 func TestSecured_StaysSecuredAfterARestart(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

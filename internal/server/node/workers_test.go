@@ -53,7 +53,7 @@ func dialWorker(t *testing.T, info string, tlsConfig *tls.Config, text string) *
 	_ = conn.SetDeadline(time.Now().Add(time.Minute)) // so that a missing message does not hang the test
 	w := &tcpWorker{Conn: conn, t: t}
 	if tlsConfig != nil {
-		// The official Go client requires TLS 1.2.
+		// The official RavenDB client for Go requires TLS 1.2.
 		tlsConfig.ServerName, tlsConfig.MaxVersion = "127.0.0.1", tls.VersionTLS12
 		tlsConfig.VerifyConnection = func(s tls.ConnectionState) error {
 			if base64.StdEncoding.EncodeToString(s.PeerCertificates[0].Raw) != tcpInfo.Certificate {
@@ -80,6 +80,10 @@ func (w *tcpWorker) wantMessages(parts ...string) {
 	}
 }
 
+// A TCP worker needs a registered certificate with write access to the database. A worker without
+// TLS is refused with a message that recommends the HTTP route /subscriptions/stream. After several
+// refusals, the server delays further ones. A connected worker is disconnected when it loses its
+// access.
 func TestSecured_WorkersAreAuthorizedLikeHTTPRequests(t *testing.T) {
 	t.Parallel()
 	// This setting allows unauthenticated access only on http addresses, not on the workers' port.

@@ -25,6 +25,8 @@ func (handle fakePeer) Dial(context.Context, string, string) (*transport.Conn, e
 	return transport.Wrap(client, time.Minute), nil
 }
 
+// The peer adds 1 to the request, and treats a nil request as 0. Call fails if the handler declines
+// to respond, as it does for a negative number, or if the peer cannot decode the request.
 func TestCall_ReturnsResponseOrError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		increment := fakePeer(func(n int) (int, bool) { return n + 1, n >= 0 })

@@ -17,6 +17,7 @@ import (
 
 // Change is a request to create or replace an ongoing task. Parse reads one from JSON.
 type Change struct {
+	// Kind is the name of one of state.OngoingKinds.
 	Kind string
 	ID   uint64 // the ID of the task to replace, or 0 for a new task
 	Name string // if empty, the task keeps its name, or gets a generated one
@@ -27,12 +28,14 @@ type Change struct {
 	// changed since, Put returns a *state.OngoingConflictError.
 	Etag uint64
 
-	Definition       json.RawMessage   // see state.OngoingTask
-	Secrets          map[string]string // by property name; the value redact.Mask keeps the stored secret
+	Definition json.RawMessage   // see state.OngoingTask
+	Secrets    map[string]string // by property name; the value redact.Mask keeps the stored secret
+	// ConnectionString is the name of the connection string that the task uses.
 	ConnectionString string
 	Disabled         bool
 	// Mentor is the tag of the node that should own the task, or empty.
 	Mentor string
+	// Pinned allows the task to run only on its Mentor.
 	Pinned bool
 
 	// RequestID identifies the request, so that a retry returns the result of the first attempt.
@@ -154,7 +157,7 @@ func (c *Change) findReplaced(d *state.Database, kind state.OngoingKind) (old st
 		if old, err = (taskconfig.Ref{Kind: c.Kind, ID: c.ID}).FindOngoing(d); err != nil &&
 			slices.ContainsFunc(taskconfig.InactiveTasks(d, kind.RecordProperty),
 				func(inactive taskconfig.InactiveTask) bool { return inactive.TaskID == c.ID }) {
-			err = nil // c.ID identifies an inactive task in the database record, which the new task replaces.
+			err = nil // c.ID identifies an inactive task (see record.go), which the new task replaces.
 		}
 	case c.Replace || c.Kind == state.HubKind:
 		old, _ = taskconfig.Ref{Kind: c.Kind, Name: c.Name}.FindOngoing(d)

@@ -73,7 +73,8 @@ func (s *Service) completeConnection(
 	if c, err = c.WithSecretsOf(prev, secrets); err != nil {
 		return c, false, cmp.Or(secretsErr, err)
 	}
-	prev, _ = prev.Join(secrets) // if secrets are missing, prev will not compare equal to c below
+	// if secrets are missing, prev differs from c below, and c does not inherit the approval
+	prev, _ = prev.Join(secrets)
 	approved = byOperator || old.ByOperator && c.EqualIgnoringSecrets(prev)
 	return c, approved, cmp.Or(c.Validate(), s.checkPrivileges(c, approved), s.taskConfig.CheckTargets(c.Settings))
 }
@@ -94,8 +95,9 @@ func (s *Service) DeleteConnectionString(
 		return cluster.Result{}, err
 	}
 	// Proposing the command may raise the cluster version of a single-node cluster, which an
-	// invalid request must not do. Below OngoingVersion, the only connection strings that can exist
-	// are opaque ones in the database record (IsKept), so any other name is rejected here.
+	// invalid request must not do. Below OngoingVersion, a connection string can only exist as
+	// uninterpreted JSON in the database record, which missing.IsKept reports. So any other name is
+	// rejected here.
 	if missing := d.MissingConnectionError(name); st.ClusterVersion() < state.OngoingVersion && !missing.IsKept {
 		return cluster.Result{}, missing
 	}

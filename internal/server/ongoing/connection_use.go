@@ -37,6 +37,8 @@ func (s *Service) Connection(d *state.Database, name state.ConnectionName) (conn
 	return c, nil
 }
 
+// connectionSecrets returns the decrypted secrets of a connection string of d. The secrets of a
+// server-wide connection string were sealed without a database, so they are opened without one.
 func (s *Service) connectionSecrets(d *state.Database, stored state.ConnectionString) (connection.Secrets, error) {
 	if stored.ServerWide {
 		d = nil
@@ -86,9 +88,10 @@ func (s *Service) newNodeResources(d *state.Database, c connection.String, appro
 	return node
 }
 
-// loopbackAddresses returns the loopback addresses of the cluster's nodes, so that tasks can reach
-// the other databases of a cluster that runs on one machine. This gives a task no more access than
-// its author has, because a cluster authenticates either all callers or none.
+// loopbackAddresses returns the loopback addresses of the cluster's nodes. Tasks may connect to
+// them even if the policy for outgoing connections forbids loopback, so that they can reach the
+// other databases of a cluster that runs on one machine. This gives a task no more access than its
+// author has, because a cluster authenticates either all callers or none.
 func (s *Service) loopbackAddresses() (list []netip.AddrPort) {
 	for _, n := range s.cluster.State().Nodes {
 		u, err := url.Parse(n.URL)
@@ -118,7 +121,9 @@ type ConnectionTest struct {
 	Sent       *connection.String   // a connection string from the caller; its masks refer to the stored secrets
 	ByOperator bool
 	Kind       string // the kind of task that will use the connection string; may be empty
-	AllowPlain bool   // has the effect of AllowEtlOnNonEncryptedChannel
+	// allow a connection without TLS for an encrypted database, like the task property
+	// AllowEtlOnNonEncryptedChannel
+	AllowPlain bool
 }
 
 // TestConnection connects to another system from this node, and changes nothing there. An error
@@ -158,6 +163,8 @@ func (s *Service) TestConnection(ctx context.Context, database string, test Conn
 	return report, c.Redact(err)
 }
 
+// tryConnection tests c with the Test hook of the kind of task if there is one, and otherwise with
+// the driver of c.
 func (s *Service) tryConnection(
 	ctx context.Context, d *state.Database, c connection.String, node connection.Node, kind string,
 ) (load.Report, error) {

@@ -48,9 +48,10 @@ func (s *Service) newETLRunner(rep *replica.Replica) *etl.Runner {
 	})
 }
 
-// etlTask returns the ETL task with the connection string and the driver of its destination. If the
-// definition is valid but the connection string or the driver is unavailable, etlTask returns an
-// error together with a task whose Definition is set.
+// etlTask returns the ETL task with the connection string and the driver of its destination.
+// Timeouts that the definition omits come from the node's settings. If the definition is valid but
+// the connection string or the driver is unavailable, etlTask returns an error together with a task
+// whose Definition is set.
 func (bound boundTask) etlTask() (task etl.Task, err error) {
 	task.Key = bound.def.Key
 	if task.Definition, err = etl.ParseDefinition(bound.def); err != nil {
@@ -70,6 +71,8 @@ func (bound boundTask) etlTask() (task etl.Task, err error) {
 	return task, err
 }
 
+// checkETL validates an ETL task and its scripts. For a task that writes to a queue, it also sets
+// BrokerType in change.Definition.
 func checkETL(bound boundTask, _ state.OngoingTask, change *Change) error {
 	definition, err := etl.ParseDefinition(bound.def)
 	if err == nil {
@@ -120,8 +123,9 @@ func seekETL(bound boundTask, position, from string) (string, error) {
 	return bound.resetPosition(position, "", from)
 }
 
-// resetPosition returns position with one transform reset to from, which is a job.FeedPoint. The
-// empty transform name means all transforms.
+// resetPosition returns position with one transform reset to from, a starting point in any form
+// that job.FeedPoint accepts, such as "beginning" or "now". The empty transform name means all
+// transforms.
 func (bound boundTask) resetPosition(position, transform, from string) (string, error) {
 	definition, err := etl.ParseDefinition(bound.def)
 	if err != nil {
@@ -181,9 +185,9 @@ func (s *Service) parseETL(ctx context.Context, database string, text []byte) (*
 	return d, change, err
 }
 
-// ResetETL restarts a transform of a task at from, which is a job.FeedPoint. The empty transform
-// name means all transforms. It returns the errors of FindETL and Node.Propose, fault.NotFound and
-// *feed.StartError.
+// ResetETL restarts a transform of a task at from, a starting point in any form that job.FeedPoint
+// accepts, such as "beginning" or "now". The empty transform name means all transforms. The error
+// is of kind fault.NotFound, is a *feed.StartError, or comes from FindETL or Node.Propose.
 func (s *Service) ResetETL(ctx context.Context, requestID, database, name, transform, from string) (cluster.Result, error) {
 	bound, err := s.bindETL(ctx, database, name)
 	if err != nil {

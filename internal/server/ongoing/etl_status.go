@@ -14,7 +14,9 @@ import (
 // ETLStatus is the status of an ETL task and of each of its transforms.
 type ETLStatus struct {
 	state.OngoingTask
-	Owner      string
+	// Owner is the tag of the node that owns the task, or empty if no node can run it.
+	Owner string
+	// Aggregate combines the statuses in Transforms into one for the whole task.
 	Aggregate  etl.Status
 	Transforms []etl.Status
 }

@@ -58,8 +58,10 @@ type sessionTerms struct {
 	task   state.OngoingTask // the hub's task; zero for an external replication
 	hub    repldef.Hub
 	mentor string
+	// rights holds the directions and documents that the peer's credentials allow at the hub.
 	rights repldef.Rights
-	mode   repldef.Mode
+	// mode holds the directions that the hub grants for this session.
+	mode repldef.Mode
 }
 
 func (t sessionTerms) equal(other sessionTerms) bool {
@@ -104,6 +106,11 @@ func (s *Service) Admit(ctx context.Context, peer InboundPeer) (*Admission, erro
 
 // authorizePeer authenticates and authorizes a peer, and returns the terms on which it may
 // replicate in the state st.
+//
+// At a hub, a certificate that is registered for the hub gets the rights of its registration. A hub
+// with filtering admits only such certificates. Any other hub also admits the users of the
+// database: a user with write access may replicate in both directions, and a user with read access
+// may only receive.
 func (s *Service) authorizePeer(st *state.State, peer InboundPeer) (terms sessionTerms, err error) {
 	terms.record, _ = st.Database(peer.Database)
 	if terms.record != nil && peer.Hub != "" {
@@ -148,9 +155,10 @@ func (s *Service) authorizePeer(st *state.State, peer InboundPeer) (terms sessio
 }
 
 // identifyPeer sets terms.caller and checks the caller's permission. If the peer presents a
-// certificate that is registered for the hub, isHubCertificate is true and paths are those of the
-// registration; any other permissions of that certificate are ignored. Otherwise the peer needs
-// read access to the database to connect to a hub, and write access for an external replication.
+// certificate that is registered for the hub, isHubCertificate is true, and paths holds the
+// document IDs and ID prefixes that the registration allows; any other permissions of that
+// certificate are ignored. Otherwise the peer needs read access to the database to connect to a
+// hub, and write access for an external replication.
 func (s *Service) identifyPeer(terms *sessionTerms, peer InboundPeer) (paths repldef.Paths, isHubCertificate bool, err error) {
 	if terms.task.Key != 0 && s.security != nil {
 		if found, ok, err := s.security.IdentifySink(hubID(terms.record, terms.task), peer.Chain); ok {
@@ -198,7 +206,10 @@ func errMissingHub(d *state.Database, name string) error {
 }
 
 // buildResponse returns the URLs of the nodes that can serve a peer, with the hub's preferred node
-// (its Mentor) first. If this node will not serve the peer, the response also has the reason.
+// (its Mentor) first. If this node will not serve the peer, Response.Why has the reason. If the
+// only reason is that the hub prefers another node, Response.Otherwise is set, and the peer may
+// come back with ignorePreferred.
+//
 // Unless the hub is pinned, any member of the database group can serve a peer that sets
 // ignorePreferred, because a peer behind a tunnel can reach only one node.
 func (s *Service) buildResponse(st *state.State, terms sessionTerms, ignorePreferred bool) dial.Response {

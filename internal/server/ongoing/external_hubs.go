@@ -104,11 +104,15 @@ func (s *Service) NewSinkCertificate(name string, lifetime time.Duration) (*cert
 
 // ConnectedSink is a database that is connected to a hub.
 type ConnectedSink struct {
-	Node                      string // tag of the node in the hub's cluster to which the sink is connected
+	Node string // tag of the node in the hub's cluster to which the sink is connected
+	// Access is the name of the certificate or user with which the sink has authenticated. Address
+	// is the sink's network address, and Database is the name of its database.
 	Access, Address, Database string
 	Mode                      repldef.Mode
 	Since                     time.Time
-	Lag, HeldTombstones       int64
+	// Lag is the number of changes that the sink lacks, and HeldTombstones is the number of
+	// tombstones that are retained for it.
+	Lag, HeldTombstones int64
 }
 
 // sinksRequest is the request of SinksService. Link is the linkName of the hub.

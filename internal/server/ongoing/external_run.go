@@ -45,7 +45,9 @@ type outgoingLink struct {
 	target connection.String
 	// query holds the URL parameters with which a sink requests its hub and mode. It is nil for an
 	// external replication.
-	query      url.Values
+	query url.Values
+	// newSession returns the session for a new connection. granted is the mode that the hub has
+	// granted; an external replication ignores it.
 	newSession func(granted repldef.Mode) (replication.Session, error)
 
 	dialer *dial.Dialer
@@ -133,6 +135,8 @@ func reconnectBackoff(failingFor time.Duration, jitter float64) time.Duration {
 	return backoff - time.Duration(jitter*float64(backoff)/4)
 }
 
+// prepare resolves the connection string, and sets l.dialer, l.target and l.targetHash. It does not
+// connect. See reconnectLoop for certificate.
 func (l *outgoingLink) prepare(certificate string) error {
 	target, node, err := l.resolveConnection()
 	if err != nil {
@@ -210,6 +214,8 @@ func (l *outgoingLink) checkUnchanged(st *state.State) error {
 	return errTermsChanged
 }
 
+// setDetails stores details in the task's progress, together with the addresses that the dialer
+// knows. The zero linkDetails means that the task is not connected.
 func (l *outgoingLink) setDetails(details linkDetails) {
 	details.Of, details.Known = l.targetHash, l.dialer.Known
 	l.handle.SetDetails(string(state.MustMarshal(details)))

@@ -30,6 +30,8 @@ type externalSessions struct {
 	running    sync.WaitGroup
 }
 
+// externalSession is one connection with another cluster. Its check function returns an error if
+// the given state of the cluster no longer allows the session.
 type externalSession struct {
 	check  func(*state.State) error
 	cancel context.CancelCauseFunc

@@ -93,6 +93,9 @@ func addHubDetails(bound boundTask, _ job.TaskStatus, details *Details) {
 	bound.addPeerDetails(peers, []string{fmt.Sprintf("Sinks connected to node %s: %d.", bound.service.cluster.Tag(), connectedCount)}, details)
 }
 
+// addPeerDetails sets details.HeldTombstones to the largest number of tombstones that are retained
+// for any of peers. It sets details.Note to notes, followed by a warning if a peer has missed
+// deletions or may miss them.
 func (bound boundTask) addPeerDetails(peers []replication.PeerStatus, notes []string, details *Details) {
 	if bound.replica != nil && bound.sendsChanges() {
 		details.HeldTombstones = new(int64)
@@ -112,7 +115,8 @@ func (bound boundTask) addPeerDetails(peers []replication.PeerStatus, notes []st
 	details.Note = strings.Join(notes, " ")
 }
 
-// addLinkProperties adds the properties of GET /task that external replications and sinks share.
+// addLinkProperties adds the properties of GET /task that external replications and sinks share. A
+// task that runs but is not connected is reported as NotActive instead of Active.
 func addLinkProperties(status job.TaskStatus, properties map[string]any) {
 	switch link, ok := activeLink(status); {
 	case ok:

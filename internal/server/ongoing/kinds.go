@@ -31,7 +31,8 @@ func hooksForKind(kind string) kindHooks {
 }
 
 // kindHooks holds the behavior that is specific to one kind of ongoing task. Each function may be
-// nil.
+// nil. A position is the progress that a task has saved, as a string in a format that its kind
+// defines.
 type kindHooks struct {
 	// Check validates a definition that is being put, without connecting. bound.def is the task as
 	// it will be stored, but without its sealed secrets; it has a Key only if it replaces old. The
@@ -46,8 +47,8 @@ type kindHooks struct {
 	// Position formats a position for operators. If it is nil, no position is shown.
 	Position func(bound boundTask, position string) string
 	// Seek returns the position that corresponds to from, a starting point such as job.Beginning,
-	// or a *job.StartingPointError. If Seek is nil, the task can only restart from the beginning, with an
-	// empty position.
+	// or a *job.StartingPointError. If Seek is nil, the task can only restart from the beginning,
+	// with an empty position.
 	Seek func(bound boundTask, position, from string) (string, error)
 	// Details corrects and extends the details that are reported for every kind of task. It never
 	// blocks.
@@ -69,7 +70,8 @@ type boundTask struct {
 }
 
 // resolveConnection returns the task's connection string with its secrets, and the resources of the
-// node that it may use. It does not connect.
+// node that it may use. It does not connect. The resources require TLS for an encrypted database,
+// unless the task sets AllowEtlOnNonEncryptedChannel.
 func (bound boundTask) resolveConnection() (connection.String, connection.Node, error) {
 	target, err := bound.service.Connection(bound.record, bound.def.ConnectionString)
 	if err != nil {

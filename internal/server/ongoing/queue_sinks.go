@@ -25,6 +25,9 @@ func queueSinkHooks() kindHooks {
 	}
 }
 
+// checkQueueSink validates a queue sink and its scripts. It rewrites the definition, so that
+// BrokerType has exactly that spelling and the value from the connection string. It checks the
+// queue names only if this node can use the connection string.
 func checkQueueSink(bound boundTask, _ state.OngoingTask, change *Change) error {
 	properties, mentor := parseProperties(change.Definition), ""
 	if err := properties.take("MentorName", &mentor); err != nil { // the Node.js client uses this property name
@@ -42,7 +45,8 @@ func checkQueueSink(bound boundTask, _ state.OngoingTask, change *Change) error 
 	if def.BrokerType != "" && def.BrokerType != "None" && !strings.EqualFold(string(def.BrokerType), string(broker)) {
 		return fault.Errorf(fault.Invalid, "BrokerType: the connection string is for %s", string(broker))
 	}
-	_ = properties.take("BrokerType", &def.BrokerType) // cannot fail, because Parse has read the property
+	// remove the property, whatever its case; this cannot fail, because Parse has read it
+	_ = properties.take("BrokerType", &def.BrokerType)
 	properties.set("BrokerType", broker)
 	change.Definition = state.MustMarshal(properties)
 	source, node, err := bound.resolveConnection()
@@ -105,7 +109,8 @@ func runQueueSink(ctx context.Context, bound boundTask, handle *job.Task) error 
 	})
 }
 
-// queueSinkLag returns the backlog that the task's owner last saw at the broker.
+// queueSinkLag returns the backlog that the task's owner last saw at the broker. The position of a
+// queue sink holds that status; its offsets are stored in the database.
 func queueSinkLag(_ boundTask, position string) (job.Lag, error) {
 	sinkStatus := queuesink.ParseStatus(position)
 	if sinkStatus.Reason != "" { // the lag is unknown
@@ -146,8 +151,8 @@ func addQueueSinkProperties(bound boundTask, _ job.TaskStatus, properties map[st
 }
 
 // TestQueueSink runs a script of a queue sink for one message on this node's replica, and writes
-// nothing. If script is empty, it runs the script that reads the message's queue, or else the first
-// script.
+// nothing. If scriptName is empty, it runs the script that reads the message's queue, or else the
+// first script.
 func (s *Service) TestQueueSink(
 	ctx context.Context, database string, options queuesink.Options, script string, message consume.Message,
 ) (queuesink.DryRun, error) {

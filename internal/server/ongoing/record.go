@@ -95,6 +95,10 @@ func (s *Service) PutRecord(
 // stripOngoingTasks returns list without the tasks that AddToRecord has added, which leaves the
 // inactive tasks. It returns an error if the client has modified one of the real tasks, because
 // ignoring the modification would look like a success.
+//
+// An item is matched with a real task by its name, or else by its ID. An inactive task that is
+// already in the record stays there even if it shares its name or its ID with a real task, as long
+// as it does not share both.
 func stripOngoingTasks(d *state.Database, kind state.OngoingKind, list jsondoc.Value) ([]byte, error) {
 	kept, inactive := []json.RawMessage{}, taskconfig.InactiveTasks(d, kind.RecordProperty)
 	for item := range list.Items() {
@@ -118,11 +122,12 @@ func stripOngoingTasks(d *state.Database, kind state.OngoingKind, list jsondoc.V
 }
 
 // stripConnections handles the connection strings of one type in a record that a client has sent,
-// and returns those that stay in the record:
-//   - One that is equivalent to the real connection string of that name is dropped.
-//   - One without a real counterpart stays if the record already contained it, if it is null, or if
-//     the cluster version does not support real connection strings.
-//   - Any other is appended to toStore, or causes an error if it is invalid.
+// and returns the entries that stay in the record. A real connection string is one that the cluster
+// stores outside the record, with sealed secrets.
+//   - An entry that is equivalent to the real connection string of that name is dropped.
+//   - An entry without a real counterpart stays if the record already contained it, if it is null,
+//     or if the cluster version does not support real connection strings.
+//   - Any other entry is appended to toStore, or causes an error if it is invalid.
 func (s *Service) stripConnections(
 	d *state.Database, typ connection.Type, byName jsondoc.Value, toStore *[]connection.String,
 ) ([]byte, error) {

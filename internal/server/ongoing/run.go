@@ -8,7 +8,8 @@ import (
 )
 
 // run runs one pass of the task with the Run hook of its kind, and redacts the secrets of the
-// connection string from the error.
+// task's connection string, if it has one, from the error. For a kind without a Run hook, such as a
+// hub, it only waits until ctx ends.
 func (bound boundTask) run(ctx context.Context, handle *job.Task) error {
 	run := hooksForKind(bound.def.Kind).Run
 	if run == nil {

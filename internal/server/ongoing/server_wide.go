@@ -13,7 +13,8 @@ import (
 )
 
 // ListServerWide returns the server-wide replication with this name, or all of them if name is
-// empty.
+// empty. A server-wide replication is an external replication that is defined once and applies to
+// all databases that it does not exclude.
 func (s *Service) ListServerWide(ctx context.Context, name string) []state.ServerWideReplication {
 	return taskconfig.ServerWideReplications(s.taskConfig.SyncedState(ctx)).List(taskconfig.Ref{Name: name})
 }
@@ -39,9 +40,9 @@ func findReplication(st *state.State, ref taskconfig.Ref) (state.ServerWideRepli
 	})
 }
 
-// PutServerWide creates an external replication for all databases, or replaces an existing one,
-// which it finds by TaskId or else by name. text is JSON as official clients send it, and may
-// include the credentials of a connection string. The caller must be an operator.
+// PutServerWide creates a server-wide replication, or replaces an existing one, which it finds by
+// TaskId or else by name. text is JSON as official clients send it, and may include the credentials
+// of a connection string. The caller must be an operator.
 func (s *Service) PutServerWide(ctx context.Context, requestID string, text []byte) (taskconfig.Result, error) {
 	change, err := Parse(state.ReplicationKind, text)
 	if err != nil {
@@ -70,7 +71,8 @@ func (s *Service) PutServerWide(ctx context.Context, requestID string, text []by
 		Key: old.Task.Key, ID: old.Task.ID, Etag: old.Task.Etag, Kind: change.Kind, Name: target.Name,
 		ConnectionString: repl.To.ConnectionName, Definition: change.Definition,
 	}
-	if check := hooksForKind(change.Kind).Check; check != nil { // check the task as if it were in an otherwise empty database
+	// check the task as if it were in an otherwise empty database
+	if check := hooksForKind(change.Kind).Check; check != nil {
 		d := &state.Database{Name: target.Database, ConnectionStrings: []state.ConnectionString{repl.To}}
 		d.ConnectionStrings[0].ServerWide = true
 		if err := check(boundTask{service: s, record: d, def: repl.Task}, old.Task, &change); err != nil {
@@ -82,7 +84,7 @@ func (s *Service) PutServerWide(ctx context.Context, requestID string, text []by
 	return taskconfig.NewResult(cmp.Or(old.Task.ID, result.Index), result.Index, result.Outcomes), err
 }
 
-// SetServerWideDisabled disables or enables an external replication for all databases.
+// SetServerWideDisabled disables or enables a server-wide replication.
 func (s *Service) SetServerWideDisabled(ctx context.Context, requestID, name string, disable bool) (taskconfig.Result, error) {
 	r, err := findReplication(s.taskConfig.SyncedState(ctx), taskconfig.Ref{Name: name})
 	if err != nil {
@@ -93,7 +95,7 @@ func (s *Service) SetServerWideDisabled(ctx context.Context, requestID, name str
 	return taskconfig.NewResult(r.Task.ID, result.Index, result.Outcomes), err
 }
 
-// DeleteServerWide deletes an external replication for all databases.
+// DeleteServerWide deletes a server-wide replication.
 func (s *Service) DeleteServerWide(ctx context.Context, requestID, name string) (taskconfig.Result, error) {
 	st := s.taskConfig.SyncedState(ctx)
 	if previous, ok := st.RequestResult(requestID); ok {

@@ -35,7 +35,7 @@ type Node interface {
 	Stopping() <-chan struct{}
 }
 
-// Options holds the dependencies of a Service. All are required.
+// Options holds the dependencies of a Service. All are required, except for Security.
 type Options struct {
 	Node       Node
 	Replicas   replica.Source[*Replica]
@@ -43,7 +43,7 @@ type Options struct {
 	Cluster    *cluster.Cluster
 	Security   *security.Service // nil on a node without TLS
 	TaskConfig *taskconfig.Service
-	Targets    objstore.Options // the targets that this node allows
+	Targets    objstore.Options // the folders and object stores that tasks may use on this node
 	Drivers    load.Drivers     // for the destinations of ETL tasks
 	Consumers  consume.Drivers  // for the brokers of queue sinks
 	Scripts    *script.Engine

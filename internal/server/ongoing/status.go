@@ -8,7 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// The values of Details.Status.
+// The values of Details.Status. A task is Idle if it has nothing to transfer, or if it is a
+// replication task without a connection. It is Retrying if it fails, and also if no node can run
+// it.
 const (
 	Running  = "Running"
 	Idle     = "Idle"
@@ -16,15 +18,20 @@ const (
 	Paused   = "Paused"
 )
 
-// Details is the part of an ongoing task's status that other tasks do not have. A zero field does
-// not apply.
+// Details is the part of an ongoing task's status that subscriptions, backups and other kinds of
+// tasks do not have. A field is zero if it does not apply to the task.
 type Details struct {
-	Status         string
-	Reason         string // why the task is retrying or paused
-	NextTry        time.Time
-	Guarantee      load.Guarantee
-	Note           string
-	DeadLetters    *int64
+	Status  string
+	Reason  string // why the task is retrying or paused
+	NextTry time.Time
+	// Guarantee describes the effect of work that the task repeats after a failure.
+	Guarantee load.Guarantee
+	// Note is a remark for operators, such as the address to which the task is connected.
+	Note string
+	// DeadLetters is the number of documents or messages that the task has given up on.
+	DeadLetters *int64
+	// HeldTombstones is the number of tombstones that are retained because the task has not sent
+	// them yet.
 	HeldTombstones *int64
 }
 

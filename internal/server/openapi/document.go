@@ -178,7 +178,8 @@ func (w *writer) responses(r *Route) schema {
 	return out
 }
 
-// addContent adds a body to the content map of a request or response.
+// addContent adds a body to the content map of a request or response. text has one of the forms
+// that Route.Bodies describes.
 func (w *writer) addContent(location, text string, content schema) {
 	media, typeText := "application/json", text
 	if first, rest, _ := strings.Cut(text, " "); strings.Contains(first, "/") {

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// schema is a JSON Schema of draft 2020-12, the version that OpenAPI 3.1 uses.
+// schema is a JSON Schema of draft 2020-12, the version that OpenAPI 3.1 uses. document.go also
+// uses the type for all other JSON objects of the document.
 type schema = map[string]any
 
 // builtinTypes maps the names of the built-in types to their schemas.

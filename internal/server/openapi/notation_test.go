@@ -32,6 +32,7 @@ func TestParseType(t *testing.T) {
 	}
 }
 
+// The table maps an invalid type to a part of its error, which has the form "expected X at byte N".
 func TestParseType_ReportsErrorPosition(t *testing.T) {
 	for text, want := range map[string]string{
 		``: "a name at byte 0", `{a: int`: "} at byte 7", `int]`: "the end at byte 3", `'a`: "a closing quote",

@@ -6,7 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// MissingError reports an ID that matches no operation, or one that is no longer retained.
+// MissingError reports an ID that matches no operation, or whose operation finished so long ago
+// that it is no longer retained.
 type MissingError struct{ ID ID }
 
 func (*MissingError) Kind() fault.Kind { return fault.NotFound }

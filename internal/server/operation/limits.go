@@ -3,8 +3,8 @@ package operation
 import "time"
 
 const (
-	// finishedRetention is how long the status of a finished operation remains available. Clients
-	// poll every half second.
+	// finishedRetention is how long the status of a finished operation remains available. That is
+	// ample, because clients poll every half second.
 	finishedRetention = time.Hour
 	// finishedMax limits the number of finished operations that are retained. The oldest are
 	// dropped first.

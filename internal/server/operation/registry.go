@@ -141,6 +141,8 @@ func (r *Registry) Run(ctx context.Context, id ID, spec Spec, work Work) (result
 	return r.run(ctx, op, work)
 }
 
+// beginInline claims the reserved id, and registers an operation that Run executes in its caller's
+// goroutine. If it succeeds, Run must call r.running.Done.
 func (r *Registry) beginInline(ctx context.Context, id ID, spec Spec) (context.Context, *activeOperation, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

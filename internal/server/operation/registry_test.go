@@ -90,6 +90,8 @@ func TestStart_ErrorsAndPanicsAreFaulted(t *testing.T) {
 	})
 }
 
+// Kill cancels only the given operation, and is idempotent. The ID 1 was never issued, because IDs
+// start at the current time in milliseconds.
 func TestKill_CancelsWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRegistry(t)
@@ -224,6 +226,7 @@ func TestClose_CancelsAllAndRejectsNewOperations(t *testing.T) {
 	wantKind(t, err, fault.Unavailable)
 }
 
+// The test starts runningMax (1,000) operations, and then one more.
 func TestStart_LimitsRunningOperations(t *testing.T) {
 	r := newRegistry(t)
 	for range 1000 {

@@ -11,10 +11,10 @@ import (
 // DirName returns the name of the directory that holds the database called name. Names that differ
 // only in case map to the same directory.
 //
-// The result consists of lower-case letters, digits, "_", "-" and "." (except as the first
-// character). Every other byte is escaped as "%" with two hexadecimal digits, so the result means
-// the same on every file system and cannot escape its parent directory. A long result is truncated,
-// and ends in "~" and a prefix of the name's SHA-256 hash.
+// The result consists of lower-case letters, digits, "_", "-" and ".", and never starts with ".".
+// Every other byte is escaped as "%" with two hexadecimal digits, so the result means the same on
+// every file system and cannot escape its parent directory. A long result is truncated, and ends in
+// "~" and a prefix of the name's SHA-256 hash.
 func DirName(name string) string {
 	const hexDigits = "0123456789abcdef"
 	key := state.Key(name)

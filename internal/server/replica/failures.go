@@ -17,6 +17,7 @@ type FailureCounters struct {
 }
 
 // Counter returns the counter of the subscription with this ID, or of the queue sink with this key.
+// d is the database's current record, from which Counter learns which tasks were deleted.
 func (f *FailureCounters) Counter(d *state.Database, id uint64) *deadletter.Counter {
 	f.mu.Lock()
 	defer f.mu.Unlock()

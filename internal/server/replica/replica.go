@@ -21,9 +21,10 @@ import (
 type Replica struct {
 	// Record is the database record with which the replica was opened. Its name and ID stay valid;
 	// Latest returns the current version of everything else.
-	Record   *state.Database
-	DB       *database.DB
-	Key      *secret.Sealed // nil unless the database is encrypted
+	Record *state.Database
+	DB     *database.DB
+	Key    *secret.Sealed // nil unless the database is encrypted
+	// Links replicates the database to its other replicas and to other clusters.
 	Links    *replication.Set
 	Jobs     *job.Set
 	Failures FailureCounters

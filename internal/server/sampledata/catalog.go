@@ -62,6 +62,8 @@ func (g *generator) products() iter.Seq2[string, any] {
 	}
 }
 
+// newProduct generates a product of a category. noun is one of the category's goods, such as
+// "Cider"; the product's name is a random brand followed by noun.
 func (g *generator) newProduct(categoryIndex int, noun string) product {
 	spec := categorySpecs[categoryIndex]
 	p := product{

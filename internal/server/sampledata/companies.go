@@ -102,8 +102,8 @@ func (g *generator) suppliers() iter.Seq2[string, any] {
 	}
 }
 
-// externalID returns a unique code of five capital letters. It takes the first letters of name, and
-// increments the last one until the code is not in taken.
+// externalID returns a unique code of five capital letters, and adds it to taken. It takes the
+// first letters of name, and increments the last one until the code is not in taken.
 func externalID(name string, taken map[string]bool) string {
 	letters := make([]byte, 0, 5)
 	for _, r := range strings.ToUpper(name) {
@@ -122,6 +122,7 @@ func (g *generator) newContact() contact {
 	return contact{Name: pick(g, firstNames) + " " + pick(g, surnames), Title: pick(g, titles)}
 }
 
+// newAddress returns a random address in city, whose location is within 0.03 degrees of the center.
 func (g *generator) newAddress(city place) address {
 	a := address{
 		Line1:      fmt.Sprintf("%d %s", g.intBetween(1, 240), pick(g, streets)),

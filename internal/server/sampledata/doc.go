@@ -10,6 +10,6 @@
 // given version of this package always yields the same bytes.
 //
 // The package knows nothing about databases. The caller stores the documents in the order in which
-// they are yielded, so that a document only refers to earlier ones, except for employees, who refer
-// to their managers.
+// they are yielded, so that a document only refers to earlier ones. The exception is an employee,
+// whose manager may come later.
 package sampledata

@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// The number of documents in each collection. Client libraries expect 1,059 in total, including the
-// HiLo documents.
+// The number of documents in each collection. Each collection also has one HiLo document, which is
+// why Count includes collectionCount. Client libraries expect 1,059 documents in total.
 const (
 	categoryCount = 8
 	companyCount  = 91
@@ -71,7 +71,7 @@ func newGenerator() *generator {
 // intBetween returns a random integer from lo to hi, inclusive.
 func (g *generator) intBetween(lo, hi int) int { return lo + g.rand.IntN(hi-lo+1) }
 
-// pick returns a random element of items.
+// pick returns a random element of items. Callers repeat an element to make it more likely.
 func pick[T any](g *generator, items []T) T { return items[g.rand.IntN(len(items))] }
 
 // takeSurname returns a surname that no other company or supplier uses.

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// territory is a part of a region that an employee is responsible for.
+// territory is a part of a region that an employee is responsible for. Area is its telephone area
+// code.
 type territory struct {
 	Code string
 	Name string

@@ -37,6 +37,8 @@ func Pictures() iter.Seq[Picture] {
 }
 
 const (
+	// square and circle are the SVG elements for the background of a picture, with %s for the
+	// color.
 	square = `<rect width="96" height="96" rx="12" fill="%s"/>`
 	circle = `<circle cx="48" cy="48" r="48" fill="%s"/>`
 )

@@ -22,9 +22,10 @@ const (
 	expiredStateRetention = 30 * 24 * time.Hour
 )
 
-// acmeManager manages the public certificates from ACME. Accounts, orders and certificates are
-// encrypted records in the cluster state, so every node can serve the certificates, and any node
-// with the same settings can resume an order.
+// acmeManager manages the public certificates, which a public CA such as Let's Encrypt issues
+// through the ACME protocol (RFC 8555). Accounts, orders and certificates are encrypted records in
+// the cluster state, so every node can serve the certificates, and any node with the same settings
+// can resume an order.
 type acmeManager struct {
 	records table[sealedValue]
 	leases  table[orderLease] // by acme.Client.StateName
@@ -66,7 +67,8 @@ func (s *Service) OrderFailure() string {
 	return ""
 }
 
-// runACME orders and renews the public certificate until ctx is canceled.
+// runACME orders and renews the public certificate until ctx is canceled. If the settings give an
+// address for HTTP-01 challenges, it also answers them there.
 func (s *Service) runACME(ctx context.Context) {
 	manager := &s.serving.acme
 	defer manager.transport.CloseIdleConnections()
@@ -161,8 +163,8 @@ func (s *Service) publicCertificates(snapshot *state.State) (list []ServedCertif
 	return append(own, list...), err
 }
 
-// publicCertificate returns the certificate in the record name, or the zero value if the record has
-// none.
+// publicCertificate returns the certificate in the record with the given name, or the zero value if
+// the record has none.
 func (s *Service) publicCertificate(snapshot *state.State, name string) (ServedCertificate, error) {
 	if !strings.HasPrefix(name, acme.StatePrefix) {
 		return ServedCertificate{}, nil
@@ -200,6 +202,9 @@ func (store *sealedStore) Load(name string) ([]byte, error) {
 	return store.service.unseal("acme "+name, r.value.Sealed)
 }
 
+// Save stores a record, unless it has changed since store.snapshot. It then reads the record back
+// before it advances the snapshot, so that the store never adopts a version that another node has
+// written in the meantime.
 func (store *sealedStore) Save(ctx context.Context, name string, data []byte) error {
 	records := &store.service.serving.acme.records
 	sealed, err := store.service.seal("acme "+name, data)

@@ -30,9 +30,10 @@ import (
 // testCluster is three nodes that share a cluster key and a clock. Their services are not created
 // by Open: only the part that manages server certificates (openServing) is initialized.
 type testCluster struct {
-	t           *testing.T
-	nodes       []*Service
-	stop        []func()
+	t     *testing.T
+	nodes []*Service
+	stop  []func()
+	// clockOffset is a time.Duration by which the clock of the services is ahead of real time.
 	clockOffset atomic.Int64
 }
 
@@ -109,6 +110,8 @@ func (c *testCluster) awaitPresented(name string, old *x509.Certificate, nodes .
 	return leaf
 }
 
+// Pebble is the test CA of Let's Encrypt (see package acmetest). Its certificates are valid for 90
+// days here, so advancing the clock by 82 days makes the renewal due.
 func TestPebble_RenewalContinuesAfterOrderingNodeIsKilled(t *testing.T) {
 	acmeServer := acmetest.Start(t)
 	c := newTestCluster(t, acmeServer.Arguments("*.db.test")...)
@@ -129,6 +132,8 @@ func TestPebble_RenewalContinuesAfterOrderingNodeIsKilled(t *testing.T) {
 	}
 }
 
+// The node that has placed an order is killed. When its attempt has timed out, another node
+// completes that order instead of placing a second one.
 func TestPebble_AnotherNodeResumesTheOrder(t *testing.T) {
 	acmeServer := acmetest.Start(t)
 	c := newTestCluster(t, acmeServer.Arguments("db.test")...)
@@ -165,6 +170,10 @@ func TestSealedStore_RejectsStaleWriter(t *testing.T) {
 	}
 }
 
+// An uploaded certificate is served by all nodes, including one that lacked the cluster key at
+// first. The test also checks that the upload is not accepted as a client certificate, that
+// checkExpiry complains on day 85 of its 90 days, and that a configured certificate that was issued
+// after the upload takes precedence.
 func TestReplace_ReachesAllNodes(t *testing.T) {
 	t.Parallel()
 	c := newTestCluster(t)

@@ -12,6 +12,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
+// authorityKind is the name of the table of CAs in the cluster state.
 const authorityKind = "authority"
 
 // authority is the stored record of one of the cluster's certificate authorities (CAs). Exactly one
@@ -83,9 +84,9 @@ func (s *Service) putSigner(ca *cert.Pair, chain [][]byte) (state.SecurityChange
 	return s.authorities.put(name, authority{Certificate: ca.Leaf.Raw, Sealed: sealed, Chain: chain}), err
 }
 
-// bootstrap creates the cluster key, the CA and the first administrator. It writes the files before
-// it proposes the change to the cluster state. If the node crashes in between, the next start
-// replaces the files.
+// bootstrap creates the cluster key, the CA and, unless canSkipAdmin, the first administrator. It
+// writes the files before it proposes the change to the cluster state. If the node crashes in
+// between, the next start replaces the files.
 func (s *Service) bootstrap(ctx context.Context) error {
 	if _, err := s.opts.Disk.Stat(s.File(nodeFile)); err == nil && s.opts.Config.RunInMemory {
 		return errors.New("it runs in memory, and would overwrite the certificates of another node: choose another DataDir")

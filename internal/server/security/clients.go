@@ -56,6 +56,9 @@ func (s *Service) Identify(chain []*x509.Certificate) (access.Caller, error) {
 	return access.Caller{Grant: c.Grant, Via: access.ViaCertificate, ID: c.Thumbprint, Name: c.Name}, nil
 }
 
+// findClient returns the client for a certificate chain. It first checks whether the settings admit
+// the certificate, then whether it is registered, and last whether it renews a registered
+// certificate.
 func (s *Service) findClient(chain []*x509.Certificate) (Client, error) {
 	leaf := chain[0]
 	if clearance := s.clearanceBySettings(chain); clearance != "" {
@@ -69,7 +72,8 @@ func (s *Service) findClient(chain []*x509.Certificate) (Client, error) {
 
 // issuerHints caches the result of Issuers for one version of the registered certificates.
 type issuerHints struct {
-	source    *state.SecurityTable
+	source *state.SecurityTable
+	// adminCert is the server certificate that is also accepted as a client certificate, or nil.
 	adminCert *x509.Certificate
 	pool      *x509.CertPool
 }

@@ -19,10 +19,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
-// passwordBytesMax limits the output of Password.Exec.
+// passwordBytesMax limits the output of the program in the setting
+// Security.Certificate.Password.Exec.
 const passwordBytesMax = 4096
 
-// configuredCert holds the server certificate from Security.Certificate.Path or Load.Exec.
+// configuredCert holds the server certificate from the file in the setting
+// Security.Certificate.Path, or from the program in Security.Certificate.Load.Exec. Comments
+// shorten the names of such settings, as in Password.Exec.
 type configuredCert struct {
 	pair     atomic.Pointer[cert.Pair] // nil if neither setting is used
 	password atomic.Pointer[string]    // the last output of Password.Exec

@@ -2,8 +2,9 @@
 // callers. See ADR 0066.
 //
 // Start at Open (service.go) and Service.Identify (clients.go). Data that all nodes share is stored
-// in tables in the cluster state (table.go), with secrets encrypted under the cluster key
-// (sealing.go). Data that belongs to one node is stored in its "certificates" directory.
+// in tables in the cluster state (table.go), with secrets sealed, that is, encrypted under the
+// cluster key (sealing.go). Data that belongs to one node is stored in its "certificates"
+// directory.
 //
 // For server certificates from other CAs, start at Service.ServerCertificate (serving.go); see ADR 0069.
 // For API keys, start at Service.Login (keys_login.go); see ADR 0068.
@@ -11,6 +12,12 @@
 // Nodes connect to each other through Peers (peers.go), and verify each other's certificates in
 // trust.go. A new node joins with Service.Join (join_client.go), and a member handles the request
 // in Service.ServeJoins (join_server.go). See ADR 0067.
+//
+// Three hashes refer to a certificate. Its thumbprint is the SHA-1 hash that users and clients see,
+// its fingerprint is the SHA-256 hash by which tables identify it, and its key hash identifies its
+// public key. A grant (access.Grant) is what a credential may do, and includes a clearance, which
+// is a cluster-wide role. A join token admits a new node; it is unrelated to the bearer and session
+// tokens that are issued for API keys.
 //
 // The package knows nothing about HTTP. Its goroutines are owned by Service.Run and
 // Service.ServeJoins. None of its mutexes is acquired while another one of them is held.

@@ -21,7 +21,8 @@ import (
 // HubAccessKind is the name of the table of sink certificates in the cluster state.
 const HubAccessKind = "hub access"
 
-// Hub permanently identifies a replication hub. A later hub with the same name has a different Key.
+// Hub permanently identifies a replication hub. Key is the state.OngoingTask.Key of its task, so a
+// later hub with the same name has a different Key.
 type Hub struct {
 	DatabaseID string
 	Key        uint64
@@ -29,10 +30,11 @@ type Hub struct {
 
 // HubAccess allows the holder of a certificate to connect to one hub.
 type HubAccess struct {
-	Hub                  Hub
-	Name, Thumbprint     string
-	Certificate          []byte   // DER
-	HubToSink, SinkToHub []string `json:",omitempty"` // allowed document paths for each direction
+	Hub              Hub
+	Name, Thumbprint string
+	Certificate      []byte // DER
+	// the document IDs and ID prefixes ("paths") that are allowed in each direction
+	HubToSink, SinkToHub []string `json:",omitempty"`
 }
 
 func (h Hub) recordName(c *x509.Certificate) string {

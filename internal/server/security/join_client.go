@@ -14,8 +14,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/secret"
 )
 
-// checkJoin returns an error if the node is configured to join a cluster but never can. A node that
-// is already a member ignores Cluster.Token, even if it is the last member left.
+// checkJoin returns an error if the node is configured to join a cluster but never can: it has no
+// valid token, or it has databases or a CA of its own. A node that is already a member passes, even
+// if it is the last member left, provided that Cluster.Token is then empty or refers to one of the
+// node's CAs.
 func (s *Service) checkJoin() error {
 	c := s.opts.Config.Cluster
 	if c.Join == "" || !s.opts.Cluster.IsAlone() || c.Token == "" && s.canSign() {
@@ -46,8 +48,8 @@ func (s *Service) configuredToken() (join.Token, error) {
 	return join.ParseToken(s.opts.Config.Cluster.Token)
 }
 
-// isCatchingUp reports whether the node has been added to the cluster that issued its certificate,
-// even if that cluster has not sent its state yet.
+// isAddedToCluster reports whether the node has been added to the cluster that issued its
+// certificate, even if that cluster has not sent its state yet.
 func (s *Service) isCatchingUp() bool {
 	pair := s.nodeCert.Load()
 	if pair == nil || s.opts.Cluster.IsAlone() {

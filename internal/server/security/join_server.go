@@ -75,8 +75,10 @@ func (s *Service) serveJoin(ctx context.Context, conn net.Conn, hooks JoinHooks)
 	}
 }
 
-// admitNode runs the member's side of the join exchange. It records the token's name and ID in
-// entry.
+// admitNode runs the member's side of the join exchange: it receives the request, checks the token,
+// dials back to the new node, counts a use of the token, sends the credentials, and adds the node
+// to the cluster once the node reports that it has stored them. It records the token's name and ID
+// in entry.
 func (s *Service) admitNode(ctx context.Context, conn net.Conn, hooks JoinHooks, entry *audit.Entry) (node cluster.NewNode, err error) {
 	request, candidate, err := s.receiveJoinRequest(conn)
 	if err != nil {
@@ -115,6 +117,8 @@ func (s *Service) admitNode(ctx context.Context, conn net.Conn, hooks JoinHooks,
 	return node, join.Send(conn, join.Joined{Tag: node.Tag})
 }
 
+// receiveJoinRequest sends the join.Hello from which the new node verifies this cluster, and then
+// reads the node's request within preAuthTimeout. It parses the token, but does not check it.
 func (s *Service) receiveJoinRequest(conn net.Conn) (request join.Request, candidate joinCandidate, err error) {
 	hello := join.Hello{Now: s.opts.Now()}
 	for _, r := range s.authorities.rows(s.state()) {
@@ -158,6 +162,8 @@ func (s *Service) checkReachable(ctx context.Context, joinConn net.Conn, address
 	return nil
 }
 
+// sendCredentials issues a node certificate for the key that the new node has presented, and sends
+// it together with the cluster's CAs and the cluster key.
 func (s *Service) sendCredentials(conn net.Conn, request join.Request) error {
 	node := cert.Node{ClusterID: s.state().ClusterID, Instance: request.Instance, Admission: rand.Text(), Hosts: request.Hosts}
 	chain, err := s.issueNode(node, peerChain(conn)[0].PublicKey)

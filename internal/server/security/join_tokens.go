@@ -23,10 +23,12 @@ const tokenIDLength = 12
 // JoinToken is the cluster's record of a join token. It does not contain the secret.
 type JoinToken struct {
 	ID, Name, CreatedBy string
-	Watcher             bool `json:",omitempty"`
-	NotAfter            time.Time
-	MaxUses             int      `json:",omitempty"` // 0 means no limit other than tokenUsesMax
-	UsedBy              []string `json:",omitempty"` // key hashes of the nodes that have used the token
+	// Watcher gives the nodes that join with the token the role state.Watcher, so that they never
+	// vote.
+	Watcher  bool `json:",omitempty"`
+	NotAfter time.Time
+	MaxUses  int      `json:",omitempty"` // 0 means no limit other than tokenUsesMax
+	UsedBy   []string `json:",omitempty"` // key hashes of the nodes that have used the token
 }
 
 // NewJoinToken creates a token with the name, role and use limit of t. The token's secret text is

@@ -34,7 +34,8 @@ func (k *apiKeys) init() {
 	k.records.kind, k.uses.kind, k.signOuts.kind = "api-key", "api-key-use", "api-key-sign-outs"
 }
 
-// APIKey describes an API key. It contains no secret.
+// APIKey describes an API key. It contains no secret. Several keys can belong to one Account, and
+// Name distinguishes them.
 type APIKey struct {
 	access.Grant
 	ID            string
@@ -106,8 +107,8 @@ func (k *Keys) Create(ctx context.Context, spec APIKey) (created APIKey, text st
 	return spec, key.Text(), nil
 }
 
-// Edit replaces the name and grant of a key. The change also applies to tokens that were already
-// issued.
+// Edit replaces the name and grant of a key; an empty name keeps the current one. The change also
+// applies to tokens that were already issued.
 func (k *Keys) Edit(ctx context.Context, id, name string, g access.Grant) error {
 	old, err := k.find(ctx, id)
 	if err != nil {
@@ -134,10 +135,11 @@ func (k *Keys) Revoke(ctx context.Context, id string) error {
 	return k.service.applyChanges(ctx, k.requestID, tables.records.remove(id).IfEtag(old.etag), tables.uses.remove(id), tables.signOuts.remove(id))
 }
 
-// find returns the key whose ID is text, if the caller may manage it.
+// find returns the key with the given ID, if the caller may manage it. If this node does not know
+// the ID, find first catches up with the cluster.
 func (k *Keys) find(ctx context.Context, text string) (row[keyRecord], error) {
 	id, ok := login.ParseID(text)
-	if !ok { // do not quote text in the error, since it may be a complete key with its secret
+	if !ok { // do not quote idText in the error, since it may be a complete key with its secret
 		return row[keyRecord]{}, fault.Errorf(fault.Invalid,
 			"the ID of an API key has 32 hexadecimal digits: see rookery api-key list")
 	}

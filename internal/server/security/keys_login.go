@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	// tokenLifetime limits how long a stolen bearer token is useful.
+	// bearerTokenLifetime limits how long a stolen bearer token is useful.
 	tokenLifetime = 30 * time.Minute
 	// catchUpTimeout is how long the node waits to catch up with the cluster before it rejects a
 	// key.
@@ -74,6 +74,8 @@ func (s *Service) checkOrigin(origin string) error {
 	return nil
 }
 
+// isOwnHostName reports whether the settings list host as a name of this node, or the node has a
+// server certificate that is valid for host.
 func (s *Service) isOwnHostName(host string) bool {
 	host = strings.TrimSuffix(host, ".")
 	if slices.ContainsFunc(s.opts.Config.HostNames(), func(name string) bool { return strings.EqualFold(name, host) }) {
@@ -84,7 +86,7 @@ func (s *Service) isOwnHostName(host string) bool {
 }
 
 // completeLogin authenticates a caller as the holder of the key id, and records the successful
-// login. The function verify checks the caller's proof against the key's record.
+// login. The function verify reports whether the caller's credentials match the key's record.
 func (s *Service) completeLogin(
 	ctx context.Context, source string, id login.ID, via access.Via, verify func(*keyRecord) bool,
 ) (*unsealedKey, access.Caller, error) {

@@ -22,7 +22,7 @@ const (
 	// signOutsMax limits the signed-out sessions that are listed for one key. Beyond that, the
 	// oldest is folded into signOuts.Until, which also ends all older sessions of the key.
 	signOutsMax = 64
-	// signOutAttempts limits the attempts when concurrent sign-outs for the same key conflict.
+	// signOutAttemptsMax limits the attempts when concurrent sign-outs for the same key conflict.
 	signOutAttempts = 5
 )
 
@@ -44,8 +44,8 @@ func (so signOuts) contains(t login.Token) bool {
 		slices.ContainsFunc(so.Sessions, func(e endedSession) bool { return bytes.Equal(e.Nonce, t.Nonce()) })
 }
 
-// add returns a copy of so that includes the session t. It folds expired sessions, and the oldest
-// ones beyond signOutsMax, into Until.
+// add returns a copy of the record that includes the session with the token t. It folds expired
+// sessions, and the oldest ones beyond signOutsMax, into Until.
 func (so signOuts) add(t login.Token, now time.Time) signOuts {
 	so.Sessions = append(slices.Clone(so.Sessions), endedSession{t.Nonce(), t.Expires()})
 	slices.SortFunc(so.Sessions, func(a, b endedSession) int { return a.Expires.Compare(b.Expires) })
@@ -62,8 +62,8 @@ func (s *Service) SessionCookie() string {
 	return "__Host-rookery-" + hex.EncodeToString(sum[:4])
 }
 
-// SignIn starts a session for a user who sent the API key text from the peer address source. It
-// returns the value of the session cookie.
+// SignIn starts a Studio session. The parameter text is the API key that the user has entered, and
+// source is the peer's address. It returns the value of the session cookie.
 func (s *Service) SignIn(ctx context.Context, source, text string) (cookie string, caller access.Caller, err error) {
 	key, ok := login.ParseKey(strings.TrimSpace(text))
 	if !ok {

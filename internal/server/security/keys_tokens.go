@@ -42,7 +42,7 @@ func (s *Service) RecheckKey(id string) (access.Caller, error) {
 }
 
 // authenticateToken verifies a token, and returns it with the record of its key. It does not check
-// whether the token has expired. For an invalid token, it returns the error refusal.
+// whether the token has expired. For an invalid token, it returns refusalErr.
 func (s *Service) authenticateToken(
 	ctx context.Context, source, text string, use login.Use, refusal error,
 ) (login.Token, *keyRecord, error) {

@@ -3,14 +3,17 @@ package security
 import "time"
 
 const (
-	// nameLengthMax is the longest common name that X.509 allows (RFC 5280, appendix A.1).
+	// nameLengthMax limits the names of certificates, API keys, accounts and join tokens. It is the
+	// longest common name that X.509 allows (RFC 5280, appendix A.1).
 	nameLengthMax = 64
 	// recheckInterval is how often the permissions of running requests are rechecked, which limits
-	// how long a stream can outlive its caller's permission.
+	// how long a stream can outlive its caller's permission. A node also polls at this interval
+	// during a rotation of the CA, and after it has failed to record its certificate.
 	recheckInterval = time.Second
 	// renewCheckInterval is how often a node checks whether its certificate is due for renewal.
 	renewCheckInterval = time.Minute
-	// TokenLifetime is the default lifetime of a join token, and tokenLifetimeMax is the longest.
+	// JoinTokenLifetime is the default lifetime of a join token, and joinTokenLifetimeMax is the
+	// longest.
 	TokenLifetime    = time.Hour
 	tokenLifetimeMax = 365 * 24 * time.Hour
 	// expiredTokenRetention is how long an expired join token is kept, so that it is rejected as
@@ -30,8 +33,8 @@ const (
 	joinsMax = 256
 	// dialBackTimeout is how long a joining node may take to respond at its advertised address.
 	dialBackTimeout = 3 * time.Second
-	// chainMax is the number of CA rotations after which a client that only trusts an old CA can
-	// still verify the nodes.
+	// chainMax limits the cross-signed certificates in authority.Chain. A client that trusts only
+	// an old CA can still verify the nodes after this many rotations.
 	chainMax = 4
 	// Nodes start to warn authorityWarnBefore ahead of the CA's expiration, and repeat the warning
 	// every authorityWarnInterval.
@@ -44,7 +47,7 @@ const (
 	// certificates.
 	renewAllTimeout = 5 * time.Second
 	// hubAccessesMax limits the sink certificates of one database, so that its administrator cannot
-	// exhaust the limit of the whole cluster.
+	// use up state.SecurityRecordsMax, which all databases share.
 	hubAccessesMax = 5000
 	// hubAccessBytesMax limits the size of one hub access, including its paths, because every
 	// snapshot of the cluster state contains all of them.

@@ -106,7 +106,8 @@ func (s *Service) waitForChange(ctx context.Context, seen *state.State, timeout 
 }
 
 // renewNodeCert gives the node a new key and certificate, unless its current certificate is still
-// adequate. New connections use the new certificate immediately.
+// adequate. New connections use the new certificate immediately. In both cases it brings
+// AuthoritiesFile up to date. It does nothing while the cluster has no signing CA.
 func (s *Service) renewNodeCert() error {
 	s.filesMu.Lock()
 	defer s.filesMu.Unlock()
@@ -136,8 +137,9 @@ func (s *Service) renewNodeCert() error {
 	return s.saveAuthorities(s.currentTrust().authorities)
 }
 
-// needsRenewal reports whether the node's certificate must be replaced. A certificate from a CA
-// that is not yet in the local state is kept as long as it is valid.
+// needsRenewal reports whether the node's certificate must be replaced: it is not valid now, is not
+// from the signing CA, is due for renewal, or lacks one of the node's hosts. A certificate from a
+// CA that is not yet in the local state is kept as long as it is valid, unless the node is alone.
 func (s *Service) needsRenewal(pair *cert.Pair) bool {
 	now, st, leaf := s.opts.Now(), s.state(), pair.Leaf
 	if now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {

@@ -99,7 +99,8 @@ func (s *Service) dial(ctx context.Context, address, protocol string) (net.Conn,
 }
 
 // NodeListener adapts l, which must return *tls.Conn values, so that its connections can be passed
-// to the cluster.
+// to the cluster. It wraps each in a nodeConn, the only type of connection whose certificates Peers
+// can verify.
 func NodeListener(l net.Listener) net.Listener { return nodeListener{l} }
 
 type nodeListener struct{ net.Listener }
@@ -118,6 +119,8 @@ type nodeConn struct{ *tls.Conn }
 
 func (c nodeConn) Close() error { return c.NetConn().Close() }
 
+// peerChain returns the certificates that the peer of conn has presented, its own first. It returns
+// nil if conn is not a nodeConn.
 func peerChain(conn net.Conn) []*x509.Certificate {
 	if tlsConn, ok := conn.(nodeConn); ok {
 		return tlsConn.ConnectionState().PeerCertificates

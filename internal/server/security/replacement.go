@@ -17,12 +17,17 @@ import (
 )
 
 const (
-	uploadedName  = "uploaded"
+	// uploadedName is the name of the only record in the table of uploads.
+	uploadedName = "uploaded"
+	// uploadedLabel is the label with which the uploaded certificate is sealed.
 	uploadedLabel = "uploaded server certificate"
-	markerFile    = "replaced.json"
+	// markerFile holds the uploadMarker, in the node's certificate directory.
+	markerFile = "replaced.json"
 )
 
-// replacementState manages the server certificate that was uploaded for all nodes.
+// replacementState manages the server certificate that was uploaded for all nodes. Two settings
+// below Security.Certificate name optional programs for it: Renew.Exec prints a new certificate to
+// upload, and Change.Exec receives each uploaded certificate, for example to store it.
 type replacementState struct {
 	records table[upload]
 	marker  *uploadMarker // nil until loaded; guarded by servingState.mu
@@ -135,8 +140,9 @@ func (s *Service) updateMarker(change func(*uploadMarker)) (marker uploadMarker,
 }
 
 // renewIfDue runs Renew.Exec once per programInterval if this node is the leader, and uploads the
-// certificate that the program prints. That certificate only replaces the current one if it expires
-// later, so that a program that prints an outdated certificate cannot undo a replacement.
+// certificate that the program prints. Unless the current certificate is from ACME, the printed one
+// only replaces it if it expires later, so that a program that prints an outdated certificate
+// cannot undo a replacement.
 func (s *Service) renewIfDue(ctx context.Context) error {
 	replacement, renewProgram, now := &s.serving.replacement, s.opts.Config.Certificates.Renew, s.opts.Now()
 	if _, keyErr := s.newAEAD(); keyErr != nil || now.Before(replacement.renewExecAt) || s.opts.Cluster.Leadership().Leader != s.opts.Cluster.Tag() {

@@ -70,6 +70,8 @@ func (s *Service) Authorities() (list []AuthorityStatus) {
 // Nodes returns the certificate status of the members, ordered by tag.
 func (s *Service) Nodes() []NodeStatus { return s.nodeStatuses(s.state()) }
 
+// nodeStatuses returns the certificate status of each node in st. If a node has several admission
+// records, the one that was written last counts.
 func (s *Service) nodeStatuses(st *state.State) (list []NodeStatus) {
 	signer, _, _ := s.signingRecord(st)
 	newest := map[uint64]row[admission]{}
@@ -221,7 +223,7 @@ func (s *Service) finishRotation(ctx context.Context) error {
 }
 
 // retireAuthorities marks the CAs that do not sign in st as retired, so that they are no longer
-// trusted, and removes the oldest retired CAs.
+// trusted. Of the CAs that were retired earlier, it removes all but the last retiredMax.
 func (s *Service) retireAuthorities(ctx context.Context, st *state.State) error {
 	var changes []state.SecurityChange
 	var retiredEtags []uint64

@@ -52,13 +52,15 @@ func (s *Service) seal(label string, plain []byte) ([]byte, error) {
 	return aead.Seal(nil, nil, plain, []byte(label)), nil
 }
 
-// SealBackup encrypts the credentials and key of a backup task. UnsealBackup can only decrypt them
-// if it is given the same owner string.
+// SealTaskSecrets encrypts the secrets of a task or a connection string. The string owner
+// identifies the database that they belong to, or the server; UnsealTaskSecrets can only decrypt
+// them if it is given the same string. The label says "backup task" for all kinds of tasks, and
+// cannot change, because stored secrets depend on it.
 func (s *Service) SealBackup(owner string, plain []byte) ([]byte, error) {
 	return s.seal("backup task of "+owner, plain)
 }
 
-// UnsealBackup decrypts the result of SealBackup.
+// UnsealTaskSecrets decrypts the result of SealTaskSecrets.
 func (s *Service) UnsealBackup(owner string, sealed []byte) ([]byte, error) {
 	return s.unseal("backup task of "+owner, sealed)
 }

@@ -39,10 +39,11 @@ type Options struct {
 	Disk    vfs.FS // file system for files that users read or provide, even if the data is in memory
 	Cluster *cluster.Cluster
 	Peers   *Peers // the Peers that Cluster was opened with
-	Keys    *keyring.Keyring
-	Hosts   []string // host names and IP addresses at which the node is reached
-	Now     func() time.Time
-	Logger  *slog.Logger
+	// Keys is the keyring that stores the cluster key. It is unrelated to API keys.
+	Keys   *keyring.Keyring
+	Hosts  []string // host names and IP addresses at which the node is reached
+	Now    func() time.Time
+	Logger *slog.Logger
 }
 
 // Service manages the credentials of one node, and authenticates its callers. It is safe for
@@ -53,7 +54,7 @@ type Service struct {
 	authorities      table[authority] // by key hash
 	admissions       table[admission] // by admissionName
 	tokens           table[JoinToken] // by token hash
-	createdAuthority bool             // whether Open created the cluster's CA
+	createdAuthority bool             // see CreatedAuthority
 
 	filesMu          sync.Mutex // held while the node's credentials are replaced
 	nodeCert         atomic.Pointer[cert.Pair]
@@ -108,7 +109,8 @@ func (s *Service) openNode(ctx context.Context) error {
 	return s.renewNodeCert()
 }
 
-// CreatedAuthority reports whether Open created the cluster's CA during this start.
+// CreatedAuthority reports whether Open created the cluster's CA and its first administrator during
+// this start. It is false if Open skipped the administrator; see canSkipAdmin.
 func (s *Service) CreatedAuthority() bool { return s.createdAuthority }
 
 // Run keeps the node's credentials up to date, and ends requests whose callers have lost their
@@ -147,6 +149,8 @@ func (s *Service) applyChanges(ctx context.Context, requestID string, changes ..
 	return s.propose(ctx, requestID, changes...)
 }
 
+// propose is like applyChanges, but also works before the cluster has a signing CA, as bootstrap
+// requires.
 func (s *Service) propose(ctx context.Context, requestID string, changes ...state.SecurityChange) error {
 	ctx, cancel := context.WithTimeout(ctx, s.opts.Config.Cluster.OperationTimeout)
 	defer cancel()

@@ -22,10 +22,12 @@ const (
 	// pollInterval is how often a node checks the certificate file and the cluster state for
 	// changes.
 	pollInterval = time.Second
-	// retryInterval is the delay after a certificate file or program has failed.
+	// retryInterval is the delay before the next attempt after loading the certificate file or
+	// running an external program has failed.
 	retryInterval = time.Minute
-	// programInterval is how often Load.Exec and Renew.Exec run, and how often an expiring
-	// certificate is logged.
+	// programInterval is how often the external programs that load and renew the server certificate
+	// run. They are named by the settings Security.Certificate.Load.Exec and
+	// Security.Certificate.Renew.Exec. It is also how often an expiring certificate is logged.
 	programInterval = time.Hour
 	// warnBeforeMax limits how long before a certificate's expiration the warnings start. Without
 	// it, checkExpiry would warn about a long-lived certificate for months.
@@ -54,8 +56,9 @@ type ServedCertificate struct {
 	tls     *tls.Certificate
 }
 
-// servingState holds the state for certificates that are not issued by the cluster's own CA. See
-// ADR 0069.
+// servingState holds the state for certificates that need not be issued by the cluster's own CA:
+// server certificates from the settings, from an upload or from ACME, and the data for verifying
+// client certificates from other CAs. See ADR 0069.
 type servingState struct {
 	configured  configuredCert
 	replacement replacementState
@@ -63,7 +66,8 @@ type servingState struct {
 
 	wellKnown   wellKnownIssuers
 	verifyCache verifyCache
-	byKey       atomic.Pointer[keyIndex]
+	// byKey caches the registered client certificates by public key, for latestWithKey.
+	byKey atomic.Pointer[keyIndex]
 
 	mu      sync.Mutex // mu is held while current is recomputed. It also guards inputs and replacement.marker.
 	inputs  servingInputs
@@ -72,9 +76,11 @@ type servingState struct {
 
 // servingCerts is an immutable snapshot of the server certificates in use.
 type servingCerts struct {
-	list     []ServedCertificate // in order of preference; the first match is presented
-	admin    *x509.Certificate   // the server certificate that is also accepted as a client certificate; may be nil
-	uploaded *cert.Pair          // the uploaded certificate, if it is in list
+	list []ServedCertificate // in order of preference; the first match is presented
+	// acceptedAsClient is the first certificate in list if a client may also authenticate with it,
+	// which grants the clearance ClusterNode. Otherwise it is nil.
+	admin    *x509.Certificate
+	uploaded *cert.Pair // the uploaded certificate, if it is in list
 }
 
 // ServerCertificate selects the certificate to present to a client. Other nodes always get the node
@@ -84,7 +90,8 @@ func (s *Service) ServerCertificate(hello *tls.ClientHelloInfo) (*tls.Certificat
 }
 
 // CertificateFor is like ServerCertificate, but if the client sends no server name, it also accepts
-// a certificate that is valid for host.
+// a certificate that is valid for host. If no certificate both matches and is currently valid, it
+// returns the node certificate.
 func (s *Service) CertificateFor(hello *tls.ClientHelloInfo, host string) *tls.Certificate {
 	if hello != nil && !slices.ContainsFunc(hello.SupportedProtos, func(p string) bool { return strings.HasPrefix(p, nodeProtocolPrefix) }) {
 		for _, c := range s.currentCerts().list {
@@ -114,7 +121,8 @@ func (s *Service) currentCerts() *servingCerts {
 // an IP address sends no name, so the connection's local address is used instead.
 func matchesHello(c *x509.Certificate, hello *tls.ClientHelloInfo) bool {
 	name := hello.ServerName
-	// The certificate has only a common name, like those of the official clients' test drivers.
+	// A certificate without alternative names is matched by its common name. The test drivers of
+	// the official clients use such certificates.
 	if len(c.DNSNames)+len(c.IPAddresses) == 0 {
 		return name == "" || (&x509.Certificate{DNSNames: []string{c.Subject.CommonName}}).VerifyHostname(name) == nil
 	}
@@ -131,6 +139,8 @@ func hasUsage(c *x509.Certificate, usage x509.ExtKeyUsage) bool {
 		slices.Contains(c.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
 
+// checkValidityPeriod returns an error if c has expired or is not valid yet. location says where c
+// came from, for the error message.
 func checkValidityPeriod(c *x509.Certificate, now time.Time, source string) error {
 	if now.Before(c.NotBefore) || now.After(c.NotAfter) {
 		return errcode.NotCurrent.Errorf("the certificate in %s is valid from %s to %s", source,
@@ -153,7 +163,8 @@ func (s *Service) openServing(ctx context.Context) error {
 }
 
 // runServing keeps the server certificates up to date until ctx is canceled. External programs and
-// CAs may be slow, so each task has its own goroutine, and none can delay a replacement.
+// CAs may be slow, so each periodic task has its own goroutine. A slow task thus cannot delay the
+// switch to a newly uploaded certificate.
 func (s *Service) runServing(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
@@ -200,9 +211,9 @@ func (s *Service) runPeriodically(ctx context.Context, interval time.Duration, t
 	}
 }
 
-// checkExpiry returns an error for each certificate in the last ninth of its lifetime, which should
-// have been renewed long before. It ignores ACME certificates that have already expired, because
-// their names may no longer be in use.
+// checkExpiry returns an error for each certificate that should have been renewed long ago: one
+// that has less than a ninth of its lifetime left, and also less than warnBeforeMax. It ignores
+// ACME certificates that have already expired, because their names may no longer be in use.
 func (s *Service) checkExpiry(context.Context) (err error) {
 	for _, c := range s.currentCerts().list {
 		remaining := c.Leaf.NotAfter.Sub(s.opts.Now())

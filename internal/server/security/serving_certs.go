@@ -24,9 +24,12 @@ func (s *Service) startServing(ctx context.Context) error {
 }
 
 // updateServingCerts recomputes the certificates that are presented to clients, if their inputs
-// have changed. On error, it serves the certificates that it could read. If it cannot read an
-// uploaded certificate, it does not fall back to the configured one, which the upload may have
-// replaced.
+// have changed. On error, it serves the certificates that it could read, and forgets the inputs, so
+// that the next call tries again. If it cannot read an uploaded certificate, it does not fall back
+// to the configured one, which the upload may have replaced.
+//
+// An uploaded certificate is accepted as a client certificate only on a node that also has a
+// configured one, whose role the upload takes over.
 func (s *Service) updateServingCerts(context.Context) error {
 	serving := &s.serving
 	serving.mu.Lock()
@@ -63,9 +66,10 @@ func (s *Service) updateServingCerts(context.Context) error {
 // may be shared with web servers, grants no access.
 func allowsClientAuth(c *x509.Certificate) bool { return hasUsage(c, x509.ExtKeyUsageClientAuth) }
 
-// canSkipAdmin reports whether a new cluster can skip creating the first administrator. Test
-// drivers start many in-memory servers concurrently in one directory, and authenticate with the
-// server certificate, so an RSA key and its files would only slow them down.
+// canSkipAdmin reports whether a new cluster can skip creating the client certificate of its first
+// administrator. The test drivers of the official clients start many in-memory servers concurrently
+// in one directory, and authenticate with the server certificate. Generating the administrator's
+// RSA key and writing its files would only slow them down.
 func (s *Service) canSkipAdmin() bool {
 	pair := s.serving.configured.pair.Load()
 	return s.opts.Config.RunInMemory && pair != nil && allowsClientAuth(pair.Leaf)

@@ -14,6 +14,8 @@ type table[T any] struct {
 	cache atomic.Pointer[decodedTable[T]]
 }
 
+// decodedTable holds the decoded records of source. The cluster state is immutable, so they are
+// current for as long as the state has the same source pointer.
 type decodedTable[T any] struct {
 	source *state.SecurityTable
 	rows   map[string]row[T]

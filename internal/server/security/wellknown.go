@@ -22,7 +22,9 @@ const (
 	verifyCacheTTL, verifyCacheEntriesMax = time.Minute, 1024
 )
 
-// wellKnownIssuers holds the CAs from Security.WellKnownIssuers.Admin. It is immutable after Open.
+// wellKnownIssuers holds the CAs from the setting Security.WellKnownIssuers.Admin. A client
+// certificate that one of them has issued grants the clearance ClusterAdmin without being
+// registered. wellKnownIssuers is immutable after Open.
 type wellKnownIssuers struct {
 	issuers []*x509.Certificate
 	roots   *x509.CertPool
@@ -57,8 +59,9 @@ func (s *Service) loadWellKnown() error {
 }
 
 // clearanceBySettings returns the clearance that this node's settings grant to chain, or "" if
-// there is none. The settings take precedence over the registry, so that an operator cannot lower
-// an administrator's clearance by registering the same certificate.
+// there is none. The settings take precedence over the certificates that are registered in the
+// cluster state, so that an operator cannot lower an administrator's clearance by registering the
+// same certificate.
 func (s *Service) clearanceBySettings(chain []*x509.Certificate) access.Clearance {
 	leaf, thumbprints := chain[0], s.opts.Config.Certificates.AdminThumbprints
 	switch serverCert := s.currentCerts().admin; {
@@ -73,6 +76,8 @@ func (s *Service) clearanceBySettings(chain []*x509.Certificate) access.Clearanc
 	return ""
 }
 
+// hasWellKnownIssuer reports whether chain is a valid client certificate chain whose root is one of
+// the wellKnownIssuers. The result may come from the verifyCache.
 func (s *Service) hasWellKnownIssuer(chain []*x509.Certificate) bool {
 	key, now := "well-known", s.opts.Now()
 	for _, c := range chain {
@@ -99,7 +104,8 @@ func (s *Service) hasWellKnownIssuer(chain []*x509.Certificate) bool {
 // verifyCache caches the results of signature verifications. It is cleared when it is full or older
 // than verifyCacheTTL.
 type verifyCache struct {
-	mu      sync.Mutex // guards the fields below
+	mu sync.Mutex // guards the fields below
+	// since is the time at which the cache was last cleared.
 	since   time.Time
 	results map[string]bool
 }

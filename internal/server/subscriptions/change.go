@@ -29,7 +29,9 @@ type Change struct {
 	Define           func(old state.Subscription) (state.Subscription, error)
 	From             *string // the starting point, in the form that feed.Start accepts
 	Disabled, Pinned *bool
-	Mentor           *string
+	// Mentor is the tag of the node that should preferably own the subscription, or "" for any
+	// node. Pinned requires a mentor.
+	Mentor *string
 }
 
 // Result is the outcome of a Change.
@@ -189,7 +191,8 @@ func (e *editAttempt) update(ctx context.Context, old state.Subscription, change
 }
 
 // check rejects a definition that cannot run. Like all checks in this file, it precedes the
-// proposal, because a proposal may raise the cluster version of a single-node cluster.
+// proposal. On a single-node cluster, merely proposing a command may raise the cluster version,
+// which prevents a downgrade; an invalid request must not have that effect.
 func (e *editAttempt) check(def state.Subscription) error {
 	return Check(e.replica.DB, def)
 }
@@ -223,7 +226,8 @@ func asInvalidError(err error) error {
 	return err
 }
 
-// assignment returns the mentor and the pinning of a subscription after change is applied to prev.
+// assignment returns the preferred node (mentor) and the pinning of a subscription after change is
+// applied to prev. Removing the mentor also removes the pinning.
 func (e *editAttempt) assignment(prev state.Assignment, change Change) (state.Assignment, error) {
 	next := prev
 	if change.Mentor != nil {
@@ -247,6 +251,9 @@ func (e *editAttempt) unchangedResult(def state.Subscription) Result {
 
 // propose commits cmd, which changes the subscription with this ID. id is 0 for a new subscription,
 // whose ID is the log index of cmd.
+//
+// A subscription command has exactly one outcome. Any other number means that the cluster has
+// returned the result of an earlier, different request with the same request ID.
 func (e *editAttempt) propose(ctx context.Context, id uint64, cmd state.Command) (Result, error) {
 	result, err := e.service.node.Propose(ctx, e.requestID, cmd)
 	switch {
@@ -263,7 +270,7 @@ func (e *editAttempt) propose(ctx context.Context, id uint64, cmd state.Command)
 }
 
 // HasAllWrites reports whether db has all writes of the change vector in text, so that a
-// subscription can start from that vector.
+// subscription can start from that vector. It returns false if the vector is empty or invalid.
 func HasAllWrites(db *database.DB, text string) bool {
 	position, err := changevector.Parse(text)
 	if err != nil || len(position) == 0 {

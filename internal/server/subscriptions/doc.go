@@ -1,5 +1,6 @@
 // Package subscriptions defines the subscriptions of a node's databases, reports their status, and
-// directs workers to the node that owns them. Package tasks/subscription delivers the documents.
+// directs each worker to the node that owns its subscription. Package tasks/subscription delivers
+// the documents.
 //
 // Start at Service.Create (change.go) and Replica (replica.go), which connects the subscription.Hub
 // of an open database with its jobs. status.go sends requests to the owner of a subscription,

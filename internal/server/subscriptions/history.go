@@ -13,6 +13,7 @@ import (
 
 // Delivery is a sample of the progress of a subscription.
 type Delivery struct {
+	// Delivered is the subscription's running total of processed items (job.Progress.Processed).
 	Delivered int64
 	Lag       job.Lag
 	LagKnown  bool
@@ -39,8 +40,8 @@ func (rep *Replica) Sample(now time.Time, lastEtag int64) {
 }
 
 // sampleDeliveries returns a sample of each subscription that this node owns, by ID. etag is the
-// database's last etag. After deadline, the samples get no lag, unless that of the previous sample
-// is still valid.
+// database's last etag. It reuses the lag of a subscription's previous sample if that lag is still
+// valid. Otherwise it computes the lag, but only until deadline; after that, the lag is unknown.
 func (v *subscriptionView) sampleDeliveries(etag int64, deadline time.Time) map[uint64]Delivery {
 	byID := map[uint64]Delivery{}
 	for _, def := range v.record.Subscriptions {

@@ -27,7 +27,9 @@ type Replica struct {
 	hub     *subscription.Hub
 	history history
 
-	sources map[string]feed.Source // a cache of feedSource by query text; only FeedTasks uses it
+	// sources caches the results of feedSource by query text. Only FeedTasks uses it.
+	// Source.Deletes does not depend on the query, so FeedTasks sets it for each subscription.
+	sources map[string]feed.Source
 }
 
 // NewReplica returns the service's state for a replica that was just opened. The caller closes it
@@ -69,6 +71,7 @@ func Job(r *Replica) job.Job {
 	}
 }
 
+// definitions yields a task definition for each subscription of d.
 func (rep *Replica) definitions(d *state.Database) iter.Seq[job.Definition] {
 	return func(yield func(job.Definition) bool) {
 		for i := range d.Subscriptions {
@@ -81,6 +84,8 @@ func (rep *Replica) definitions(d *state.Database) iter.Seq[job.Definition] {
 	}
 }
 
+// plan returns the plan of the task that serves def. The task pauses itself when a webhook's
+// endpoint reports that it is gone.
 func (rep *Replica) plan(o job.Options, def state.Subscription) job.Plan {
 	plan := job.LongPass(func(ctx context.Context) error {
 		_, err := rep.hub.Run(ctx, def, o.Task)

@@ -27,7 +27,8 @@ type Node interface {
 	Secret(name string) (redact.Value, error)
 }
 
-// Options holds the dependencies of a Service. All are required.
+// Options holds the dependencies of a Service. All are required unless their comment says
+// otherwise.
 type Options struct {
 	Node       Node
 	Replicas   replica.Source[*Replica]

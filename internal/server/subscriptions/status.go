@@ -38,8 +38,8 @@ type workersResponse struct {
 	History []samples.Sample[Delivery] `json:",omitempty"`
 }
 
-// LiveStatus is a subscription with the status that its owner reports. Its Status includes the lag,
-// if that is known.
+// LiveStatus is a subscription with the status that its owner reports. Unlike in the result of
+// Find, Subscription.Status includes the lag, if the lag is known.
 type LiveStatus struct {
 	Subscription
 	OwnerStatus subscription.Status // zero if the subscription has no owner, or the owner does not respond
@@ -47,7 +47,8 @@ type LiveStatus struct {
 	Failures    deadletter.Counts   // retries and dead letters, according to this node's replica
 }
 
-// Status is like Find, but adds the live status from the owner of each subscription.
+// Status is like Find, but adds the live status from the owner of each subscription. If there is no
+// owner or it does not respond, the lag is computed from this node's replica instead.
 func (s *Service) Status(ctx context.Context, database string, ref taskconfig.Ref) ([]LiveStatus, error) {
 	v, err := s.viewSubscriptions(ctx, database)
 	if err != nil {

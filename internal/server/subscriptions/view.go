@@ -58,6 +58,9 @@ func (s *Service) viewSubscriptions(ctx context.Context, database string) (subsc
 	return rep.viewSubscriptions(s)
 }
 
+// localView returns a view of the subscriptions of rep in this node's current cluster state,
+// without catching up with the leader. It fails if the database has been deleted, even if another
+// one now has its name.
 func (rep *Replica) viewSubscriptions(s *Service) (subscriptionView, error) {
 	st := s.cluster.State()
 	d, ok := st.Database(rep.Record.Name)

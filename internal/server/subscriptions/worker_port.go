@@ -14,9 +14,9 @@ const (
 	// WorkerPortService is the name of the node-to-node service that returns a node's WorkerPort.
 	// It is needed because the cluster's state does not contain the certificates of nodes.
 	WorkerPortService = "worker-port"
-	// workerPortTimeout is how long a worker waits for a response from WorkerPortService. After
-	// that, the worker is directed to the node that it has contacted. It also limits how long Owner
-	// waits to catch up with the leader.
+	// workerPortTimeout is how long this node waits for another node's WorkerPortService on behalf
+	// of a worker. After that, it directs the worker to its own port. The timeout also limits how
+	// long Owner waits to catch up with the leader.
 	workerPortTimeout = 2 * time.Second
 )
 
@@ -54,9 +54,9 @@ type localAddrConn struct {
 
 func (c localAddrConn) LocalAddr() net.Addr { return c.local }
 
-// WorkerCertificate chooses the certificate for a handshake on the port for workers. If that is not
-// the https port, a client that sends no host name is assumed to have used the node's published
-// address. The node must be secured.
+// WorkerCertificate chooses the certificate for a handshake on the port for workers. If workers
+// have a dedicated port instead of sharing the https port, a client that sends no host name is
+// assumed to have used the node's published address. The node must be secured.
 func (s *Service) WorkerCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	var host string
 	if !s.config.SharesTLSPort() {

@@ -133,12 +133,12 @@ func NewAssignment(mentor string, pinned bool) state.Assignment {
 }
 
 // Reassign returns the Assign field of a command that changes the assignment of a task of d. It
-// returns nil if the task already has this assignment, which then stays valid even if the mentor
-// has left the database group.
+// returns nil if the task already has this assignment. An unchanged assignment is thus accepted
+// even if its mentor has left the database group.
 //
 // If the new mentor has no replica, the error is a *state.NodeMissingError. The cluster checks that
-// too, but proposing the command may raise the cluster version of a single-node cluster, which an
-// invalid request must not do.
+// too. But on a single-node cluster, merely proposing the command may raise the cluster version,
+// which prevents a downgrade; an invalid request must not have that effect.
 func Reassign(d *state.Database, task state.TaskName, assignment state.Assignment) (*state.Assignment, error) {
 	if current := d.Task(task); assignment.Mentor == current.Mentor && assignment.Pinned == current.Pinned {
 		return nil, nil

@@ -10,9 +10,9 @@ import (
 )
 
 // CheckPrivileges returns an error of kind fault.Forbidden if a definition needs privileges that
-// its author lacks. Only an operator may use the node's files, programs and secrets. The
-// administrator of a database may use folders below Backup.LocalRootPath, except the data
-// directory.
+// its author lacks. Only an operator may use the node's files, programs and secrets. The exception
+// is that the administrator of a database may use a local folder outside the data directory if the
+// setting Backup.LocalRootPath is set. CheckTargets checks that the folder is below that path.
 func (s *Service) CheckPrivileges(privileges []connection.Privilege, targets objstore.Settings, byOperator bool) error {
 	for _, p := range privileges {
 		if !byOperator && !(p.IsFolder && s.config.Backup.LocalRoot != "" && !s.isInDataDir(targets.Local.FolderPath)) {
@@ -24,9 +24,9 @@ func (s *Service) CheckPrivileges(privileges []connection.Privilege, targets obj
 	return nil
 }
 
-// isInDataDir reports whether folder is in the data directory, and the data directory is itself
-// below Backup.LocalRootPath. If the data directory is elsewhere, the check that folders stay below
-// the root path already protects it.
+// isInDataDirBelowRoot reports whether folder is in the data directory, and the data directory is
+// itself below Backup.LocalRootPath. If the data directory is elsewhere, it needs no special
+// protection, because CheckTargets rejects all folders outside the root path.
 func (s *Service) isInDataDir(folder string) bool {
 	if !filepath.IsAbs(folder) {
 		folder = filepath.Join(s.config.Backup.LocalRoot, folder)

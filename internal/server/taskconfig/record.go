@@ -7,7 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/cluster/state"
 )
 
-// InactiveTask is a task that a client has stored in a list of the database record. It never runs.
+// InactiveTask is a task that a client has stored as plain JSON in a list property of the database
+// record. It never runs: only tasks that were created through the routes for tasks do, and the
+// cluster state keeps them apart from the record's properties.
 type InactiveTask struct {
 	TaskID   uint64
 	Name     string

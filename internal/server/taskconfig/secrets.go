@@ -10,9 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/crypt"
 )
 
-// The secrets of backup tasks, ongoing tasks and connection strings are all sealed in the same way,
-// which is why the encryption labels say "backup task" for all of them. The first byte of the
-// stored form is one of these constants, and identifies the key. See ADR 0088.
+// The first byte of stored secrets is one of these constants, and identifies the key that has
+// sealed them. The secrets of backup tasks, ongoing tasks and connection strings are all sealed in
+// the same way. That is why this file uses SealBackup, and passes the label "backup task" to the
+// cipher, for all of them. See ADR 0088.
 const (
 	sealedWithClusterKey  = 'c' // in a secured cluster
 	sealedWithDatabaseKey = 'd' // in an unsecured cluster, for a task of an encrypted database
@@ -54,9 +55,11 @@ func (s *Service) seal(d *state.Database, secrets map[string]string) ([]byte, er
 }
 
 // SealSecrets encrypts the secrets of a task or connection string of d. d is nil for a server-wide
-// task. old and stored are the previous secrets in plain and in sealed form. If the secrets have
-// not changed and need no stronger key, SealSecrets returns stored, so that a task whose definition
-// has not changed is not restarted.
+// task. old and stored are the previous secrets in plain and in sealed form.
+//
+// If the secrets have not changed, SealSecrets returns stored, so that a task whose definition has
+// not changed is not restarted. The exception is a secured cluster in which stored is not sealed
+// with the cluster key yet: then the secrets are sealed again with that key.
 func (s *Service) SealSecrets(d *state.Database, secrets, old map[string]string, stored []byte) ([]byte, error) {
 	if len(secrets) > 0 && maps.Equal(secrets, old) && (s.security == nil || stored[0] == sealedWithClusterKey) {
 		return stored, nil
@@ -101,6 +104,8 @@ func (s *Service) openWithDatabaseKey(d *state.Database, sealed []byte) ([]byte,
 	return plain, nil
 }
 
+// externalKeys derives the keys for data of the encrypted database d that is stored outside its
+// files. The caller must wipe them.
 func (s *Service) externalKeys(d *state.Database) (*crypt.ExternalKeys, error) {
 	key, err := s.node.DatabaseKey(d)
 	if err != nil {

@@ -40,7 +40,7 @@ type decoder struct {
 func newDecoder(r io.Reader) *decoder { return &decoder{in: bufio.NewReader(r)} }
 
 // decode reads the next object into v. The error is a *protocolError, io.EOF if the input ends
-// between objects, or an error from the connection.
+// between objects, io.ErrUnexpectedEOF if it ends inside one, or an error from the connection.
 func (d *decoder) decode(v any) error {
 	if err := d.readObject(); err != nil {
 		return err

@@ -7,7 +7,9 @@ import (
 	"testing/iotest"
 )
 
-// The decoder finds the same objects as encoding/json, however the input is split into packets.
+// The decoder finds the same objects as encoding/json, however the input is split into packets. For
+// an object that is a valid header, negotiateVersion never offers a newer version than was
+// requested.
 func FuzzDecoder(f *testing.F) {
 	f.Add([]byte(headerJSON(53_000) + "\r\n" + `{"SubscriptionName":"a}\"{\\"}{"Type":"Acknowledge"}`))
 	f.Add([]byte(` {"a":[{}]} [1]`))

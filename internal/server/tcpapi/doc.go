@@ -8,7 +8,8 @@
 // batch, and the server confirms the acknowledgment. status.go maps errors to the messages that
 // clients see.
 //
-// The package opens no port, and knows nothing about subscription positions or strategies. All
+// The package opens no port. It knows nothing about the positions of subscriptions, or about the
+// strategies that decide what happens when several workers connect to one subscription. All
 // authorization is in authorize.go, which follows the rules of the HTTP API.
 //
 // Each connection has four goroutines: one delivers batches, one reads, one sends heartbeats, and

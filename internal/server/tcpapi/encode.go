@@ -24,7 +24,8 @@ type encoder struct {
 	conn         net.Conn
 	writeTimeout time.Duration // timeout of one write
 
-	mu  sync.Mutex // held while a message or batch is written; guards the fields below
+	mu sync.Mutex // held while a message or batch is written; guards the fields below
+	// buf holds the unwritten bytes of a batch. It is nil except during sendBatch.
 	buf []byte
 	err error // first write error; nothing is written after it, because a message may be truncated
 }
@@ -32,9 +33,10 @@ type encoder struct {
 // send writes one message.
 func (e *encoder) send(message any) error { return e.sendIfIdle(nil, message) }
 
-// sendIfIdle is like send, but writes nothing if unacknowledged is true, which means that a batch
-// has just been sent. It checks the flag under the same lock under which sendBatch sets it, so the
-// message cannot follow a batch and be mistaken for a reply to it. If unacknowledged is nil, it
+// sendIfIdle is like send, but writes nothing while the flag unacknowledged is set, which means
+// that a batch has been sent and awaits its acknowledgment. A confirmation that followed that batch
+// would look to the client like the confirmation of that batch. sendIfIdle rules this out by
+// checking the flag under the same lock under which sendBatch sets it. If the pointer is nil, it
 // always sends.
 func (e *encoder) sendIfIdle(unacknowledged *atomic.Bool, message any) error {
 	text, err := json.Marshal(message)
@@ -49,6 +51,7 @@ func (e *encoder) sendIfIdle(unacknowledged *atomic.Bool, message any) error {
 	return e.err
 }
 
+// hasFailed reports whether a write has failed, so that nothing more can be sent.
 func (e *encoder) hasFailed() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -102,8 +105,8 @@ func (e *encoder) sendBatch(b *subscription.Batch, version int, unacknowledged *
 	return e.err
 }
 
-// hasProperties reports whether a JSON object is not empty. Empty includes are not sent, because
-// applications would count them.
+// hasProperties reports whether a JSON object is not empty. A message with empty includes is not
+// sent, because the application would count it among the includes of the batch.
 func hasProperties(object []byte) bool { return len(object) > len("{}") }
 
 // add appends text and value to the buffer, and flushes the buffer whenever it is full.

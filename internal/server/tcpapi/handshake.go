@@ -29,11 +29,15 @@ type headerReply struct {
 	LicensedFeatures struct{ DataCompression bool }
 }
 
-// errHandshakeFailed ends a connection whose client needs no further message.
+// errHandshakeFailed ends a connection whose client has already been sent the reason, or has given
+// up itself. No final message follows.
 var errHandshakeFailed = errors.New("the handshake has failed")
 
 // negotiate authorizes the client for its database, agrees on a protocol version, and returns the
 // client's last header. Until done is called, the session ends if the client loses its permission.
+//
+// If the server offers an older version, the client sends another header with a version to try. A
+// client that gives up sends a header with the operation "Drop", which gets no reply.
 func (s *session) negotiate(ctx context.Context) (h header, done func(), err error) {
 	for range versions { // a client falls back by at least one version per round
 		h = header{}
@@ -63,6 +67,8 @@ func (s *session) negotiate(ctx context.Context) (h header, done func(), err err
 	return h, nil, errHandshakeFailed
 }
 
+// refuse sends a reply that rejects the header, and returns errHandshakeFailed, joined with any
+// error from sending.
 func (s *session) refuse(status, reason string) error {
 	return errors.Join(errHandshakeFailed, s.out.send(headerReply{Status: status, Message: &reason, Version: versionNone}))
 }

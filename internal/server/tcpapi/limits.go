@@ -21,11 +21,12 @@ const (
 	// closeTimeout is how long a closing connection has to finish a write, save an acknowledgment,
 	// and send the reason for closing.
 	closeTimeout = 2 * time.Second
-	// stopGrace is the part of closeTimeout in which the worker's handler may finish its batch when
-	// the node stops.
+	// stopGrace is the part of closeTimeout in which a worker may still finish and acknowledge its
+	// batch when the node stops.
 	stopGrace = time.Second
-	// handlerTimeout is how long the final message is delayed while the worker's handler is still
-	// processing a batch.
+	// handlerTimeout limits how long the message with the reason for closing is delayed while the
+	// worker's handler, which is the application's callback in the client, is still processing a
+	// batch. See session.awaitHandler.
 	handlerTimeout = 10 * time.Minute
 	// inUseGrace is how long the previous worker has to disconnect before a new worker is rejected.
 	// An application that replaces its worker connects the new one without waiting for the server

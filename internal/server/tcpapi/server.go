@@ -37,6 +37,8 @@ type worker interface {
 // serverNode implements node for a running server.
 type serverNode struct{ *server.Server }
 
+// connect connects a worker to the subscription name. If this node has no replica of the database,
+// it returns a *subscription.NotOwnerError, which redirects the worker to the owner.
 func (n serverNode) connect(ctx context.Context, database, name string, o subscription.WorkerOptions) (worker, error) {
 	hub, err := n.Subscriptions().Hub(ctx, database)
 	if _, elsewhere := errors.AsType[*replica.ElsewhereError](err); elsewhere {
@@ -53,6 +55,8 @@ func (n serverNode) connect(ctx context.Context, database, name string, o subscr
 	return w, nil
 }
 
+// isRevisionsSubscription reports whether the subscription exists and delivers revisions instead of
+// documents.
 func (n serverNode) isRevisionsSubscription(database, name string) bool {
 	d, ok := n.Cluster().State().Database(database)
 	if !ok {
@@ -139,6 +143,8 @@ func (s *Server) Shutdown() { s.stop(func(sess *session) { sess.end(errStopping)
 // Close is like Shutdown, but closes the connections without notifying the workers.
 func (s *Server) Close() { s.stop(func(sess *session) { sess.abort(errStopping) }) }
 
+// stop rejects new connections, aborts the sessions that are still in their handshake, calls end
+// for every session, and waits until all have finished.
 func (s *Server) stop(end func(*session)) {
 	s.mu.Lock()
 	s.stopped = true

@@ -146,6 +146,8 @@ func (s *session) serve(ctx, connCtx context.Context) (err error) {
 	return err
 }
 
+// connect connects the worker to its subscription. If another worker is using the subscription, it
+// tries once more after inUseGrace. The error is a *connectError.
 func (s *session) connect(ctx context.Context, o workerOptions) (worker, error) {
 	options := subscription.WorkerOptions{
 		ID: o.WorkerID, Strategy: subscription.Strategy(o.Strategy), MaxDocs: o.MaxDocsPerBatch, CloseWhenNoDocsLeft: o.CloseWhenNoDocsLeft,
@@ -182,12 +184,13 @@ func (s *session) deliver(ctx, connCtx context.Context, w worker, version int) e
 		}
 		if err != nil {
 			if cause := context.Cause(ctx); errors.Is(cause, errStopping) || errors.Is(cause, errRevoked) {
-				w.Release(b.ID) // otherwise Close would count the batch as a failed delivery
+				w.Release(b.ID) // Otherwise w.Close would count the batch as a failed delivery.
 			}
 			return err
 		}
 		if err := w.Ack(connCtx, b.ID, nil); err != nil {
-			// a replaced worker must learn that it was replaced, not just that its batch expired
+			// Prefer the reason why w has ended. If another worker has taken over the subscription,
+			// the client must learn that, and not just that its batch has expired.
 			return cmp.Or(w.Err(), err)
 		}
 		if err := s.out.send(message{Type: "Confirm"}); err != nil {
@@ -246,7 +249,9 @@ func (s *session) read(v any) error {
 	return fmt.Errorf("%w: %w", errDisconnected, err)
 }
 
-// readLoop handles the messages that the worker sends after its options.
+// readLoop handles the messages that the worker sends after its options. It ignores messages of
+// type "None". A client sends "DisposedNotification" when it closes its worker. After the last
+// message or an error, readLoop ends the session and discards all further input.
 func (s *session) readLoop() {
 	defer close(s.drained)
 	var err error

@@ -22,12 +22,13 @@ import (
 const testWriteTimeout = time.Minute
 
 // fakeNode implements both node and its single worker. The test controls the worker's batches and
-// its end.
+// its end. It grants access to every database except "Secret".
 type fakeNode struct {
 	t      *testing.T
 	server *Server
 
-	batches          chan *subscription.Batch
+	batches chan *subscription.Batch
+	// acked receives the ID of each batch that the session passes to Ack.
 	acked            chan string
 	ended            chan struct{}
 	cause            error // set before ended is closed
@@ -98,6 +99,8 @@ func (n *fakeNode) end(cause error) {
 	close(n.ended)
 }
 
+// wantClosed waits until all goroutines are blocked, and checks whether the session has called
+// Close on its worker.
 func (n *fakeNode) wantClosed(want bool) {
 	n.t.Helper()
 	if synctest.Wait(); n.closed.Load() != want {
@@ -182,6 +185,8 @@ func runCase(t *testing.T, name string, run func(*fakeNode)) {
 	t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { run(newFakeNode(t)) }) })
 }
 
+// The map gives, for each protocol version, how many of includeMessages the server sends. The
+// second batch is larger than the write buffer, and its empty includes are omitted.
 func TestSession_SendsOnlyMessagesOfNegotiatedVersion(t *testing.T) {
 	extras := []string{
 		`{"Type":"Includes","Includes":{"a/1":null}}`,
@@ -247,6 +252,8 @@ func TestSession_NegotiatesVersionAndRejectsBadHeaders(t *testing.T) {
 	})
 }
 
+// Each cause is tested both as the result of connect and as the end of a connected worker. connect
+// fails twice, because the session tries again after an InUseError.
 func TestSession_SendsReasonForClosing(t *testing.T) {
 	wantFinalMessage := func(cause error, parts ...string) {
 		check := func(c *testClient) {
@@ -346,6 +353,8 @@ func TestSession_HandlesDisconnectsAndShutdown(t *testing.T) {
 	})
 }
 
+// The first attempt to connect finds the subscription in use. The session tries again instead of
+// rejecting the worker.
 func TestSession_WaitsBrieflyForPreviousWorker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		newFakeNode(t, &subscription.InUseError{}).open(versionBase).wantMessages("Accepted")

@@ -73,10 +73,13 @@ func finalMessage(err error, tag string) (m message, ok bool) {
 	return failure("RavenException")
 }
 
-// redirectData returns the Data of a Redirect status. Its properties appear in both Pascal case and
-// camel case, because the Node.js client reads them in camel case. That client only prints the
-// reasons, so it gets them as a string. targetTag is empty if the target node is unknown. A tick is
-// 100 nanoseconds.
+// redirectData returns the Data of a Redirect status. targetTag is empty if the target node is
+// unknown.
+//
+// The tags and reasons appear in both Pascal case and camel case, because the Node.js client reads
+// them in camel case. That client does nothing with the reasons but print them, so it gets them as
+// a string instead of a map. The time that the worker has waited to connect is sent in .NET ticks
+// of 100 nanoseconds.
 func redirectData(currentTag, targetTag string, cause error) map[string]any {
 	var target any
 	if targetTag != "" {

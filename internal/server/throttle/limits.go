@@ -10,13 +10,14 @@ const (
 	delayMax     = 5 * time.Second
 	failureTTL   = time.Minute
 
-	// successTTL is how long a successful login exempts a source from the failures that other
-	// sources have with the same name. It is longer than the lifetime of a bearer token, so a
-	// client that keeps logging in stays exempt.
+	// successTTL is how long a source that has logged in with a name is exempt from the delay for
+	// that name's failures. Failed guesses from elsewhere thus do not slow down the rightful user
+	// of the name. successTTL is longer than the lifetime of a bearer token, so a client that keeps
+	// logging in stays exempt.
 	successTTL = time.Hour
 
-	// entriesMax limits the size of each table. A full table evicts the oldest of evictionSample
-	// randomly chosen entries.
+	// entriesMax limits the size of each counterTable. A full table evicts the least recently
+	// updated of evictionSample randomly chosen entries.
 	entriesMax     = 10_000
 	evictionSample = 8
 

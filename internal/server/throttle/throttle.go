@@ -14,7 +14,7 @@ import (
 // Throttle counts failed logins. The zero value is ready to use, and safe for concurrent use.
 //
 // A source is the peer address of a connection, with or without its port. It must never come from a
-// header, which the caller could forge. A name is the identity that the caller claims, such as the
+// header, which the client could forge. A name is the identity that the client claims, such as the
 // ID of a key, or empty if there is none.
 type Throttle struct {
 	mu              sync.Mutex   // guards the fields below
@@ -56,7 +56,8 @@ func (t *Throttle) Succeeded(source, name string) {
 }
 
 // acquireSlot returns the delay for an attempt. If the delay is not zero, the attempt holds a
-// waiting slot, which the caller must free with releaseSlot.
+// waiting slot, which the caller must free with releaseSlot. The number of doublings is capped only
+// to keep the shift from overflowing.
 func (t *Throttle) acquireSlot(source, name string) (time.Duration, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -131,8 +132,8 @@ func (t *counterTable) add(text string, ttl time.Duration) {
 	(*t)[key] = entry{count: t.count(text) + 1, expires: time.Now().Add(ttl)}
 }
 
-// evict removes the oldest entry of a sample. It relies on the random iteration order of maps for
-// the sample.
+// evict removes the least recently updated entry of a random sample. It relies on the random
+// iteration order of maps for the sample.
 func (t *counterTable) evict() {
 	var oldest [sha256.Size]byte
 	seen := 0

@@ -40,6 +40,9 @@ func TestThrottle_DoublesDelayAndExpiresFailures(t *testing.T) {
 	})
 }
 
+// After the first check, the others show in order that a name's failures delay a new source, but
+// not a source that has logged in with that name; that this exemption does not cover other names;
+// and that IPv6 addresses share their failures within a /64 prefix, but not beyond it.
 func TestThrottle_CountsSourcesAndNames(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var th Throttle

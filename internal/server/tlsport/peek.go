@@ -18,6 +18,8 @@ func peek(conn net.Conn) (*peekedConn, error) {
 	return c, err
 }
 
+// isJSON reports whether the first byte starts a JSON object. It must be called before the first
+// Read.
 func (c *peekedConn) isJSON() bool { return c.first[0] == '{' }
 
 func (c *peekedConn) Read(b []byte) (int, error) {

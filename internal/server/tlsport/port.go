@@ -17,11 +17,12 @@ import (
 // The protocols that a client does not have to select with ALPN.
 const (
 	HTTP = "http/1.1"
-	// Workers is the protocol of clients whose first byte starts a JSON object, which no HTTP
-	// request does. Such connections may or may not use TLS, so the code that accepts them must
-	// check.
+	// Workers is the protocol of subscription workers (see package tcpapi). They are recognized by
+	// their first byte, which starts a JSON object, as no HTTP request does. Such connections may
+	// or may not use TLS, so the code that accepts them must check.
 	Workers = "workers"
-	// Nodes is the protocol of all other clients on a port without TLS.
+	// Nodes is the protocol between the nodes of an unsecured cluster. On a port without TLS, every
+	// client that is not a worker is assumed to be a node.
 	Nodes = "nodes"
 )
 
@@ -173,7 +174,7 @@ func (p *Port) dispatch(ctx context.Context, conn net.Conn) bool {
 		if _, known := errors.AsType[*errcode.Error](err); known {
 			level = slog.LevelWarn
 		}
-		// omit the port, so that the log can coalesce repeats
+		// Omit the client's port number, so that the log can coalesce repeats.
 		host, _, _ := net.SplitHostPort(conn.RemoteAddr().String())
 		p.opts.Logger.Log(ctx, level, "handshake failed", "from", host, "err", err)
 		return false

@@ -11,7 +11,8 @@ import (
 )
 
 // slicePages is a minimal Pages that keeps all pages in a slice and never copies them, so that
-// benchmarks measure only the tree.
+// benchmarks measure only the tree. The benchmarks start the slice with three unused elements, so
+// that the first page has the number 3, as in an environment.
 type slicePages struct{ pages [][]byte }
 
 func (s *slicePages) Page(no page.No) ([]byte, error) { return s.pages[no], nil }
@@ -42,6 +43,8 @@ func randomKeys(count int) [][16]byte {
 	return keys
 }
 
+// benchTree returns a tree with benchKeys random keys, and those keys. Each value is the first half
+// of its key.
 func benchTree(b *testing.B) (*btree.Tree, [][16]byte) {
 	b.Helper()
 	tree := btree.New(&slicePages{pages: make([][]byte, 3)}, btree.State{})
@@ -67,7 +70,8 @@ func BenchmarkGet_RandomKeysOfAMillion(b *testing.B) {
 	}
 }
 
-// The keys share a prefix that is longer than a key head, as the IDs of one collection do.
+// The keys share a prefix, as the IDs of one collection do. It is longer than the eight bytes that
+// a search in a page compares first.
 func BenchmarkGet_IDsOfAMillion(b *testing.B) {
 	tree := btree.New(&slicePages{pages: make([][]byte, 3)}, btree.State{})
 	id := func(i int) []byte { return fmt.Appendf(nil, "customer-orders/%07d-a", i*7919%benchKeys) }

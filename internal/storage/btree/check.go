@@ -34,7 +34,7 @@ type checker struct {
 	visit   func(no page.No, pages int)
 	yield   func(error) bool
 	stopped bool  // the caller has stopped iterating
-	damaged bool  // part of the tree was skipped, so the counts are meaningless
+	damaged bool  // a problem was found, so the walk may have skipped pages and its counts are meaningless
 	found   State // counts of the pages and entries reached
 }
 
@@ -139,7 +139,8 @@ func (c *checker) compareCounts() {
 	}
 }
 
-// validate describes the first problem with the entries of n, or returns "" if there is none.
+// validate describes the first problem with the entries of n, or returns "" if there is none. The
+// keys must be in ascending order and in [low, high), where nil means unbounded.
 func (n node) validate(low, high []byte) string {
 	bytesUsed, prevKey := 0, low
 	for i := range n.slotCount() {

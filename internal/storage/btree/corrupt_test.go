@@ -78,8 +78,8 @@ func exerciseFixedTree(t testing.TB, pages *memPages, state btree.FixedState, ke
 	_ = btree.DropFixed(pages, tree.State())
 }
 
-// splitIntoPages splits data into at most eight pages, numbered from 3. It sets each page's number,
-// and maps its kind byte to one of kinds.
+// splitIntoPages splits data into at most eight pages, numbered from 3 like the pages that memPages
+// allocates. It sets each page's number, and maps its kind byte, at offset 8, to one of kinds.
 func splitIntoPages(data []byte, kinds ...page.Kind) *memPages {
 	pages := newMemPages()
 	for len(data) > 0 && pages.next < 11 {
@@ -117,7 +117,8 @@ func concatPages(pages *memPages) []byte {
 }
 
 // FuzzTree checks that no operation panics, hangs or reads out of bounds, whatever the pages
-// contain.
+// contain. So that an input gets past the check of the page kind, it is run three times: with only
+// leaves, with only branches, and with a mix of all kinds.
 func FuzzTree(f *testing.F) {
 	f.Add([]byte{}, uint8(1), uint8(3), []byte("k"))
 	f.Add(fuzzSeed(f), uint8(2), uint8(5), []byte("key/0100"))
@@ -200,7 +201,8 @@ func TestTree_DoesNotPanicOnCorruptPages(t *testing.T) {
 }
 
 // TestCheck_FindsDamage injects one fault at a time into a valid tree, and expects Check to
-// describe it.
+// describe it. The cases edit raw bytes: the 2-byte slots start at offset 64, after the page
+// header, and each entry starts with the 2-byte lengths of its key and value.
 func TestCheck_FindsDamage(t *testing.T) {
 	wantReported := func(want string, damage func(pages *memPages, state *btree.State)) {
 		t.Helper()
@@ -267,7 +269,9 @@ func TestCheck_FindsKeyThatBelongsToNextLeaf(t *testing.T) {
 	}
 	leaf := pages.runs[3]
 	lastSlotOff := page.Lower(leaf) - 2
-	leaf[int(binary.LittleEndian.Uint16(leaf[lastSlotOff:]))+4]++ // the last key now equals the first key of the next leaf
+	// increment the last key, which follows 4 bytes of lengths, so that it equals the first key of
+	// the next leaf
+	leaf[int(binary.LittleEndian.Uint16(leaf[lastSlotOff:]))+4]++
 	var got []error
 	for err := range btree.Check(tree.View(), nil) {
 		got = append(got, err)
@@ -278,7 +282,8 @@ func TestCheck_FindsKeyThatBelongsToNextLeaf(t *testing.T) {
 }
 
 // TestCheckFixed_FindsDamage injects one fault at a time into a valid fixed-size tree, and expects
-// CheckFixed to describe it.
+// CheckFixed to describe it. Page 3 is the first leaf. It holds 508 keys of 8 bytes each, starting
+// at offset 64.
 func TestCheckFixed_FindsDamage(t *testing.T) {
 	wantReported := func(want string, damage func(pages *memPages, state *btree.FixedState)) {
 		t.Helper()
@@ -302,11 +307,11 @@ func TestCheckFixed_FindsDamage(t *testing.T) {
 	}
 	keyBytes := func(p []byte, i int) []byte { return p[64+8*i : 72+8*i] }
 	wantReported("out of order", func(p *memPages, _ *btree.FixedState) { copy(keyBytes(p.runs[3], 7), keyBytes(p.runs[3], 6)) })
-	// the first leaf's range starts after its first key
+	// Make the first leaf's range start after its first key.
 	wantReported("out of order", func(p *memPages, s *btree.FixedState) {
 		copy(keyBytes(p.runs[s.Root], 0), keyBytes(p.runs[3], 1))
 	})
-	// the first leaf's range ends before its last key
+	// Make the first leaf's range exclude its last key.
 	wantReported("above the range", func(p *memPages, s *btree.FixedState) {
 		copy(keyBytes(p.runs[s.Root], 1), keyBytes(p.runs[3], 507))
 	})

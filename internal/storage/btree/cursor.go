@@ -25,6 +25,8 @@ type Cursor struct {
 }
 
 // A pathStep is one page on the path from the root, with the index of the child that was followed.
+// The path of a Tree or FixedTree also includes the leaf, whose childIndex is the position of the
+// key in that leaf.
 type pathStep struct {
 	no         page.No
 	childIndex int
@@ -130,10 +132,12 @@ type Pair struct {
 }
 
 // NextBatch fills batch with the current entry and the following ones in direction dir, which is 1
-// or -1, and moves to the last of them. It returns their number, which is at least one and never
-// goes beyond the current leaf. It is the fast way to iterate over many entries.
+// or -1, and returns their number. It stops when batch is full or at the end of the current leaf.
+// The cursor is left on the last entry returned, so the caller continues with Next or Prev.
+// NextBatch is the fast way to iterate over many entries.
 //
-// The cursor must be Valid. A result of 0 means that an error occurred; see Err.
+// The cursor must be Valid, so the result is at least one. A result of 0 means that an error
+// occurred; see Err.
 func (c *Cursor) NextBatch(batch []Pair, dir int) int {
 	n, prevOff, lastSlot := 0, 0, c.slot // prevOff is the offset of the previous entry, or 0
 	for i := c.slot; n < len(batch) && i >= 0 && i < c.slotCount; i += dir {
@@ -316,6 +320,8 @@ func (c *Cursor) setEntry(i int) bool {
 	return true
 }
 
+// fail records err and unpositions the cursor. It returns false, for the caller to pass on as the
+// result of the move.
 func (c *Cursor) fail(err error) bool {
 	c.err, c.pos, c.entry = err, unpositioned, entry{}
 	return false

@@ -30,7 +30,8 @@ func (t *Tree) Delete(key []byte) (bool, error) {
 }
 
 // removeEntry removes entry i from n, the page at the given level of t.path. A page that would
-// become empty is freed.
+// become empty is freed, a page that is left less than a third full is rebalanced, and a root with
+// only one child is collapsed.
 func (t *Tree) removeEntry(n node, level, i int) error {
 	no := t.path[level].no
 	if n.hasOneEntry() {
@@ -69,8 +70,8 @@ func (n node) setChild(i int, no page.No) bool {
 	return true
 }
 
-// unlink frees the page at the given level of t.path, whose last entry is being removed, and
-// removes it from its parent.
+// unlink frees the page at the given level of t.path, whose only entry is being removed, and
+// removes the page from its parent.
 func (t *Tree) unlink(level int) error {
 	t.sameLeaf = false
 	height := int(t.state.Depth) - 1 - level
@@ -88,8 +89,9 @@ func (t *Tree) unlink(level int) error {
 	return t.removeEntry(parent, level-1, t.path[level-1].childIndex)
 }
 
-// afterRemove rebalances n, the page at the given level of t.path, if removing an entry has left it
-// underfull.
+// afterRemove restores the shape of the tree after an entry was removed from n, the page at the
+// given level of t.path. It collapses a root that has only one child left, and rebalances any other
+// page that has become underfull.
 func (t *Tree) afterRemove(n node, level int) error {
 	switch {
 	case level == 0:
@@ -130,9 +132,9 @@ type siblings struct {
 	sep             []byte // the key of right in parent
 }
 
-// rebalance merges the page at the given level of t.path with a sibling, if both fit into one page.
-// Otherwise a leaf borrows entries from a sibling. An underfull branch is left alone, which wastes
-// a page but does not affect readers.
+// rebalance merges the page at the given level of t.path with a sibling, if their entries together
+// take at most mergedBytesMax. If no merge is possible, a leaf borrows entries from a sibling, and
+// a branch stays underfull, which wastes space but does not affect readers.
 func (t *Tree) rebalance(level int) error {
 	t.sameLeaf = false
 	parent, err := load(t.pages, t.path[level-1].no, page.Branch)

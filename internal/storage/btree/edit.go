@@ -16,8 +16,8 @@ func (n node) insert(i int, e entry) {
 	page.SetUpper(n, off)
 }
 
-// makeSlot opens a slot before slot i and returns its index. In a leaf it uses a nearby gap if
-// there is one; otherwise it extends the slot array.
+// makeSlot creates a slot for a new entry before slot i, and returns the new slot's index. In a
+// leaf it uses a nearby gap if there is one; otherwise it extends the slot array.
 func (n node) makeSlot(i int) int {
 	if !n.isBranch() && i < n.slotCount() {
 		if slot, ok := n.openSlot(i); ok {
@@ -72,7 +72,9 @@ func (n node) fillSlots(i, end, off int) {
 }
 
 // releaseEntry marks the bytes of entry i as dead, or adds them to the contiguous free space if
-// they are adjacent to it. It does not change the slot. It returns false if the page is malformed.
+// they are adjacent to it. It does not change the slot. It returns false if the page is malformed:
+// the entry is out of bounds, or the header counts more dead bytes than the area of the entries
+// has.
 func (n node) releaseEntry(i int) bool {
 	e, ok := n.entry(i)
 	if !ok {
@@ -87,8 +89,10 @@ func (n node) releaseEntry(i int) bool {
 	return dead <= page.SizeBytes-page.Upper(n)
 }
 
-// replace overwrites a leaf's entry, whose first slot is i, with e, which has the same key. fits
-// reports whether there was enough space. ok is false if the page is malformed.
+// replace replaces old, the entry of a leaf whose first slot is i, with e, which has the same key.
+// It overwrites old in place if the new value is not longer, and otherwise writes e to the
+// contiguous free space. If that space is too small, fits is false and the page is unchanged. ok is
+// false if the page is malformed.
 func (n node) replace(i int, old, e entry) (fits, ok bool) {
 	if spare := len(old.value) - len(e.value); spare >= 0 {
 		n.write(n.off(i), e)

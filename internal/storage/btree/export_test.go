@@ -2,7 +2,9 @@ package btree
 
 import "github.com/rookerydb/rookery/internal/storage/page"
 
-// The page search algorithms that BenchmarkLookups compares.
+// The page search algorithms that BenchmarkLookups compares. ByWholeKeys is a plain binary search,
+// ByProbes compares the heads of several keys per round, and ByBranchless is a binary search over
+// heads without branches.
 var (
 	ByWholeKeys  = func(n node, from int, key []byte) (int, bool, bool) { return n.bisect(from, n.slotCount(), key) }
 	ByProbes     = node.search

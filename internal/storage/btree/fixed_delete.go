@@ -17,7 +17,8 @@ func (t *FixedTree) Delete(key uint64) (bool, error) {
 }
 
 // removeEntry removes entry i from n, the page at the given level of t.path. A page that would
-// become empty is freed.
+// become empty is freed, a page that is left less than a third full is rebalanced, and a root with
+// only one child is collapsed.
 func (t *FixedTree) removeEntry(n fixedNode, level, i int) error {
 	if n.count() == 1 {
 		return t.unlink(level)
@@ -43,8 +44,8 @@ func (t *FixedTree) removeEntry(n fixedNode, level, i int) error {
 	}
 }
 
-// unlink frees the page at the given level of t.path, whose last entry is being removed, and
-// removes it from its parent.
+// unlink frees the page at the given level of t.path, whose only entry is being removed, and
+// removes the page from its parent.
 func (t *FixedTree) unlink(level int) error {
 	if err := t.freePage(t.path[level].no, fixedKindAtHeight(int(t.state.Depth)-1-level)); err != nil {
 		return err
@@ -78,8 +79,8 @@ func (t *FixedTree) collapseRoot(root fixedNode) error {
 }
 
 // rebalance merges the page at the given level of t.path with a sibling, if both fit into one page
-// with an eighth to spare. Otherwise a leaf borrows entries from a sibling. An underfull branch is
-// left alone, which wastes a page but does not affect readers.
+// with an eighth to spare. If no merge is possible, a leaf borrows entries from a sibling, and a
+// branch stays underfull, which wastes space but does not affect readers.
 func (t *FixedTree) rebalance(level int) error {
 	parent, err := t.load(t.path[level-1].no, page.FixedBranch)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 // A page of a fixed-size tree stores its keys, as u64 in ascending order, between the header and
 // page.Lower. The values follow in the same order, starting at page.Upper. Upper is where the keys
 // of a full page would end, so appending an entry writes only one key and one value. In a branch
-// page, each value is a child's page number, and the first key is never compared.
+// page, each value is a child's page number, and searches ignore the first key.
 const fixedKeyBytes = 8
 
 // fixedCapacity returns how many entries fit in a page.
@@ -18,7 +18,8 @@ func fixedCapacity(valueBytes int) int { return page.PayloadBytes / (fixedKeyByt
 // A fixedNode is a page of a fixed-size tree whose header has passed asFixedNode, which guarantees
 // that all entries are in bounds.
 type fixedNode struct {
-	page       []byte
+	page []byte
+	// size of each value in this page: the tree's value size in a leaf, childBytes in a branch
 	valueBytes int
 }
 
@@ -85,8 +86,9 @@ func (n fixedNode) setChild(i int, no page.No) {
 	binary.LittleEndian.PutUint64(n.value(i), uint64(no))
 }
 
-// search returns the index of the first entry at or after from whose key is at least key, and
-// whether it equals key. It has a fast path for keys greater than all others.
+// search returns the index of the first entry whose key is at least key, and whether that entry's
+// key equals key. It considers only the entries at index from and above. It has a fast path for
+// keys greater than all others.
 func (n fixedNode) search(from int, key uint64) (i int, found bool) {
 	lo, hi := from, n.count()
 	if hi > lo && n.key(hi-1) < key {

@@ -15,11 +15,15 @@ import (
 	"pgregory.net/rapid"
 )
 
+// fixedValue returns a value of the given size that is derived from key. Another version gives
+// another value for the same key.
 func fixedValue(key uint64, round, size int) string {
 	value := binary.BigEndian.AppendUint64(nil, key*31+uint64(round))
 	return string(bytes.Repeat(value, size/8+1)[:size])
 }
 
+// wantFixedValid fails the test if CheckFixed finds a problem, or if the allocated pages differ
+// from the reachable ones.
 func wantFixedValid(t testing.TB, pages *memPages, state btree.FixedState) {
 	t.Helper()
 	reached := map[page.No]int{}
@@ -35,6 +39,8 @@ func wantFixedValid(t testing.TB, pages *memPages, state btree.FixedState) {
 	}
 }
 
+// wantFixedContents fails the test unless forward scans, backward scans and Get all match the
+// model.
 func wantFixedContents(t fatalHelper, view btree.FixedView, model map[uint64]string) {
 	t.Helper()
 	keys := slices.Sorted(maps.Keys(model))
@@ -65,6 +71,8 @@ func wantFixedContents(t fatalHelper, view btree.FixedView, model map[uint64]str
 	}
 }
 
+// wantFixedSeek checks Get and Seek for key against the model, and then a Prev and a Next from the
+// position that Seek found.
 func wantFixedSeek(t fatalHelper, view btree.FixedView, model map[uint64]string, key uint64) {
 	t.Helper()
 	keys := slices.Sorted(maps.Keys(model))
@@ -90,6 +98,8 @@ func wantFixedSeek(t fatalHelper, view btree.FixedView, model map[uint64]string,
 	}
 }
 
+// The action "run" puts a sequence of evenly spaced keys; a step of ^uint64(0) makes it descend.
+// rapid calls the action with the empty name after every other action.
 func TestFixedTree_MatchesMap(t *testing.T) {
 	drawKey := func(rt *rapid.T) uint64 {
 		return rapid.OneOf(
@@ -158,6 +168,7 @@ func TestFixedTree_MatchesMap(t *testing.T) {
 	})
 }
 
+// Every leaf but one must be full. An entry takes 16 bytes: 8 for the key and 8 for the value.
 func TestFixedTree_SequentialInsertsFillPages(t *testing.T) {
 	const count, valueBytes = 100_000, 8
 	check := func(name string, key func(i int) uint64) {
@@ -185,7 +196,7 @@ func TestFixedTree_SequentialInsertsFillPages(t *testing.T) {
 }
 
 // TestFixedDelete_FreesLeavesWithOneEntry empties the first leaf, which descending inserts have
-// left with one entry.
+// left with one entry. An entry takes 72 bytes: 8 for the key and 64 for the value.
 func TestFixedDelete_FreesLeavesWithOneEntry(t *testing.T) {
 	const perPage, valueBytes = page.PayloadBytes / 72, 64
 	pages, model := newMemPages(), map[uint64]string{}
@@ -254,7 +265,8 @@ func TestFixedPut_RejectsWrongValueSize(t *testing.T) {
 	wantRejected(9, fault.TooLarge)
 }
 
-// TestFixedTree_PropagatesPageErrors fails the page operations of a workload one at a time. A first
+// TestFixedTree_PropagatesPageErrors repeats a workload, and makes one of its page operations fail
+// each time. It tries each of the first operations, and later ones at growing intervals. A first
 // run, with a countdown that never expires, counts the operations.
 func TestFixedTree_PropagatesPageErrors(t *testing.T) {
 	workload := func(pages *memPages) error {

@@ -141,8 +141,9 @@ func (t *FixedTree) insert(n fixedNode, i int, key uint64, value []byte) error {
 // split distributes the entries of n, which is page no, and a new entry for index i between n and a
 // new right sibling. It returns the sibling and its first key.
 //
-// A new last entry goes to the right alone, and a new first entry stays on the left alone, so that
-// ascending and descending inserts produce full pages. Otherwise each side gets half.
+// A new last entry goes to the right alone. A new first entry stays on the left alone or, in a
+// branch, with only the child that it was split off from. Ascending and descending inserts
+// therefore produce full pages. Otherwise each side gets half.
 func (t *FixedTree) split(n fixedNode, no page.No, i int, key uint64, value []byte) (page.No, uint64, error) {
 	rightNo, right, err := t.newPage(page.KindOf(n.page))
 	if err != nil {
@@ -172,7 +173,8 @@ func (t *FixedTree) split(n fixedNode, no page.No, i int, key uint64, value []by
 	return rightNo, right.key(0), nil
 }
 
-// growRoot creates a new root above the old root and right, the page that was split off from it.
+// growRoot creates a new root with two children: the old root, and page right, which was split off
+// from it. sep is the first key of page right.
 func (t *FixedTree) growRoot(sep uint64, right page.No) error {
 	no, n, err := t.newPage(page.FixedBranch)
 	if err != nil {

@@ -22,17 +22,20 @@ const (
 
 	entryHeaderBytes = keyOff
 	overflowBit      = 0x8000 // the value is a reference to an overflow run
-	childBytes       = 8
+	// size of a child's page number, the value of an entry in a branch
+	childBytes = 8
 )
 
 // Field offsets in a reference to an overflow run, which an entry stores in place of a long value.
 const (
 	refNoOff    = 0 // u64, first page of the run
 	refBytesOff = 8 // u32, length of the value
-	refBytes    = 12
+	// size of the whole reference
+	refBytes = 12
 )
 
-// An overflowRef refers to an overflow run.
+// An overflowRef locates a long value: no is the first page of the value's overflow run, and bytes
+// is the length of the value.
 type overflowRef struct {
 	no    page.No
 	bytes int

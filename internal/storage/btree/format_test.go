@@ -39,6 +39,8 @@ func readFormatTable(t *testing.T, heading string) [][2]string {
 	return rows
 }
 
+// Each field has a distinct value that fits into its first byte, so reading one byte at each
+// documented offset must yield the fields in order.
 func TestState_MatchesDocumentedFormat(t *testing.T) {
 	state := btree.FixedState{
 		State:      btree.State{Root: 0x11, Depth: 2, Entries: 0x33, LeafPages: 0x44, BranchPages: 0x55, OverflowPages: 0x66},
@@ -61,6 +63,9 @@ func TestState_MatchesDocumentedFormat(t *testing.T) {
 	}
 }
 
+// In wantBytes, each row is one entry, and starts with the lengths of the key and the value. In the
+// entry for "b", 0x80 is the overflow bit, and the value is a reference to page 4 with the length
+// 9000 (0x2328).
 func TestEntry_MatchesDocumentedFormat(t *testing.T) {
 	want := [][2]string{{"0", "2"}, {"2", "2"}, {"4", "K"}, {"4 + K", "V"}}
 	if diff := cmp.Diff(want, readFormatTable(t, "entry offset")); diff != "" {
@@ -82,7 +87,8 @@ func TestEntry_MatchesDocumentedFormat(t *testing.T) {
 	if got := p[page.Upper(p):]; !bytes.Equal(got, wantBytes) {
 		t.Errorf("entries\n%x, want\n%x", got, wantBytes)
 	}
-	if got, want := p[64:68], []byte{0xF4, 0x1F, 0xE3, 0x1F}; !bytes.Equal(got, want) { // 8180 and 8163
+	// the offsets of the entries for "abc" and "b": 8180 and 8163
+	if got, want := p[64:68], []byte{0xF4, 0x1F, 0xE3, 0x1F}; !bytes.Equal(got, want) {
 		t.Errorf("slots %x, want %x", got, want)
 	}
 }

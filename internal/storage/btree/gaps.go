@@ -54,12 +54,12 @@ func (n node) entryCount() int {
 // hasOneEntry reports whether n has exactly one entry.
 func (n node) hasOneEntry() bool { return n.off(0) == n.off(n.slotCount()-1) }
 
-// openSlot opens a slot for a new entry before slot i of a leaf, by shifting slots toward the
-// nearest gap, and returns its index. If there is no gap nearby, it changes nothing and returns
-// false.
+// makeSlotFromGap creates a slot for a new entry before slot i of a leaf, by shifting slots toward
+// the nearest gap, and returns the new slot's index. If there is no gap within gapDistanceMax
+// slots, it changes nothing and returns false.
 func (n node) openSlot(i int) (slot int, ok bool) {
 	count := n.slotCount()
-	if n.isGap(i) { // a gap of the preceding entry, so take that entry's last slot
+	if n.isGap(i) { // slot i is a gap of the preceding entry, so the new entry can take that entry's last slot
 		return n.nextEntrySlot(i) - 1, true
 	}
 	if !n.hasGap(max(1, i-gapDistanceMax), min(count, i+gapDistanceMax+1)) {
@@ -128,7 +128,7 @@ func (n node) addGaps(scratch []byte) bool {
 	count := n.slotCount()
 	gaps := min(n.freeBytes()*count/n.usedBytes(), n.contiguousFree()/slotBytes)
 	if count+gaps > page.PayloadBytes/slotBytes {
-		return false // valid entries cannot be this small
+		return false // the slots would not fit into a page, which valid entry sizes cannot cause
 	}
 	slots := node(scratch[:page.SizeBytes])
 	copy(slots, n[:slotOff(count)])

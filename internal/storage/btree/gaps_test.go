@@ -15,7 +15,8 @@ import (
 )
 
 // The entries are small and similar in size, so that leaves are split in half, filled through gaps,
-// emptied and merged. Puts randomly follow a Get of the same key or of another one.
+// emptied and merged. Puts and deletes randomly follow a Get of the same key or of another one,
+// because the tree reuses the result of the last Get.
 func TestTree_MatchesMapWithManyEntriesOnAPage(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		pages := newMemPages()
@@ -105,7 +106,8 @@ func TestPut_RandomKeysChangeFewBytes(t *testing.T) {
 			total += changedBytes(before[no], pages.runs[no])
 			before[no] = bytes.Clone(pages.runs[no])
 		}
-		if len(before) < len(pages.runs) { // first iteration only
+		// true only in the first iteration, which saves the pages that its put did not copy
+		if len(before) < len(pages.runs) {
 			for no, run := range pages.runs {
 				before[no] = bytes.Clone(run)
 			}

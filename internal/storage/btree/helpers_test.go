@@ -13,14 +13,17 @@ import (
 // was not copied, using a page's old bytes after Copy or Free, freeing twice, and accessing freed
 // pages.
 type memPages struct {
+	// the allocated pages and overflow runs, by the number of their first page
 	runs   map[page.No][]byte
-	copied map[page.No]bool // pages that are writable in this transaction
+	copied map[page.No]bool // pages that this transaction has allocated or copied
 	// checksums holds the hash of each page at the last commit.
-	checksums     map[page.No]uint64
-	free          map[int][]page.No // freed runs by length, for reuse
+	checksums map[page.No]uint64
+	free      map[int][]page.No // freed runs by length, for reuse
+	// the lowest page number never allocated; it starts at 3, as in an environment
 	next          page.No
 	failCountdown int // countdown to the page operation that fails; zero means never
-	copies        int
+	// the number of pages that Copy has duplicated
+	copies int
 }
 
 var (

@@ -4,8 +4,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// LookupsMax is the maximum number of keys for GetMany. It is about one page of query results, and
-// about the number of cache misses that a CPU can have in flight.
+// LookupsMax is the maximum number of keys for GetMany. It is about the number of results that a
+// client fetches with one query, and about the number of cache misses that a CPU can have in
+// flight.
 const LookupsMax = 32
 
 // Lookups holds the keys, results and working memory of GetMany. The zero value is ready for use.
@@ -14,14 +15,17 @@ type Lookups struct {
 	Keys   [LookupsMax][]byte
 	Values [LookupsMax][]byte // these point into pages; see View.Get
 
+	// the page that each key's descent has reached; page 0 if the descent has ended or failed
 	locations [LookupsMax]page.Location
-	searches  [LookupsMax]branchlessSearch
-	sink      uint64 // result of prefetch loads, stored so that they are not optimized away
+	// each key's search within that page
+	searches [LookupsMax]branchlessSearch
+	sink     uint64 // result of prefetch loads, stored so that they are not optimized away
 }
 
 // GetMany is a fast path that looks up l.Keys[:n] and stores the results in l.Values. It does not
 // allocate. If it leaves a value nil, the caller must fall back to Get: the key is missing, its
-// value is in an overflow run, a page is malformed, or the pages are not in memory.
+// value is in an overflow run, a page is malformed, or the view's Reader is not a page.Prefetcher
+// with its pages in memory.
 //
 // A search in a leaf that is not in the CPU cache stalls on memory at every step. GetMany performs
 // each step for all keys before the next one, so that their cache misses overlap.
@@ -45,7 +49,7 @@ func (v View) GetMany(l *Lookups, n int) {
 
 // beginSearches starts the search for each key in the page that the key has reached, and returns
 // the largest number of entries that any search has to consider. If a page is unreadable or
-// malformed, the search for that key is abandoned, which sets its data to nil.
+// malformed, it abandons the search for that key by leaving branchlessSearch.data nil.
 func (l *Lookups) beginSearches(pages Reader, n int, kind page.Kind) (remainingMax int) {
 	for k := range n {
 		search := &l.searches[k]
@@ -82,7 +86,9 @@ func (l *Lookups) prefetchEnds(n int) {
 	l.sink += sink
 }
 
-// runSteps runs all searches to completion, interleaving their steps.
+// runSteps runs the first n searches until each has at most one entry left, interleaving their
+// steps. remainingMax is the size of the largest range to search, which determines the number of
+// rounds.
 func (l *Lookups) runSteps(remainingMax, n int) {
 	for ; remainingMax > 1; remainingMax -= remainingMax >> 1 {
 		for k := range l.searches[:n] {

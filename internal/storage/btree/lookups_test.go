@@ -10,6 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
+// InMemory and Prefetch make memPages and slicePages implement page.Prefetcher, without which
+// GetMany finds nothing.
 func (m *memPages) InMemory() bool                  { return true }
 func (m *memPages) Prefetch([]page.Location) uint64 { return 0 }
 
@@ -22,8 +24,9 @@ func (s *slicePages) Prefetch(locations []page.Location) (sink uint64) {
 	return sink
 }
 
-// wantGetManyMatchesGet checks that GetMany returns the same values as Get, and nil only for
-// missing keys and long values.
+// wantGetManyMatchesGet checks that GetMany returns the same values as Get. It may return nil only
+// for missing keys and for values of 2000 bytes or more, which are near or above the length at
+// which a value moves to an overflow run.
 func wantGetManyMatchesGet(t fatalHelper, view btree.View, keys []string) {
 	t.Helper()
 	const shortBytes = 2000
@@ -43,9 +46,9 @@ func wantGetManyMatchesGet(t fatalHelper, view btree.View, keys []string) {
 	}
 }
 
-// BenchmarkLookups is the worked example in docs/engine-speed.md. It looks up the 25 IDs of a
-// result page with four successively optimized algorithms, in a tree that fits into the CPU cache
-// and in one that does not.
+// BenchmarkLookups is the worked example in docs/engine-speed.md. It looks up the IDs of 25 query
+// results with four successively optimized algorithms, in a tree that fits into the CPU cache and
+// in one that does not.
 func BenchmarkLookups(b *testing.B) {
 	for _, idCount := range []int{20_000, 5_000_000} {
 		b.Run(fmt.Sprint("ids=", idCount), func(b *testing.B) { benchLookups(b, idCount) })

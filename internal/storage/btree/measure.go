@@ -28,6 +28,8 @@ type measurer struct {
 	pagesLeft uint64 // pages in the State not yet visited; bounds the walk if a corrupt tree repeats a page
 }
 
+// measureFromRoot validates the depth in s, and calls measureRoot for the root page. It does
+// nothing for an empty tree.
 func (m *measurer) walk(s State, measureRoot func(no page.No, height int) error) error {
 	switch {
 	case s.Root == 0:

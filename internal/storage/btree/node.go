@@ -72,7 +72,8 @@ func (n node) slotCount() int { return (page.Lower(n) - page.HeaderBytes) / slot
 // contiguousFree returns the number of bytes between the slot array and the entries.
 func (n node) contiguousFree() int { return page.Upper(n) - page.Lower(n) }
 
-// freeBytes returns the space available for new slots and entries, which may require defragment.
+// freeBytes returns the space available for new slots and entries. It includes the dead bytes,
+// which are usable only after a call of defragment.
 func (n node) freeBytes() int { return n.contiguousFree() + page.Dead(n) }
 
 // usedBytes returns the space taken by slots and entries.
@@ -86,8 +87,8 @@ func (n node) off(i int) int { return int(binary.LittleEndian.Uint16(n[slotOff(i
 
 func (n node) setOff(i, off int) { binary.LittleEndian.PutUint16(n[slotOff(i):], uint16(off)) }
 
-// entry returns the entry at slot i. It returns false if the entry extends beyond the page, or its
-// overflow reference has the wrong length.
+// entry returns the entry at slot i. It returns false if the entry is not entirely between
+// page.Upper and the end of the page, or its overflow reference has the wrong length.
 func (n node) entry(i int) (entry, bool) {
 	off := n.off(i)
 	if off < page.Upper(n) || off > page.SizeBytes-entryHeaderBytes {

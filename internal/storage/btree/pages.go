@@ -13,8 +13,10 @@ type Reader interface {
 // Pages provides the pages of a write transaction. Trees return its errors unchanged.
 type Pages interface {
 	Reader
-	// Alloc allocates a writable run of pages. It is zeroed, except for the header fields that the
-	// tree does not own (transaction and owner). The tree sets the other header fields.
+	// Alloc allocates the given number of adjacent, writable pages. They are zeroed, except for the
+	// two header fields that the implementation maintains: the transaction ID (page.Tx) and the ID
+	// of the structure that the page belongs to (page.Owner). The tree sets the other header
+	// fields.
 	Alloc(pages int) (page.No, []byte, error)
 	// Copy returns a writable version of page no, or of the whole overflow run that starts there.
 	// The first call in a transaction makes the copy, and later calls return the same bytes. The

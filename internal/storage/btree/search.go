@@ -8,14 +8,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// search returns the index of the first entry at or after from whose key is at least key, and
-// whether it equals key. In a leaf, the index is the entry's first slot. ok is false if an entry is
-// malformed.
+// search returns the index of the first entry whose key is at least key, and whether that entry's
+// key equals key. It considers only the entries at index from and above. In a leaf, the index is
+// the entry's first slot. ok is false if an entry is malformed.
 //
 // Keys are first compared by their heads, which are eight bytes of the key read as a big-endian
-// integer. Most of the time is spent on cache misses for slots and entries, which are not stored in
-// key order, so narrow loads several at once and overlaps the misses. If the remaining keys share a
-// prefix, the search repeats with the eight bytes after that prefix.
+// integer. Most of the time is spent on cache misses for slots and for entries, which are not
+// stored in key order. narrowByHeads therefore loads several heads at once, so that the misses
+// overlap. If the remaining keys share a prefix, the search repeats with the eight bytes after that
+// prefix. A binary search on full keys decides between the entries that are left.
 func (n node) search(from int, key []byte) (i int, found, ok bool) {
 	if n.slotCount()-from <= smallSearchMax {
 		return n.bisect(from, n.slotCount(), key)
@@ -45,8 +46,14 @@ const smallSearchMax = 8
 // slotsPerCacheLine is the number of slots in one cache line.
 const slotsPerCacheLine = 64 / slotBytes
 
-// narrow returns the subrange of [lo, hi) whose heads, taken skip bytes into the keys, may equal
-// want. Earlier entries have smaller heads, and later entries have greater ones.
+// narrowByHeads returns a subrange of [lo, hi) that contains all entries whose heads, taken skip
+// bytes into the keys, equal wantHead. Earlier entries have smaller heads, and later entries have
+// greater ones.
+//
+// It compares several heads per round, in three phases. If the range starts at the beginning of the
+// page and covers 2 to 16 cache lines of slots, it first probes one slot per cache line. It then
+// probes evenly spaced entries until at most four remain, and finally probes all of those. It
+// returns early if all heads of a round equal wantHead.
 func (n node) narrow(lo, hi, skip int, want uint64) (int, int) {
 	p := (*[page.SizeBytes]byte)(n)
 	var heads [16]uint64
@@ -55,7 +62,7 @@ func (n node) narrow(lo, hi, skip int, want uint64) (int, int) {
 		// them before it knows the slot count.
 		below, above := compareHeads(p, probes{-1, slotsPerCacheLine, 0, skip}, heads[:lines], want)
 		if below+above == 0 {
-			return lo, hi // all probes are equal, so the keys share a prefix
+			return lo, hi // all probed heads equal wantHead, so the keys share a prefix
 		}
 		if above > 0 {
 			hi = (lines-above+1)*slotsPerCacheLine - 1
@@ -70,7 +77,7 @@ func (n node) narrow(lo, hi, skip int, want uint64) (int, int) {
 		parts := 1 << shift
 		below, above := compareHeads(p, probes{lo, count, shift, skip}, heads[:parts-1], want)
 		if below+above == 0 {
-			return lo, hi // the keys share a prefix
+			return lo, hi // all probed heads equal wantHead, so the keys share a prefix
 		}
 		if above > 0 {
 			hi = lo + (parts-above)*count>>shift
@@ -87,8 +94,8 @@ func (n node) narrow(lo, hi, skip int, want uint64) (int, int) {
 // are read skip bytes into the keys.
 type probes struct{ base, step, shift, skip int }
 
-// compareHeads loads the heads of the first len(heads) probes, and counts how many are below and
-// above want.
+// compareHeads loads the heads of the first len(heads) entries that probe selects, and counts how
+// many are below and above wantHead.
 func compareHeads(p *[page.SizeBytes]byte, probe probes, heads []uint64, want uint64) (below, above int) {
 	if probe.skip == 0 {
 		for k := range heads {
@@ -187,7 +194,7 @@ func (n node) keyAt(off int) ([]byte, bool) {
 }
 
 // keyHead returns the first eight bytes of key, padded with zeros, as a big-endian integer.
-// Different heads are ordered like their keys; equal heads imply nothing.
+// Different heads are ordered like their keys; keys with equal heads may be in either order.
 func keyHead(key []byte) uint64 {
 	if len(key) >= 8 {
 		return binary.BigEndian.Uint64(key)

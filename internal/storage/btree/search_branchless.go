@@ -8,14 +8,18 @@ import (
 
 // branchlessSearch is a binary search over key heads (see node.search) that probes as few entries
 // as possible and has no branch that depends on a key. The CPU never mispredicts, and can overlap
-// many such searches. A single such search is slower than bisect, where speculation loads the next
-// entry early; see BenchmarkLookups.
+// many such searches. A single such search is slower than node.bisect, where speculation loads the
+// next entry early; see BenchmarkLookups.
 type branchlessSearch struct {
 	data *[page.SizeBytes]byte
-	want uint64 // the head of the search key, after skip bytes
+	want uint64 // the head of the search key, taken skip bytes into it
 	skip int    // length of the prefix shared by all keys of the page
-	// All entries before lo have heads smaller than want. The first entry whose head is not smaller
-	// is between lo and lo+remaining, inclusive.
+	// All entries before lo have heads smaller than wantHead. The first entry whose head is not
+	// smaller is between lo and lo+remaining, inclusive.
+	//
+	// As a special case, remaining is 0 if heads are not used, because the page has few entries or
+	// the search key lacks the page's common prefix. finish then searches by full keys, starting at
+	// lo.
 	lo, remaining int
 }
 
@@ -41,7 +45,8 @@ func (s *branchlessSearch) begin(n node, from int, key []byte) (ok bool) {
 func (s *branchlessSearch) middle() int { return s.lo + s.remaining>>1 }
 
 // step halves the remaining range, given the head of the middle entry. It does nothing if one entry
-// remains.
+// remains. To avoid a branch, it turns the result of the comparison into a mask of all zeros or all
+// ones.
 func (s *branchlessSearch) step(middle uint64) {
 	half := s.remaining >> 1
 	s.lo += half & -boolToInt(middle < s.want)

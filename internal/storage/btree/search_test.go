@@ -58,7 +58,8 @@ func TestCursorNextBatch_MatchesNextAndPrev(t *testing.T) {
 		key := fmt.Sprintf("key-%05d", i)
 		value := key
 		if i%500 == 7 {
-			value = string(bytes.Repeat([]byte{'v'}, 9000)) // stored in an overflow run
+			// stored in an overflow run, so NextBatch returns a nil value for it
+			value = string(bytes.Repeat([]byte{'v'}, 9000))
 		}
 		mustPut(t, tree, key, value)
 		if len(value) > 100 {

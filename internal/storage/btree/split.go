@@ -30,8 +30,9 @@ func (t *Tree) split(n node, level, i int, e entry) (parent entry, err error) {
 	return parent, t.addGapsToBoth(no, right)
 }
 
-// addGapsToBoth adds gaps to both halves of a leaf that was split in the middle, because it is
-// likely to receive more inserts in the middle.
+// addGapsToBoth adds gaps to page no and to right, the two halves of a leaf that was split in the
+// middle. Such a leaf was not being filled in key order, so its halves are likely to receive more
+// inserts between their entries.
 func (t *Tree) addGapsToBoth(no page.No, right node) error {
 	left, err := t.copyValidated(no)
 	if err != nil {
@@ -153,7 +154,9 @@ func midpoint(count int, entry func(j int) (entry, bool)) (leftCount int, ok boo
 	return count - 1, true
 }
 
-// splitOff copies the entries at index leftCount and above to a new page.
+// splitOff copies the entries at index leftCount and above to a new page. The condition on
+// mutation.SplitLosesEntry is a deliberate bug for mutation testing, and is always false in normal
+// builds.
 func (t *Tree) splitOff(s splitter, leftCount int) (node, error) {
 	_, right, err := t.newPage(page.KindOf(s.node))
 	if err != nil {
@@ -179,7 +182,7 @@ func (t *Tree) splitOff(s splitter, leftCount int) (node, error) {
 // leftCount, and the page number.
 func (t *Tree) parentEntry(s splitter, leftCount int, right page.No) entry {
 	t.sepIndex = 1 - t.sepIndex
-	last, _ := s.entry(leftCount - 1) // both were validated by splitOff and splitPoint
+	last, _ := s.entry(leftCount - 1) // splitPoint and splitOff have already validated these two entries
 	first, _ := s.entry(leftCount)
 	key := first.key
 	if !s.node.isBranch() {
@@ -191,8 +194,9 @@ func (t *Tree) parentEntry(s splitter, leftCount int, right page.No) entry {
 	return entry{key: key, value: child}
 }
 
-// keepLeft removes the entries that moved right from page no, and inserts the new entry if it
-// belongs on the left. It does not touch a page whose entries are unchanged.
+// keepLeft turns page no into the left half: it removes the entries that splitOff has copied to the
+// right half, and inserts the new entry if it belongs on the left. It does not touch a page whose
+// entries are unchanged.
 func (t *Tree) keepLeft(s splitter, leftCount int, no page.No) error {
 	keptCount := leftCount // number of existing entries that stay
 	if s.newIndex < leftCount {

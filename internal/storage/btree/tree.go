@@ -19,12 +19,14 @@ type Tree struct {
 	lastGet  cachedLookup
 	sameLeaf bool // the last two keys were in the same leaf and path still leads there, so try that leaf first
 	// recentLeaves are the last leaves searched, which are probably in the CPU cache. There are two
-	// because an update deletes at one end of an index and inserts at the other.
+	// because updates often alternate between two leaves: in a table index that is ordered by time
+	// of change, each update deletes a key at one end and inserts one at the other.
 	recentLeaves [2]page.No
 
-	// Buffers for the entry that a split passes up to the parent. They are used alternately,
-	// selected by sepIndex, because one level's separator is still needed while the next level's is
-	// built.
+	// keyBuffers and childBuffers hold the separator and the page number of the entry that a split
+	// passes up to the parent. The two buffers of each pair are used alternately, selected by
+	// bufferIndex, because one level's separator is still needed while the next level's is built.
+	// Outside of splits, borrow and replacementEntry use the selected buffers as scratch space.
 	separators [2][KeyBytesMax]byte
 	children   [2][childBytes]byte
 	sepIndex   int
@@ -44,7 +46,7 @@ func (t *Tree) View() View { return View{pages: t.pages, state: t.state} }
 // cachedLookup holds the result of the last Get. If the next operation is for the same key, it need
 // not descend again: Tree.path is still valid, because only modifications move entries.
 type cachedLookup struct {
-	key   []byte // empty if the tree has been modified since
+	key   []byte // empty if there is no cached result, because the tree or the path has changed since
 	found bool
 }
 
@@ -181,9 +183,10 @@ func (t *Tree) searchLeaf(no page.No, key []byte) (leaf node, i int, found bool,
 	return leaf, i, found, checkEntry(ok, no)
 }
 
-// inCurrentLeaf reports whether key is in the range of the leaf at the end of t.path, which lets
-// sequential keys skip the descent. It consults only the leaf's parent, so it reports false for a
-// first or last child, whose bounds are stored higher up.
+// inCurrentLeaf reports whether key is known to be in the range of the leaf at the end of t.path,
+// which lets sequential keys skip the descent. It checks only if t.sameLeaf is set. It consults
+// only the leaf's parent, so it reports false for a first or last child, whose bounds are stored
+// higher up.
 func (t *Tree) inCurrentLeaf(key []byte) (bool, error) {
 	if !t.sameLeaf || t.state.Depth < 2 {
 		return false, nil
@@ -380,7 +383,7 @@ func (t *Tree) freePage(no page.No, kind page.Kind) error {
 	return t.pages.Free(no)
 }
 
-// copyNode returns a writable version of page no.
+// copyNode returns a writable version of page no, after validating its header.
 func (t *Tree) copyNode(no page.No, kind page.Kind) (node, error) {
 	p, err := t.pages.Copy(no)
 	if err != nil {
@@ -389,7 +392,8 @@ func (t *Tree) copyNode(no page.No, kind page.Kind) (node, error) {
 	return asNode(p, no, kind)
 }
 
-// copyValidated is like copyNode, for a page whose header was already validated.
+// copyNodeUnchecked is like copyNode, but does not validate the header. The caller must already
+// have loaded the page, which validates it.
 func (t *Tree) copyValidated(no page.No) (node, error) {
 	p, err := t.pages.Copy(no)
 	if err != nil {

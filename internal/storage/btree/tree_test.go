@@ -116,6 +116,8 @@ func drawValue(t *rapid.T) string {
 	return strings.Repeat(string(rune('a'+rapid.IntRange(0, 25).Draw(t, "letter"))), size)
 }
 
+// The test applies random operations to a tree and to a map. rapid calls the action with the empty
+// name after every other action.
 func TestTree_MatchesMap(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		pages, model := newMemPages(), map[string]string{}
@@ -179,6 +181,8 @@ func TestTree_MatchesMap(t *testing.T) {
 	})
 }
 
+// wantSeek checks Seek for key against the model, and then a Prev and a Next from the position that
+// Seek found.
 func wantSeek(t fatalHelper, view btree.View, model map[string]string, key string) {
 	t.Helper()
 	keys := slices.Sorted(maps.Keys(model))
@@ -238,6 +242,9 @@ func TestGet_InvalidKeysAreNotFound(t *testing.T) {
 	}
 }
 
+// An entry takes 22 bytes: 8 for the key, 8 for the value, 4 for their lengths and 2 for the slot.
+// The tree may have 5% more leaves than the minimum, plus one partly filled leaf for each of up to
+// eight sequences.
 func TestPut_SequentialInsertsFillPages(t *testing.T) {
 	const count = 20_000
 	check := func(name string, key func(i int) uint64) {
@@ -324,6 +331,8 @@ func TestPut_GrowsOnlyEntryOfFragmentedPage(t *testing.T) {
 	}
 }
 
+// In the encoded state, byte 8 is the depth, which may be at most 24, and byte 41 is the value
+// size, which may be at most 64.
 func TestDecodeState_RejectsInvalidState(t *testing.T) {
 	valid := btree.FixedState{
 		State:      btree.State{Root: 0x0102030405060708, Depth: 3, Entries: 4, LeafPages: 5, BranchPages: 6, OverflowPages: 7},
@@ -370,6 +379,8 @@ func TestErrors_IncludeDetails(t *testing.T) {
 	}
 }
 
+// When a value is replaced, the tree must use exactly the overflow pages that the new value needs.
+// A value of 2032 bytes is the longest that needs none.
 func TestPut_KeepsOverflowRunOfTheSameLength(t *testing.T) {
 	pages := newMemPages()
 	tree := btree.New(pages, btree.State{})
@@ -418,7 +429,8 @@ func TestDelete_MergesPages(t *testing.T) {
 }
 
 // TestDelete_FreesLeavesWithOneEntry empties leaves that were too full to merge with a sibling, at
-// every position in the branch.
+// every position in the branch. Each entry has the longest key and the longest inline value (2032
+// bytes), and takes half a page.
 func TestDelete_FreesLeavesWithOneEntry(t *testing.T) {
 	for first := range 12 {
 		pages, model := newMemPages(), map[string]string{}
@@ -439,7 +451,8 @@ func TestDelete_FreesLeavesWithOneEntry(t *testing.T) {
 	}
 }
 
-// Borrowing would replace a short separator with a long one that does not fit into the branch.
+// Borrowing would replace a short separator with a long one that does not fit into the branch. The
+// delete must then leave the leaf underfull and the tree valid.
 func TestDelete_BorrowsNothingWhenTheBranchIsFull(t *testing.T) {
 	pages, model := newMemPages(), map[string]string{}
 	tree := btree.New(pages, btree.State{})
@@ -505,7 +518,8 @@ func TestDrop_FreesAllPages(t *testing.T) {
 	}
 }
 
-// TestTree_PropagatesPageErrors fails the page operations of a workload one at a time. A first run,
+// TestTree_PropagatesPageErrors repeats a workload, and makes one of its page operations fail each
+// time. It tries each of the first operations, and later ones at growing intervals. A first run,
 // with a countdown that never expires, counts the operations.
 func TestTree_PropagatesPageErrors(t *testing.T) {
 	workload := func(pages *memPages) error {

@@ -12,8 +12,8 @@ type background struct {
 	done    sync.WaitGroup
 }
 
-// scheduleTraining makes the training goroutine train a dictionary for each name that is due, and
-// starts the goroutine if necessary.
+// scheduleTraining makes the training goroutine train a dictionary for each name that has enough
+// samples, and starts the goroutine if necessary.
 func (s *Service) scheduleTraining() {
 	b := &s.background
 	b.mu.Lock()

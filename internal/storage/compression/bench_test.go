@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/compressiontest"
 )
 
-// BenchmarkCompress measures the cost of a write: the lookup, the encoding and the reference count,
-// with 64 values per transaction. Commits are not timed.
+// BenchmarkCompress measures the cost of a write: looking up the name's dictionary, encoding the
+// value and updating the reference count, with 64 values per transaction. Commits are not timed.
 func BenchmarkCompress(b *testing.B) {
 	for _, trained := range []bool{false, true} {
 		name := "value=order/dictionary=none"
@@ -52,7 +52,8 @@ func BenchmarkCompress(b *testing.B) {
 	}
 }
 
-// BenchmarkDecompress measures the cost of a read, excluding the lookup of the value.
+// BenchmarkDecompress measures the cost of a read, excluding the lookup of the value in its tree.
+// It fetches the stored values beforehand, under the keys that testStore.putMany gave them.
 func BenchmarkDecompress(b *testing.B) {
 	s := openStore(b, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 512})
 	defer s.close(b)

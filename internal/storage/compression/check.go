@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// Check yields every inconsistency in the registry. Only the owner of the values can verify the
-// reference counts; see CheckCounts.
+// Check yields every inconsistency in the registry. It cannot verify the reference counts, because
+// only the caller knows where the compressed values are stored; see CheckCounts.
 func Check(tx storage.Tx) iter.Seq[error] {
 	return func(yield func(error) bool) {
 		c := checker{tx: tx, yield: yield, names: map[uint32]string{}}
@@ -61,6 +61,9 @@ func (c *checker) report(err error) {
 	}
 }
 
+// checkDictionaries checks that each dictionary is stored under its own ID, has a reference count,
+// has an ID below the next unused one, and is accepted by zstd. It fills c.names, so it must run
+// before checkCurrent and checkUsages.
 func (c *checker) checkDictionaries() {
 	next, err := loadNextID(c.tx)
 	c.report(err)

@@ -56,7 +56,9 @@ func TestService_ReadsDuringBackgroundTraining(t *testing.T) {
 		})
 	}
 	orders := compressiontest.NewOrders(1)
-	for era := range 2 { // write until background training has produced a dictionary for this era
+	// The orders of each era have their own vocabulary, and need a new dictionary. Write until
+	// background training has produced it: dictionary 1 for era 0, and dictionary 2 for era 1.
+	for era := range 2 {
 		orders.Era = era
 		for n := 0; s.highestDictionary() <= era; n++ {
 			if n == 50_000 {
@@ -146,7 +148,8 @@ func TestSession_UsesDictionaryOfPendingCommit(t *testing.T) {
 }
 
 // If a commit fails while another transaction already builds on it, both are lost. So is the
-// registration of the dictionary that the first one added and the second one used.
+// registration of the dictionary that the first one added and the second one used. A later
+// transaction must register that dictionary again.
 func TestSession_IsLostWhenPendingCommitFails(t *testing.T) {
 	disk := memfs.New(memfs.WithoutCrashes())
 	s := openStore(t, disk, compression.Options{})
@@ -195,7 +198,8 @@ func TestSession_IsLostWhenPendingCommitFails(t *testing.T) {
 }
 
 // With more names than cached encoders and decoders, each name still gets its dictionary, and
-// memory stays bounded.
+// memory stays bounded. The decoder for values without a dictionary is cached in addition to
+// DecodersCachedMax others.
 func TestService_BoundsCachedEncodersAndDecoders(t *testing.T) {
 	tiertest.Medium(t)
 	s := openStore(t, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 64})

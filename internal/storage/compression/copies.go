@@ -59,12 +59,13 @@ func coversRegistry(c zdict.Copies, tx storage.Tx) bool {
 }
 
 // writeCopies durably rewrites both files with all committed dictionaries, all candidates
-// (dictionaries that are trained but not committed yet), and added unless it is nil. The caller
-// must hold trainMu, unless the service is still being opened.
+// (dictionaries that are trained but not committed yet), and newDictionary unless it is nil. The
+// caller must hold trainMu, unless the service is still being opened.
 //
-// A dictionary that an uncommitted transaction has registered is still a candidate, and one that it
-// has dropped is still committed. The files therefore contain every dictionary that values need,
-// whichever transaction is the last to survive a crash.
+// A dictionary that an uncommitted transaction has registered is still a candidate, and a
+// dictionary that such a transaction has dropped is still in the committed registry. The files
+// therefore contain every dictionary that values need, whichever transaction is the last to survive
+// a crash.
 func (s *Service) writeCopies(added *zdict.Dictionary) error {
 	c, err := s.collectCopies(added)
 	if err != nil {
@@ -82,7 +83,8 @@ func (s *Service) writeCopies(added *zdict.Dictionary) error {
 	return nil
 }
 
-// collectCopies gathers the dictionaries that the files must contain.
+// collectCopies gathers the dictionaries that the files must contain. It merges them with an empty
+// zdict.Copies to sort them and remove duplicates, since a candidate may already be committed.
 func (s *Service) collectCopies(added *zdict.Dictionary) (zdict.Copies, error) {
 	s.mu.Lock()
 	c := zdict.Copies{Next: s.nextID}

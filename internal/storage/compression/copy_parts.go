@@ -8,10 +8,12 @@ func CopyParts() []storage.Part {
 	return []storage.Part{storage.TreePart(registryTree), usagePart{}}
 }
 
-// usagePart copies the reference counts. Transaction IDs start over in the copy, and a dictionary
-// must not be newer than a value that needs it. Every dictionary is therefore marked as registered
-// by the copying transaction, which is safe because the copy is not read until it is complete.
-// There are at most dictionariesMax entries, which fit into one batch.
+// usagePart copies the usage records, which hold each dictionary's reference count and the
+// transaction that registered it. Transaction IDs start over in the new environment, and
+// Service.decoder rejects a dictionary that was registered after the reader's snapshot. Every
+// dictionary is therefore marked as registered by the copying transaction, which is safe because
+// the new environment is not read until it is complete. There are at most dictionariesMax entries,
+// which fit into one batch.
 type usagePart struct{}
 
 func (usagePart) Names() []string { return []string{usageTree} }

@@ -19,11 +19,12 @@ type history struct {
 	disk   *memfs.FS
 	states []map[string][]byte // states[n] is the contents after n commits
 	began  []int               // for each commit, the number of disk operations before it began
-	acked  []int               // for each commit, the number of disk operations by the time it was confirmed
+	acked  []int               // for each commit, the number of disk operations by the time it returned
 }
 
-// recordHistory writes two eras of orders under a few keys, with trainings, rollbacks and dropped
-// dictionaries in between.
+// recordHistory writes orders under a few keys, with trainings, rollbacks and dropped dictionaries
+// in between. Halfway through, the orders change their vocabulary (compressiontest.Orders.Era), so
+// that a second dictionary is trained.
 func recordHistory(t *testing.T) *history {
 	t.Helper()
 	h := &history{disk: memfs.New(memfs.Record()), states: []map[string][]byte{{}}}
@@ -68,8 +69,9 @@ func recordHistory(t *testing.T) *history {
 	return h
 }
 
-// recoverableRange returns the range of commit counts that recovery may find after a power cut at
-// operation op.
+// recoverableRange returns the lowest and the highest number of commits that recovery may find
+// after a power cut at operation op. All commits that had returned must survive, and a commit in
+// progress may.
 func (h *history) recoverableRange(op int) (from, to int) {
 	for from < len(h.acked) && h.acked[from] <= op {
 		from++

@@ -56,8 +56,8 @@ func flushedDisk(t *testing.T) (*memfs.FS, map[string][]byte) {
 	return disk, all
 }
 
-// The test destroys each page in turn. Every value whose own pages survive must be readable,
-// through the registry or the copies.
+// The test destroys each page in turn, in a fresh clone of the disk that AfterCrash makes. Every
+// value whose own pages survive must be readable, through the registry or the copies.
 func TestDamage_FallsBackToCopies(t *testing.T) {
 	disk, all := flushedDisk(t)
 	const data = storagetest.Dir + "/data"
@@ -80,7 +80,9 @@ func TestDamage_FallsBackToCopies(t *testing.T) {
 		})
 		env, err := storage.Open(storagetest.Options(damaged))
 		if err != nil {
-			continue // a free space page or a recently written one; the tests of package storage cover these
+			// Open itself needs the destroyed page, a free space bitmap or a recently written page;
+			// the tests of package storage cover these cases
+			continue
 		}
 		svc, err := compression.Open(compression.Options{
 			Env: env, FS: damaged, Dir: storagetest.Dir, Logger: slog.New(log), ManualTraining: true,

@@ -24,7 +24,8 @@ type cachedDecoder struct {
 	// transaction that registered the dictionary; 0 if it is unknown, as for a dictionary read from
 	// the copies
 	registeredTx storage.TxID
-	used         atomic.Bool
+	// set by each lookup, and cleared by evict
+	used atomic.Bool
 }
 
 // init initializes the cache with the decoder for values without a dictionary, which is never
@@ -58,8 +59,9 @@ func (c *decoderCache) add(id uint32, d *cachedDecoder) {
 	c.current.Store(&next)
 }
 
-// evict removes one decoder that has not been used recently, if it finds one. It clears the used
-// flag of the decoders that it passes.
+// evict removes the first decoder that it finds whose recentlyUsed flag is not set, and clears the
+// flags of the decoders that it passes on the way. If all flags were set, it removes nothing, and
+// the caller must call it again.
 func evict(decoders map[uint32]*cachedDecoder) {
 	for id, d := range decoders {
 		if id != 0 && !d.used.Swap(false) {

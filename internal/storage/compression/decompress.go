@@ -8,9 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// Decompress decompresses stored, which must have been read from tx, and appends the value to dst.
-// It works whether or not new values are still being compressed. It does not allocate if dst is
-// large enough and the dictionary's decoder is cached.
+// Decompress appends to dst the value whose stored form is in stored, which must have been read
+// from tx. It needs no Session, so it keeps working if the caller has turned off compression for
+// new values. It does not allocate if dst is large enough and the dictionary's decoder is cached.
 //
 // On error it returns dst unchanged, with a *zdict.CorruptError, a *zdict.UnknownDictionaryError, a
 // *CorruptError or a storage error.
@@ -79,7 +79,8 @@ func lookupRegistered(tx storage.Tx, id uint32) (d zdict.Dictionary, registeredT
 }
 
 // loadFromCopies looks for a dictionary in the copies, after reading the registry has failed with
-// cause.
+// the error cause. The transaction ID that it returns is always 0, because the copies do not record
+// which transaction registered a dictionary.
 func (s *Service) loadFromCopies(id uint32, cause error) (zdict.Dictionary, storage.TxID, error) {
 	copies, err := ReadCopies(s.opts.FS, s.opts.Dir, s.opts.Sealer)
 	for _, d := range copies.Dictionaries {

@@ -7,15 +7,25 @@
 //
 // This package decides which dictionary compresses a value, when to train a new dictionary, and
 // when to drop an old one. It knows nothing about documents: a name is any label by which the
-// caller groups similar values.
+// caller groups similar values, such as a collection name.
+//
+// The package uses these terms:
+//
+//   - The registry is two trees in the environment that hold the dictionaries and their reference
+//     counts (format.go). To register a dictionary is to add it to the registry.
+//   - The copies are two files in the environment's directory, each of which holds all
+//     dictionaries, so that values stay readable if the registry is corrupt (copies.go).
+//   - The current dictionary of a name is the one that compresses new values of that name.
+//   - A candidate is a trained dictionary whose registration is not yet known to be committed.
+//   - A ratio is the uncompressed size divided by the stored size, so higher is better.
 //
 // A dictionary goes through these steps:
 //
 //   - As values are written under a name, some are kept as samples (reservoir.go), provided that
 //     their transaction commits.
-//   - Once there are enough samples, a dictionary is trained (train.go) and evaluated on held-out
-//     samples. If it beats the current one, it gets an ID and is added to the two files in the
-//     environment's directory that hold copies of all dictionaries (copies.go).
+//   - Once there are enough samples, a dictionary with a new ID is trained (train.go), and
+//     evaluated on samples that were held out from training. If it beats the current one, it is
+//     added to the copies and becomes a candidate.
 //   - The next write transaction that uses the name registers the dictionary (registry.go) and
 //     compresses with it. If that transaction is rolled back, so is the registration, and a later
 //     transaction registers the same dictionary under the same ID.
@@ -25,9 +35,10 @@
 //     dictionary without references that is no longer current may be dropped.
 //
 // The current dictionary of a name is always read from the caller's transaction and never cached,
-// so a transaction cannot use a dictionary that another one registered but did not commit. Memory
-// holds only facts that cannot become false. In particular, an ID always denotes the same
-// dictionary, because it is assigned at training rather than at registration, and is never reused.
+// so a transaction cannot use a dictionary that another one registered but did not commit. The
+// service caches only what a rollback cannot invalidate, such as the encoder or decoder for an ID.
+// An ID always denotes the same dictionary, because it is assigned at training rather than at
+// registration, and is never reused.
 //
 // Training runs in one background goroutine, which exists only while there is work (background.go).
 //

@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/compressiontest"
 )
 
-// When the data drifts, the dictionary's ratio drops, and retraining restores it. Everything is
-// seeded, so the ratios are reproducible; the margins only allow for other zstd versions.
+// Data drifts when new values stop resembling the ones that the dictionary was trained on. The
+// dictionary's ratio then drops, and retraining restores it. Everything is seeded, so the ratios
+// are reproducible; the margins only allow for other zstd versions.
 func TestDrift_RatioRecoversAfterRetraining(t *testing.T) {
 	s := newStore(t)
 	orders := compressiontest.NewOrders(1)
@@ -51,7 +52,8 @@ func TestDrift_RatioRecoversAfterRetraining(t *testing.T) {
 	s.wantValues(t, all)
 }
 
-// Training on incompressible data gains nothing, and must not be repeated constantly.
+// Training on incompressible data gains nothing, and must not be repeated constantly. The only
+// training with a gain is the one in trainedStore.
 func TestDrift_BacksOffAfterTrainingWithoutGain(t *testing.T) {
 	s, orders, all := trainedStore(t)
 	for n := range 30 {
@@ -99,7 +101,8 @@ func TestDrift_LearnsFromCommittedValuesOnly(t *testing.T) {
 	}
 }
 
-// The number of dictionaries per name is limited, even if values still need all of them.
+// A name has at most eight dictionaries (dictionariesPerNameMax). While values still need all of
+// them, further trainings are postponed.
 func TestDrift_DictionariesOfANameAreBounded(t *testing.T) {
 	s := openStore(t, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 64})
 	defer s.close(t)
@@ -149,7 +152,8 @@ func TestDrift_DictionariesOfANameAreBounded(t *testing.T) {
 	s.check(t)
 }
 
-// Many names share the memory for samples, and none of them is starved.
+// Only 16 names (collectorsMax) may collect samples at the same time. With more names than that,
+// each must still get its turn, and a dictionary.
 func TestDrift_NamesShareCollectorSlots(t *testing.T) {
 	s := openStore(t, memfs.New(memfs.WithoutCrashes()), compression.Options{TrainAfterValues: 64})
 	defer s.close(t)

@@ -6,8 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// CorruptError reports an inconsistent registry, or a value that cannot belong to the snapshot in
-// which it was found.
+// CorruptError reports an inconsistent registry, or a value that refers to a dictionary that was
+// registered after the snapshot in which the value was found.
 type CorruptError struct {
 	Dictionary uint32 // 0 if the error is not about one dictionary
 	Reason     string

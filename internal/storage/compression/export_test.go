@@ -23,7 +23,7 @@ func (s *Service) CachedCoders() (decoders, encoders int) {
 	return len(*s.decoders.current.Load()), len(s.encoders)
 }
 
-// Encoders returns how many encoders the session holds.
+// EncoderCount returns how many encoders the session holds.
 func (s *Session) Encoders() int { return len(s.encoders) }
 
 // Dictionaries returns all readable dictionaries in ID order: from the registry in tx, supplemented

@@ -20,7 +20,8 @@ import (
 
 func newSeededRand() *rand.Rand { return rand.New(rand.NewPCG(1, 2)) }
 
-// If the copies cannot be written, the new dictionary is not used, and nothing else is affected.
+// The test fails each file operation that writes the copies, one per iteration. The new dictionary
+// must then not be used, existing values must be unaffected, and a later training must succeed.
 func TestTrain_RetriesAfterDiskError(t *testing.T) {
 	errDisk := errors.New("injected disk error")
 	failed := 0
@@ -99,7 +100,8 @@ func TestCommit_FullDiskLosesNoDictionary(t *testing.T) {
 	s.check(t)
 }
 
-// xorSealer is a fake for the environment's encryption.
+// xorSealer is a fake for the environment's encryption. While err is set, Seal and Unseal return
+// it, as if the key were unavailable.
 type xorSealer struct{ err error }
 
 func (s *xorSealer) Seal(dst, plain, _ []byte) ([]byte, error) {
@@ -111,6 +113,8 @@ func (s *xorSealer) Seal(dst, plain, _ []byte) ([]byte, error) {
 
 func (s *xorSealer) Unseal(dst, sealed, _ []byte) ([]byte, error) { return s.Seal(dst, sealed, nil) }
 
+// A dictionary contains fragments of the values, such as the "companies/" in every order, so the
+// copies must be encrypted. While the Sealer fails, training fails too, and succeeds again later.
 func TestSealer_CopiesAreEncrypted(t *testing.T) {
 	disk, sealer := memfs.New(memfs.WithoutCrashes()), &xorSealer{}
 	s := openStore(t, disk, compression.Options{Sealer: sealer, Wipe: true})

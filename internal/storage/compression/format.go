@@ -10,11 +10,13 @@ import (
 // The registry consists of a tree and a fixed-size tree in the environment, as documented in
 // docs/format/compression.md. All integers are big-endian, and sizes in parentheses are bytes.
 //
-//	tree      key          value
-//	registry  "d", ID (4)  dictionary record; see package zdict
-//	          "n", name    ID of the dictionary for new values of that name (4)
-//	          "s"          version, 1 (1); lowest ID above all IDs ever registered (4)
-//	values    ID           reference count (8); transaction that registered the dictionary (8)
+//	tree          key          value
+//	registryTree  "d", ID (4)  dictionary record; see package zdict
+//	              "n", name    ID of the dictionary for new values of that name (4)
+//	              "s"          the registry's state: stateVersion (1), then the next ID (4),
+//	                           which is the lowest ID above all IDs ever registered
+//	usageTree     ID           the dictionary's usage: reference count (8), then the
+//	                           transaction that registered the dictionary (8)
 const (
 	registryTree = "compression.registry"
 	usageTree    = "compression.values"

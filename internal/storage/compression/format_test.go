@@ -36,6 +36,8 @@ func TestFormat_MatchesDocumentedEncoding(t *testing.T) {
 	}
 }
 
+// FuzzDecodeRegistry checks that decodeState and decodeID never panic, and that every input they
+// accept encodes to the same bytes.
 func FuzzDecodeRegistry(f *testing.F) {
 	f.Add([]byte("\x01\x01\x02\x03\x04"))
 	f.Add([]byte("\x01\x02\x03\x04"))

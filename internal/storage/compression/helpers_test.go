@@ -40,6 +40,7 @@ type testStore struct {
 	writing *writeTx // the open transaction, if any; a failed test must roll it back, or Close would block
 }
 
+// openStore opens a store on disk. The caller must close it.
 func openStore(t tester, disk vfs.FS, opts compression.Options) *testStore {
 	t.Helper()
 	s := &testStore{disk: disk, opts: opts}
@@ -47,6 +48,8 @@ func openStore(t tester, disk vfs.FS, opts compression.Options) *testStore {
 	return s
 }
 
+// newStore opens a store on a new in-memory disk. When the test ends, it checks and closes the
+// store.
 func newStore(t testing.TB) *testStore {
 	t.Helper()
 	s := openStore(t, memfs.New(memfs.WithoutCrashes()), compression.Options{})
@@ -54,6 +57,8 @@ func newStore(t testing.TB) *testStore {
 	return s
 }
 
+// open opens the environment and the service. Dictionaries are trained only when the test calls
+// Train, and after 256 values unless s.opts sets another number.
 func (s *testStore) open(t tester) {
 	t.Helper()
 	env, err := storage.Open(storagetest.Options(s.disk))
@@ -123,7 +128,8 @@ func (w *writeTx) rollback() {
 	w.tx.Rollback()
 }
 
-// put compresses value under name and stores it under key.
+// put compresses value under name and stores it under key. It releases the dictionary of the value
+// that it replaces.
 func (w *writeTx) put(t tester, name, key string, value []byte) {
 	t.Helper()
 	w.release(t, key)
@@ -134,6 +140,8 @@ func (w *writeTx) put(t tester, name, key string, value []byte) {
 	w.putStored(t, key, stored)
 }
 
+// putStored stores bytes that are already in stored form under key, without changing any reference
+// count.
 func (w *writeTx) putStored(t tester, key string, stored []byte) {
 	t.Helper()
 	tree, err := w.tx.WriteTree(valuesTree)
@@ -163,6 +171,8 @@ func (w *writeTx) delete(t tester, key string) {
 	w.deleteWithoutRelease(t, key)
 }
 
+// release removes the reference that the value of key holds on its dictionary, if key exists. It
+// does not delete the value.
 func (w *writeTx) release(t tester, key string) {
 	t.Helper()
 	if old := storedValue(t, w.tx, key); old != nil {

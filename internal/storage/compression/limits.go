@@ -12,11 +12,11 @@ const (
 	// namesMax limits the number of monitored names. Values of further names are compressed, but no
 	// dictionaries are trained for them.
 	namesMax = 4096
-	// collectorsMax limits the names that collect samples at the same time, each of which uses up
-	// to 1 MiB.
+	// collectorsMax limits the collectors, which are the names that collect samples at the same
+	// time. Each uses up to 1 MiB.
 	collectorsMax = 16
-	// collectorIdleValues is the number of values written under other names after which an idle
-	// collector loses its slot.
+	// collectorIdleValues is the number of values written under other names after which a collector
+	// that has received no samples may be stopped, so that another name can collect instead.
 	collectorIdleValues = 1 << 16
 	// samplesMax is the capacity of one reservoir.
 	samplesMax = 512
@@ -26,7 +26,8 @@ const (
 	// Each takes about 0.9 MiB.
 	encodersMax = 8
 
-	// averageValues is the window, in values, of the moving average of the compression ratio.
+	// averageWindowValues is the window of the moving average of the compression ratio, as a number
+	// of values.
 	averageValues = 256
 	// monitorValuesMin is the number of values that a dictionary must compress before its ratio is
 	// evaluated.
@@ -36,9 +37,9 @@ const (
 	// With so few samples a smaller gain may be noise, and each dictionary costs 32 KiB in the
 	// registry and in each of the two files of copies.
 	acceptPercentMax = 95
-	// After a training that produces no dictionary, a name waits for backoffFactor times
-	// Options.TrainAfterValues values. The wait doubles each time that there is nothing to gain, up
-	// to a factor of 2^failuresMax.
+	// After a training that produces no dictionary, a name does not collect samples until
+	// backoffFactor times Options.TrainAfterValues more values have been written. The wait doubles
+	// with each further training that brings no gain, at most backoffDoublingsMax times.
 	backoffFactor = 4
 	failuresMax   = 10
 )

@@ -16,9 +16,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/compressiontest"
 )
 
-// TestService_MatchesMap runs random histories of puts, moves, deletes, rollbacks, restarts,
-// trainings and drift against a map. All committed values must be readable, the reference counts
-// and copies must be correct, and old snapshots must not change.
+// TestService_MatchesMap runs random sequences of puts, moves, deletes, rollbacks, restarts,
+// trainings and drift (a change of the orders' vocabulary) against a map. All committed values must
+// be readable, the reference counts and copies must be correct, and old snapshots must not change.
 func TestService_MatchesMap(t *testing.T) {
 	tiertest.Medium(t)
 	var coverage struct{ trained, registered, rolledBack, dropped, old int }
@@ -91,6 +91,7 @@ func TestService_MatchesMap(t *testing.T) {
 	}
 }
 
+// model pairs a store with the values that it is expected to hold.
 type model struct {
 	store     *testStore
 	orders    *compressiontest.Orders
@@ -100,6 +101,7 @@ type model struct {
 	snapshots []snapshot
 }
 
+// A snapshot is an open read transaction and the values that it must keep seeing.
 type snapshot struct {
 	tx     *storage.ReadTx
 	values map[string][]byte
@@ -205,6 +207,8 @@ func (m *model) delete(t *rapid.T) {
 	}
 }
 
+// move moves a stored value to another key without compressing it again. The value keeps its
+// reference to its dictionary; only a value that it overwrites is released.
 func (m *model) move(t *rapid.T) {
 	w := m.begin(t)
 	if len(m.pending) == 0 {

@@ -5,24 +5,26 @@ import "math"
 // A monitor tracks how well the dictionary of one name compresses, and holds the samples for
 // training the next dictionary.
 type monitor struct {
-	current       uint32  // the dictionary being monitored, or 0 for none
-	expectedRatio float64 // the ratio that current should maintain: measured at training, or the best since
-	values        uint64  // number of values compressed with current
-	// avgRawBytes and avgStoredBytes are moving averages of the value size, over averageValues
-	// values.
+	current       uint32  // the dictionary being monitored, normally the name's current one; 0 for none
+	expectedRatio float64 // the ratio that the dictionary should maintain: measured at training, or the best since
+	values        uint64  // number of values compressed with the dictionary
+	// avgRawBytes and avgStoredBytes are moving averages of the value size before and after
+	// compression, over averageWindowValues values.
 	avgRawBytes    float64
 	avgStoredBytes float64
 
+	// whether sessions gather samples for this name
 	collecting    bool
 	samples       reservoir
 	lastSampledAt uint64 // Service.committedValues when samples last arrived
 
 	training bool   // a dictionary is being trained on the samples
-	backoff  uint64 // number of values to wait before sampling again
-	failures int    // trainings without gain since the last successful one
+	backoff  uint64 // number of values that must still be written before sampling may start again
+	failures int    // trainings without gain since the dictionary last changed, up to backoffDoublingsMax
 }
 
-// setDictionary starts monitoring the dictionary current, unless it is already being monitored.
+// setDictionary starts monitoring dictionary id, and discards the averages, samples and backoff of
+// the previous dictionary. It does nothing if id is already being monitored.
 func (m *monitor) setDictionary(current uint32, expected float64) {
 	if m.current == current {
 		return
@@ -46,7 +48,8 @@ func (m *monitor) observe(state *nameState) {
 	m.values += uint64(state.values)
 	m.backoff -= min(m.backoff, uint64(state.values))
 	if m.values >= monitorValuesMin {
-		// training may underestimate the ratio, because samples can be parts of values
+		// Training may underestimate the ratio, because it samples only a part of each long value.
+		// Expect the best ratio seen so far instead.
 		m.expectedRatio = max(m.expectedRatio, m.ratio())
 	}
 }
@@ -59,8 +62,9 @@ func (m *monitor) ratio() float64 {
 	return m.avgRawBytes / m.avgStoredBytes
 }
 
-// wantsSamples reports whether there is no dictionary yet, or the current one no longer fits the
-// data.
+// wantsSamples reports whether the name needs a new dictionary: it has none, or the ratio has
+// fallen below the fraction retrainBelow of the expected one. It reports false during a training or
+// a backoff.
 func (m *monitor) wantsSamples(retrainBelow float64) bool {
 	if m.training || m.backoff > 0 {
 		return false
@@ -73,8 +77,8 @@ func (m *monitor) isDue(trainAfter int) bool {
 	return m.collecting && m.samples.seen >= uint64(trainAfter)
 }
 
-// recordNoGain backs off after a training that brought no gain. The current ratio is evidently the
-// best available, so it becomes the expected one.
+// recordNoGain backs off after a training that brought no gain. The ratio that is being achieved is
+// evidently the best available, so it becomes the expected one.
 func (m *monitor) recordNoGain(trainAfter int) {
 	m.backoff = uint64(trainAfter) * backoffFactor << m.failures
 	m.failures = min(m.failures+1, failuresMax)

@@ -29,12 +29,13 @@ type Options struct {
 	// environments do. It more than doubles the cost of a read.
 	Wipe bool
 
-	// TrainAfterValues is the number of values of a name after which a dictionary is trained. Small
-	// values give a poor dictionary, and large values a late one. The default is 1024, and the
+	// TrainAfterValues is the number of values of a name after which a dictionary is trained. A low
+	// setting gives a poor dictionary, and a high setting a late one. The default is 1024, and the
 	// minimum is 64.
 	TrainAfterValues int
-	// RetrainBelow is the fraction of a dictionary's best ratio below which it is retrained. Values
-	// near 1 cause useless trainings, and values near 0 prevent retraining. The default is 0.85.
+	// RetrainBelow is the fraction of a dictionary's best ratio below which a new dictionary is
+	// trained. A setting near 1 causes useless trainings, and a setting near 0 prevents retraining.
+	// The default is 0.85.
 	RetrainBelow float64
 
 	// ReadOnly disables writing the copies, and forbids sessions.

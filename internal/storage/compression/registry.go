@@ -36,7 +36,8 @@ func loadCurrentID(tx storage.Tx, name string) (uint32, error) {
 	return decodeID(value)
 }
 
-// loadNextID returns the lowest ID that is above all IDs ever registered.
+// loadNextID returns the lowest ID that is above all IDs ever registered, which is 1 if none has
+// been.
 func loadNextID(tx storage.Tx) (uint32, error) {
 	value, found, err := registryValue(tx, []byte(stateKey))
 	if err != nil || !found {
@@ -45,7 +46,8 @@ func loadNextID(tx storage.Tx) (uint32, error) {
 	return decodeState(value)
 }
 
-// loadUsage returns the usage of a dictionary. found is false if it is not registered.
+// loadUsage returns the reference count of dictionary id and the transaction that registered it.
+// found is false if the dictionary is not registered.
 func loadUsage(tx storage.Tx, id uint32) (u usage, found bool, err error) {
 	tree, found := tx.FixedTree(usageTree)
 	if !found {
@@ -94,7 +96,8 @@ func registeredDictionaries(tx storage.Tx) iter.Seq2[zdict.Dictionary, error] {
 	}
 }
 
-// register makes d the dictionary for new values of its name.
+// register adds d to the registry with a reference count of zero, and makes it the dictionary for
+// new values of its name.
 func register(tx *storage.WriteTx, d zdict.Dictionary) error {
 	next, err := loadNextID(tx)
 	if err != nil {

@@ -10,7 +10,9 @@ import (
 // with a Reservoir", ACM TOMS 1985, algorithm R). It keeps at most samplesMax values of up to
 // zdict.SampleBytesMax each.
 type reservoir struct {
-	seen  uint64
+	// number of values offered, whether or not they were kept
+	seen uint64
+	// the samples
 	items [][]byte
 }
 

@@ -13,7 +13,8 @@ import (
 )
 
 // TestOptions_GiveTheSameAnswer writes the same orders with dictionaries, without them, and with
-// memory wiping. After each transaction, all variants must read the same values.
+// memory wiping. After each transaction, every variant must read exactly the values that were
+// committed.
 func TestOptions_GiveTheSameAnswer(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
@@ -36,7 +37,9 @@ func TestOptions_GiveTheSameAnswer(t *testing.T) {
 	}
 }
 
-// runRandomHistory runs the history for seed, and returns the number of dictionaries trained.
+// runRandomHistory runs a random sequence of commits, rollbacks, trainings and restarts that
+// depends only on seed, and checks the store after each step. It returns the number of dictionaries
+// trained.
 func runRandomHistory(t *testing.T, opts compression.Options, seed uint64) (trained int) {
 	t.Helper()
 	s := openStore(t, memfs.New(memfs.WithoutCrashes()), opts)

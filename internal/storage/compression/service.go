@@ -23,10 +23,11 @@ type Service struct {
 	monitors map[string]*monitor
 	// candidates holds, by name, the dictionaries that are trained and saved in the copies, but not
 	// yet known to be committed.
-	candidates      map[string]*candidate
-	nextID          uint32           // no dictionary with this or a higher ID has ever been created
-	encoders        []*zdict.Encoder // idle encoders, most recently used last
-	committedValues uint64           // number of values committed under all names
+	candidates map[string]*candidate
+	nextID     uint32           // no dictionary with this or a higher ID has ever been created
+	encoders   []*zdict.Encoder // idle encoders, most recently used last
+	// number of values committed under all names; the clock by which idle collectors are detected
+	committedValues uint64
 	counts          counters
 }
 
@@ -35,7 +36,9 @@ type candidate struct {
 	dictionary zdict.Dictionary
 	replaces   uint32 // the current dictionary at training time, and the only one that it may replace
 	decoder    *zdict.Decoder
-	registered bool // a transaction has registered it, but may have been rolled back
+	// a transaction has registered it, but may have been rolled back; only mutation testing reads
+	// this
+	registered bool
 }
 
 // Open returns the service for an open environment, and repairs the dictionary copies if they are
@@ -57,7 +60,9 @@ func Open(opts Options) (*Service, error) {
 	return s, nil
 }
 
-// openCopies determines the next unused ID, and rewrites the copies if they are incomplete.
+// openCopies determines the next unused ID, and rewrites the copies if they are missing, corrupt or
+// incomplete. No copies are needed while the registry's next ID is 1, because no dictionary has
+// ever been registered.
 func (s *Service) openCopies() error {
 	copies, copiesErr := ReadCopies(s.opts.FS, s.opts.Dir, s.opts.Sealer)
 	s.nextID = max(1, copies.Next)

@@ -28,17 +28,19 @@ type Session struct {
 type nameState struct {
 	name        string
 	current     uint32  // dictionary for new values, or 0 for none
-	ratio       float64 // the ratio expected of current
-	values      int     // values in this session whose length is suitable for a dictionary
+	ratio       float64 // the ratio expected of that dictionary
+	values      int     // number of values that record has counted in this session
 	rawBytes    int     // their total size before compression
 	storedBytes int     // their total size after compression
-	collecting  bool
-	samples     reservoir
+	// whether the session keeps samples of the values
+	collecting bool
+	samples    reservoir
 }
 
 // Compress appends the stored form of value to dst. It compresses the value with name's dictionary
-// if that saves enough space. The result may be stored, moved and copied as it is. When it is
-// replaced or deleted, the caller must call Release.
+// if that saves enough space. The result may be stored and moved as it is; if it is stored a second
+// time, the caller must call AddReference. When it is replaced or deleted, the caller must call
+// Release. Both take the dictionary ID that zdict.DecodeHeader returns for the stored form.
 //
 // On error, Compress returns dst unchanged, with a *NameError or a storage error. After a storage
 // error, the transaction can only be rolled back.
@@ -66,12 +68,12 @@ func (s *Session) Compress(dst []byte, name string, value []byte) ([]byte, error
 	return dst, nil
 }
 
-// AddReference adds a reference to dictionary, because a value compressed with it was stored a
-// second time. It does nothing if dictionary is 0.
+// AddReference adds a reference to the dictionary with the given ID, because a value compressed
+// with it was stored a second time. It does nothing if the ID is 0.
 func (s *Session) AddReference(dictionary uint32) error { return s.adjustRefs(dictionary, true) }
 
-// Release removes a reference to dictionary, because a value compressed with it was replaced or
-// deleted. It does nothing if dictionary is 0.
+// Release removes a reference to the dictionary with the given ID, because a value compressed with
+// it was replaced or deleted. It does nothing if the ID is 0.
 //
 // It returns a *CorruptError if the reference count is already zero. It may also return a
 // *zdict.UnknownDictionaryError or a storage error.
@@ -184,7 +186,9 @@ func (s *Session) encoder(id uint32) (*zdict.Encoder, error) {
 	return e, nil
 }
 
-// record adds a stored value to the statistics and the samples.
+// record adds value, whose stored form has the length storedBytes, to the statistics and the
+// samples. It ignores a value that is too short to be compressed, or too long to be compressed with
+// a dictionary.
 func (s *nameState) record(value []byte, stored int, rng rand.Source) {
 	if len(value) < zdict.CompressBytesMin || len(value) > zdict.DictionaryValueBytesMax {
 		return

@@ -6,7 +6,8 @@ import (
 
 // This file holds the Service methods that sessions call, and their helpers.
 
-// pendingCandidate returns the trained dictionary that is waiting to replace current, or nil.
+// pendingCandidate returns the trained dictionary that is waiting to replace name's dictionary with
+// the ID current, or nil.
 //
 // A candidate is kept until it is known to be committed, because the transaction that registers it
 // may be rolled back.
@@ -35,7 +36,9 @@ func (s *Service) expectedRatio(tx storage.Tx, name string, current uint32) (flo
 	return d.Ratio, err
 }
 
-// wantsSamples reports whether a session should collect samples for name.
+// tryStartCollecting starts collecting samples for name if it needs a new dictionary and
+// collectorsMax permits. It reports whether name is collecting, in which case the calling session
+// should gather samples. current is the ID of the dictionary that the session uses for name.
 func (s *Service) wantsSamples(name string, current uint32) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -58,8 +61,9 @@ func (s *Service) monitorLocked(name string) *monitor {
 	return m
 }
 
-// startCollectingLocked starts collecting samples for m, if m needs them and one of the
-// collectorsMax slots is free. It first frees the slots of names that have been idle.
+// startCollectingLocked starts collecting samples for m, if m needs them and fewer than
+// collectorsMax names are collecting. It first stops the collectors that have been idle for
+// collectorIdleValues values.
 func (s *Service) startCollectingLocked(m *monitor) {
 	if m.collecting || !m.wantsSamples(s.opts.RetrainBelow) {
 		return
@@ -79,7 +83,9 @@ func (s *Service) startCollectingLocked(m *monitor) {
 	}
 }
 
-// mergeSession merges the statistics and samples of a session, after Session.Committed.
+// mergeSession merges the statistics and samples of a session into the monitors, after
+// Session.Committed. It also drops the candidates that are no longer pending, and schedules a
+// training if a name now has enough samples.
 func (s *Service) mergeSession(session *Session) {
 	tx, err := s.opts.Env.Read()
 	if err != nil {

@@ -14,8 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// trainedStore returns a store with dictionary 1 for "Orders". The values whose keys start with
-// "new" use it.
+// trainedStore returns a store with dictionary 1 for "Orders", the generator of its orders, and its
+// values by key. The 300 values whose keys start with "old" were written before the training and
+// use no dictionary. The 20 whose keys start with "new" use dictionary 1.
 func trainedStore(t testing.TB) (*testStore, *compressiontest.Orders, map[string][]byte) {
 	t.Helper()
 	s := newStore(t)
@@ -134,6 +135,8 @@ func TestCompress_MovedValuesKeepTheirBytes(t *testing.T) {
 	s.check(t)
 }
 
+// The value "edge" has the greatest length at which a dictionary is used, and "over" is slightly
+// longer. "noise" is incompressible, so it needs no dictionary either.
 func TestCompress_AcceptsValuesOfAnyLength(t *testing.T) {
 	s, orders, all := trainedStore(t)
 	values := map[string][]byte{
@@ -265,14 +268,15 @@ func TestDropUnused_KeepsReferencedDictionaries(t *testing.T) {
 	})
 	wantDropped(1)
 	wantDropped(0)
-	s.wantValuesInTx(t, before, snapshotValues) // an older snapshot still contains it
+	s.wantValuesInTx(t, before, snapshotValues) // an older snapshot still contains the dropped dictionary
 	before.Close()
 	s.reopen(t)
 	s.wantValues(t, all)
 }
 
-// retrain writes drifted orders until a new dictionary is trained, and then some orders that use
-// it.
+// retrain writes orders until a new dictionary is trained, and then 20 orders that use it, under
+// keys that start with "after". It records every order that it writes in the map expected. The
+// caller must first change orders.Era, so that the current dictionary no longer fits.
 func (s *testStore) retrain(t tester, orders *compressiontest.Orders, all map[string][]byte) {
 	t.Helper()
 	trained := 0

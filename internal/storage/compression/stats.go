@@ -7,7 +7,8 @@ import (
 
 // Stats describes the service's activity since Open, and the state of each name.
 type Stats struct {
-	Values                uint64 // committed values whose length is suitable for a dictionary
+	// committed values that are neither too short nor too long to be compressed with a dictionary
+	Values                uint64
 	RawBytes, StoredBytes uint64 // their total size before and after compression
 	Trainings             uint64
 	NoGain, Postponed     uint64 // trainings that gave no gain; trainings that failed or found the registry full
@@ -21,7 +22,8 @@ type NameStats struct {
 	Ratio         float64 // moving average of raw size divided by stored size
 	ExpectedRatio float64 // the ratio that the dictionary is expected to maintain
 	Values        uint64  // values written since the dictionary became current
-	Collecting    bool
+	// whether samples are being collected to train a new dictionary
+	Collecting bool
 }
 
 // counters holds the running totals behind Stats.

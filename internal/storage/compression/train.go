@@ -63,8 +63,8 @@ func (s *Service) dueNames() []string {
 	return due
 }
 
-// trainDictionary trains a dictionary for name on the samples, and makes it a candidate if it is
-// good enough.
+// trainDictionary trains a dictionary for name on the samples, and makes it a candidate if it beats
+// the current dictionary by the margin that acceptPercentMax sets.
 func (s *Service) trainDictionary(name string, sampled reservoir) (trainOutcome, error) {
 	current, hasCapacity, err := s.committedDictionary(name)
 	if err != nil || !hasCapacity {
@@ -93,7 +93,8 @@ func (s *Service) trainDictionary(name string, sampled reservoir) (trainOutcome,
 	return improved, nil
 }
 
-// takeSamples takes the samples from name's monitor, and shuffles them.
+// takeSamples takes the samples from name's monitor, and shuffles them. The name collects no more
+// samples until finishTraining is called.
 func (s *Service) takeSamples(name string) reservoir {
 	s.mu.Lock()
 	defer s.mu.Unlock()

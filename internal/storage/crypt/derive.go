@@ -63,7 +63,7 @@ func (k *Keys) newAEAD(s *scratch) cipher.AEAD {
 		return aead
 	}
 	block := mustAES(s.key[:])
-	aead, err := cipher.NewGCM(block) // copies the block cipher
+	aead, err := cipher.NewGCM(block) // NewGCM copies the block cipher, so the original can be erased below
 	invariant.Assert(err == nil, "GCM: %v", err)
 	k.blockEraser.erase(block)
 	return aead

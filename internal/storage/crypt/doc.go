@@ -9,9 +9,9 @@
 // derives three keys from it, for pages, journal records and headers. Each page and record is then
 // sealed with its own key, derived from the page number or the transaction ID. A nonce therefore
 // only has to be unique among the versions of one page, and a page that is copied to another
-// location fails to open. The keys do not protect against rollback: an old version of a page opens
-// at its own location. The storage layer can detect that by the transaction ID in the page header,
-// which is authenticated.
+// location fails to open. The keys do not protect against a rollback attack: if a page is replaced
+// with an older version of itself, it still opens. The storage layer can detect that by the
+// transaction ID in the page header, which is authenticated.
 //
 // Data of an encrypted database that is stored outside its files, in the cluster's log, is sealed
 // with ExternalKeys (external_keys.go).

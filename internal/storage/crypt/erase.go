@@ -33,8 +33,8 @@ func (e eraser) erase(cipher any) {
 	wipe(unsafe.Slice((*byte)(reflect.ValueOf(cipher).UnsafePointer()), e.bytes))
 }
 
-// algorithmErasers returns the erasers for an algorithm's ciphers. blocks does nothing unless the
-// algorithm is AES.
+// algorithmErasers returns two erasers for algorithm a: one for its block cipher, and one for its
+// AEAD. Only AES has a block cipher; for ChaCha20, the first eraser does nothing.
 func algorithmErasers(a Algorithm) (blocks, aeads eraser) {
 	if a == AESGCM {
 		return aesErasers()

@@ -47,6 +47,8 @@ func swapWordBytes(b []byte) []byte {
 	return s
 }
 
+// wantErased checks that memory holds key material, which it assumes if at most half of the bytes
+// are zero, and that erase zeroes all of it.
 func wantErased(t *testing.T, memory []byte, erase func()) {
 	t.Helper()
 	if bytes.Count(memory, []byte{0}) > len(memory)/2 {
@@ -120,7 +122,9 @@ func TestKeys_StayOutOfTheHeap(t *testing.T) {
 	})
 }
 
-// addPageKey adds the key of page 7 to secrets, in the form in which the cipher stores it.
+// addPageKey adds the key of page 7 to secrets, in the form in which the cipher stores it. It takes
+// the first 32 bytes in the cipher's memory that look random, meaning that fewer than four of them
+// are zero.
 func addPageKey(secrets map[string][]byte, k *crypt.Keys, mask byte) {
 	memory, erase := k.SealingCipher(7)
 	for off := 0; off+32 <= min(len(memory), 64); off += 8 { // the cipher may have a few fields before the key

@@ -39,8 +39,8 @@ func (r Reason) String() string {
 	}
 }
 
-// TamperError reports stored bytes that were not sealed with this key, or were modified since. None
-// of them were returned to the caller.
+// TamperError reports stored bytes that were not sealed with this key, or were modified since. The
+// call that failed has returned no plaintext.
 type TamperError struct {
 	Part   Part
 	Number uint64 // the page number, or the record's transaction ID

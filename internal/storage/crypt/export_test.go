@@ -17,7 +17,8 @@ func HKDF(secret, salt []byte, info string) [KeyBytes]byte {
 	return key
 }
 
-// AddIntermediateSecrets adds masked copies of the temporary values of key derivation to secrets.
+// AddIntermediateSecrets adds masked copies of two temporary values of key derivation to secrets:
+// the result of HKDF's extract step, and the inner hash of the HMAC that computes it.
 func AddIntermediateSecrets(secrets map[string][]byte, databaseKey, envID []byte, mask func(b []byte) []byte) {
 	var extracted [KeyBytes]byte
 	hkdfExtract(&extracted, envID, databaseKey)
@@ -29,7 +30,8 @@ func AddIntermediateSecrets(secrets map[string][]byte, databaseKey, envID []byte
 	wipe(extracted[:])
 }
 
-// AddIntermediateWrapSecrets is like AddIntermediateSecrets for key wrapping.
+// AddIntermediateWrapSecrets is like AddIntermediateSecrets for key wrapping. It adds the wrapping
+// key that is derived from master, and the key that is derived from that for nonce.
 func AddIntermediateWrapSecrets(secrets map[string][]byte, master *[KeyBytes]byte, nonce *[WrapNonceBytes]byte, mask func(b []byte) []byte) {
 	var wrapping [KeyBytes]byte
 	deriveFromMaster(&wrapping, master, wrapInfo)

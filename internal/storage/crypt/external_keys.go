@@ -17,6 +17,11 @@ const NameTagBytes = 16
 // ExternalKeys holds the keys for data of an encrypted database that is stored outside its files,
 // such as in the cluster's log. They depend only on the database, so all its replicas can read that
 // data. ExternalKeys is not safe for concurrent use.
+//
+// It seals two kinds of data. A name, such as the key of a compare-exchange value, is sealed
+// deterministically, so that sealed names can be compared and looked up without the keys. A value
+// is any other data, and is sealed with a random nonce. nameTagKey computes the tag of a name,
+// nameCipherKey encrypts the name, and valueKey seals values.
 type ExternalKeys struct {
 	nameTagKey, nameTextKey, valueKey [KeyBytes]byte
 }

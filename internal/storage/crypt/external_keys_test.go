@@ -20,7 +20,9 @@ func newExternalKeys(t *testing.T, databaseKey [32]byte, id string) *crypt.Exter
 	return keys
 }
 
-// An independent implementation with the library ciphers must produce the same bytes.
+// An independent implementation with the library ciphers must produce the same bytes. The key
+// stream for a name starts at block 1, because AppendName takes it from an AEAD, which uses block 0
+// for its own tag.
 func TestExternalKeys_MatchReferenceImplementation(t *testing.T) {
 	key, nonce := [32]byte(sequentialBytes(32, 1)), [24]byte(sequentialBytes(24, 50))
 	deriveKey := func(info string) []byte {
@@ -57,6 +59,8 @@ func TestExternalKeys_MatchReferenceImplementation(t *testing.T) {
 	}
 }
 
+// wantRejected skips the check of a sealed name or value that is nil. The shortest valid sealed
+// name has 16 bytes, and the shortest valid sealed value 40.
 func TestExternalKeys_DetectTampering(t *testing.T) {
 	key, nonce := [32]byte(sequentialBytes(32, 1)), [24]byte(sequentialBytes(24, 50))
 	keys := newExternalKeys(t, key, "an id")

@@ -22,7 +22,8 @@ import (
 )
 
 // referenceKey is an independent implementation of the key derivation for one page or record,
-// written from the format documentation.
+// written from the format documentation. It starts from the same database key and environment ID as
+// newKeys.
 func referenceKey(t *testing.T, a crypt.Algorithm, purpose string, number uint64) []byte {
 	t.Helper()
 	secret, err := hkdf.Key(sha256.New, sequentialBytes(32, 0), sequentialBytes(16, 100), purpose, 32)
@@ -67,6 +68,8 @@ func referenceSeal(t *testing.T, a crypt.Algorithm, key, nonce, plain, associate
 	return out[:len(plain)], out[len(plain):]
 }
 
+// A page header has 64 bytes. The first 36 stay in the clear as associated data, and the tag and
+// the nonce fill the rest.
 func TestSealPage_MatchesDocumentedFormat(t *testing.T) {
 	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()
@@ -133,6 +136,7 @@ func TestFormat_MatchesGoldenDigests(t *testing.T) {
 		"78a6232885df1369705b4363c53bf119", "63e557772c98b15065d2f3eff9c9403d")
 }
 
+// shortDigest returns the first half of the SHA-256 of b, in hexadecimal.
 func digest(b []byte) string {
 	sum := sha256.Sum256(b)
 	return hex.EncodeToString(sum[:16])

@@ -18,7 +18,8 @@ func forEachAlgorithm(t *testing.T, f func(t *testing.T, k *crypt.Keys)) {
 	}
 }
 
-// newKeys returns the same keys each time.
+// newKeys returns the same keys each time, for the database key sequentialBytes(32, 0) and the
+// environment ID sequentialBytes(16, 100).
 func newKeys(a crypt.Algorithm) *crypt.Keys {
 	return crypt.NewKeys(a, sequentialBytes(32, 0), sequentialBytes(16, 100))
 }
@@ -36,7 +37,7 @@ func sequentialBytes(n int, first byte) []byte {
 func newRandom(seed byte) *rand.ChaCha8 { return rand.NewChaCha8([32]byte{seed}) }
 
 // plainRun returns the plaintext of a page or overflow run with number no, as a write transaction
-// would produce it.
+// would produce it. The payload is random, and the header fields get arbitrary nonzero values.
 func plainRun(no page.No, pages int) []byte {
 	run := make([]byte, pages*page.SizeBytes)
 	_, _ = newRandom(byte(no)).Read(run)

@@ -16,9 +16,10 @@ func hkdfExpand(key, extracted *[KeyBytes]byte, info string) {
 	hmacSHA256(key, extracted[:], []byte(info), []byte{1})
 }
 
-// hmacSHA256 computes the HMAC (RFC 2104) of the concatenated parts. key must be at most one hash
-// block long. The result is written through a pointer rather than returned, so that at most one
-// copy escapes to the heap, which its owner wipes.
+// hmacSHA256 computes the HMAC (RFC 2104) of the concatenated parts; 0x36 and 0x5c are the RFC's
+// inner and outer pads. key must be at most one hash block long. The result is written to sum
+// rather than returned, so that at most one copy of it escapes to the heap, and the caller can wipe
+// that copy.
 func hmacSHA256(sum *[sha256.Size]byte, key []byte, parts ...[]byte) {
 	invariant.Assert(len(key) <= sha256.BlockSize, "HMAC with a key of %d bytes", len(key))
 	h := sha256.New()

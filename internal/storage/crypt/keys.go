@@ -10,15 +10,18 @@ import (
 // Keys holds the derived keys of one environment.
 type Keys struct {
 	algorithm Algorithm
-	pages     deriver
-	journal   deriver
-	header    [KeyBytes]byte
+	// derives the key of each page from the environment's page key
+	pages deriver
+	// derives the key of each record from the environment's journal key
+	journal deriver
+	// the key for HeaderMAC
+	header [KeyBytes]byte
 
-	blockEraser, aeadEraser eraser // for AES block ciphers, and for the per-message AEADs
+	blockEraser, aeadEraser eraser // for AES block ciphers, and for the AEAD of each page or record
 }
 
 // scratchPool holds idle *scratch values. It is global because Keys live only as long as the
-// transactions that use them.
+// transactions that use them, so a pool inside Keys would usually be empty.
 var scratchPool sync.Pool
 
 // NewKeys derives the keys of environment envID from databaseKey, which must be KeyBytes long. It
@@ -62,8 +65,8 @@ func (k *Keys) HeaderMAC(b []byte) [TagBytes]byte {
 	return [TagBytes]byte(sum[:TagBytes])
 }
 
-// scratch is the working memory for sealing or opening one message. After use, it holds only
-// ciphertext.
+// scratch is the working memory for sealing or opening one page or record. After use, it holds no
+// keys and no plaintext.
 type scratch struct {
 	key     [KeyBytes]byte
 	in, out [16]byte // AES input and output blocks
@@ -89,7 +92,8 @@ func putScratch(s *scratch) {
 	scratchPool.Put(s)
 }
 
-// seal encrypts plain in place with the key for number, and writes the tag.
+// seal encrypts plain in place with the key that d derives for number, and stores the
+// authentication tag in tag.
 func (k *Keys) seal(d *deriver, number uint64, plain, tag, nonce, associated []byte) {
 	wipeStack()
 	defer wipeStack()
@@ -103,8 +107,8 @@ func (k *Keys) seal(d *deriver, number uint64, plain, tag, nonce, associated []b
 	copy(tag, s.sealed[len(plain):])
 }
 
-// open decrypts sealed into dst, which has the same length and may be the same memory. If
-// authentication fails, it zeroes dst and returns false.
+// open decrypts sealed into dst with the key that d derives for number. dst has the same length as
+// sealed, and may be the same memory. If authentication fails, open zeroes dst and returns false.
 func (k *Keys) open(d *deriver, number uint64, dst, sealed, tag, nonce, associated []byte) bool {
 	wipeStack()
 	defer wipeStack()

@@ -23,7 +23,7 @@ func TestAlgorithm_RecognizesKnownCiphers(t *testing.T) {
 	}
 }
 
-// Concurrent goroutines must never see each other's pages.
+// Goroutines share the keys and a pool of scratch buffers, but must never see each other's pages.
 func TestKeys_AreSafeForConcurrentUse(t *testing.T) {
 	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()

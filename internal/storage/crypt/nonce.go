@@ -12,17 +12,19 @@ import (
 // Nonces generates a unique nonce for each flush of an environment, even across processes and
 // restores.
 //
-// No state is stored on disk, so a restore cannot rewind it. Eight bytes of the nonce are random
-// for each flush, and the other four count the flushes since the environment was opened. All pages
-// of a flush share the nonce, because each page has its own key.
+// The generator stores nothing on disk, so restoring a backup cannot make it repeat earlier nonces.
+// Eight bytes of the nonce are random for each flush, and the other four count the flushes since
+// the environment was opened. All pages of a flush share the nonce, because each page has its own
+// key.
 //
-// Two writes of one page collide only if both their counters and their random bytes match. After r
-// opens with f flushes each, that probability is below f*r*r/2^65. It is 1 in 32 for a million
-// opens with a million flushes each, and 1 in 33 million for a thousand opens with a million
-// flushes each.
+// Two writes of one page get the same nonce only if both their counters and their random bytes
+// match. After r opens with f flushes each, that probability is below f*r*r/2^65. It is 1 in 32 for
+// a million opens with a million flushes each, and 1 in 33 million for a thousand opens with a
+// million flushes each.
 type Nonces struct {
 	random io.Reader
-	limit  uint32
+	// the highest value that count may reach; flushesMax except in tests
+	limit uint32
 
 	mu    sync.Mutex // guards count
 	count uint32

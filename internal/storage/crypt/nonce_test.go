@@ -60,6 +60,10 @@ func TestNonces_FailWhenEntropyFails(t *testing.T) {
 // TestNonces_NeverRepeatForAPage simulates page writes across reopens, power cuts and restored
 // backups, and checks that no page is ever sealed twice with the same nonce. It shows that restored
 // state has no influence on the nonces.
+//
+// A reopen, for whatever reason, is simulated by a new generator. It happens before a flush with
+// the probability 4/(writes/opens). That yields the wanted number of opens, because a flush writes
+// 3.5 pages on average.
 func TestNonces_NeverRepeatForAPage(t *testing.T) {
 	writes, opens := 10_000_000, 1_000_000
 	if testing.Short() {

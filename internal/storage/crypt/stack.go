@@ -1,6 +1,6 @@
 package crypt
 
-// stackBytes exceeds the stack space used by the callees of seal and open.
+// stackBytes exceeds the stack space used by the functions that Keys.seal and Keys.open call.
 const stackBytes = 2048
 
 // wipeStack overwrites the stack below its caller's frame, where the ciphers leave blocks of
@@ -13,5 +13,7 @@ func wipeStack() {
 	keepAlive(&buf)
 }
 
+// keepAlive uses buf, so that the compiler cannot optimize away the zeroing of it in wipeStack.
+//
 //go:noinline
 func keepAlive(buf *[stackBytes]byte) { buf[stackBytes-1] = 0 }

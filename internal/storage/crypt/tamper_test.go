@@ -12,6 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
+// Both src and dst have three extra bytes after the run. OpenPage must ignore the extra bytes of
+// src, and leave the 0xEE at the end of dst unchanged.
 func TestOpenPage_RoundTrips(t *testing.T) {
 	forEachAlgorithm(t, func(t *testing.T, k *crypt.Keys) {
 		t.Helper()

@@ -51,8 +51,8 @@ func TestAEAD_PublishedVectors(t *testing.T) {
 }
 
 func TestDerive_PublishedVectors(t *testing.T) {
-	// RFC 8452, appendix C.2: the record encryption key for this key and nonce 03 00 …, which is
-	// the number 3
+	// RFC 8452, appendix C.2: the encryption key that is derived from this key and the nonce 03 00
+	// …, which is the number 3
 	got := crypt.Derive(crypt.AESGCM, [32]byte{1}, 3)
 	want := fromHex(t, "b914f4742be9e1d7a2f84addbf96dec3 456e3c6c05ecc157cdbf0700fedad222")
 	if !bytes.Equal(got[:], want) {

@@ -14,6 +14,8 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 )
 
+// AppendWrapped and MasterID must produce the same bytes as an implementation with the library's
+// HKDF and XChaCha20-Poly1305.
 func TestAppendWrapped_IsXChaCha20Poly1305(t *testing.T) {
 	master, key, nonce := [32]byte(sequentialBytes(32, 1)), [32]byte(sequentialBytes(32, 100)), [24]byte(sequentialBytes(24, 50))
 	wrapping, err := hkdf.Key(sha256.New, master[:], nil, "rookery wrap 1", 32)

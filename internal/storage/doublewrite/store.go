@@ -29,8 +29,9 @@ const (
 	hashOff  = 8  // u64, XXH3-64 of the rest of the header, the entries and the images
 	envOff   = 16 // 16 bytes, environment ID
 	txOff    = 32 // u64, the transaction whose state the flush writes
-	// prevOff holds a u64: the hash of the previous batch in the file, or 0. It exposes stale
-	// batches in a reused file.
+	// prevOff holds a u64: the hash of the previous batch in the file, or 0 for the first. A stale
+	// batch that is left from an earlier use of the file is recognized because this hash does not
+	// match the batch before it.
 	prevOff     = 40
 	bytesOff    = 48 // u64, total size of the images
 	countOff    = 56 // u32, number of images
@@ -62,10 +63,12 @@ type Options struct {
 // durable in the data file. Each flush rewinds and reuses the current file if that is free, or else
 // the other file if that is free. If neither is, the flush appends to the current file.
 type Store struct {
-	opts      Options
-	tx        uint64 // the transaction being flushed
-	current   int
-	files     [2]imageFile
+	opts Options
+	tx   uint64 // the transaction being flushed
+	// index of the file that Write appends to
+	current int
+	files   [2]imageFile
+	// buffer for encoding a batch, reused by each Write
 	batch     []byte
 	recovered map[page.No]Image // during recovery: the newest image of each page
 }
@@ -101,8 +104,8 @@ func Open(opts Options) (*Store, error) {
 	return s, nil
 }
 
-// keepForRecovery is an imageFile.upTo that prevents images from being overwritten before recovery
-// is complete.
+// keepForRecovery is a value of imageFile.freeAfterTx that no transaction reaches. It prevents
+// images from being overwritten before recovery is complete.
 const keepForRecovery = ^uint64(0)
 
 // FinishRecovery frees both files. It is called once the recovered state is durable in the data
@@ -118,8 +121,8 @@ func (s *Store) FinishRecovery() {
 // reset rewinds the file, so that the next batch is written at its start.
 func (f *imageFile) reset() { f.off, f.prev = 0, 0 }
 
-// Begin chooses the file for a flush up to transaction upTo. The data file is durable up to
-// transaction synced.
+// Begin chooses the file for a flush that writes the state of transaction flushTx. syncedTx is the
+// last transaction that is durable in the data file.
 func (s *Store) Begin(synced, upTo uint64) {
 	other := 1 - s.current
 	switch {
@@ -144,14 +147,15 @@ func (s *Store) CanRewind() bool {
 // Rewind discards the images in the current file. The caller must have synced the data file.
 func (s *Store) Rewind() { s.files[s.current].reset() }
 
-// HasSpace reports whether the current file can be extended to the size of the largest batch. It
-// allocates that space.
+// TryReserveSpace tries to extend the current file to the size of the largest batch, and reports
+// whether it succeeded.
 func (s *Store) HasSpace() bool {
 	f := s.files[s.current].file
 	return f != nil && f.Allocate(0, BatchBytesMax+page.SizeBytes) == nil
 }
 
-// Write durably appends a batch. entries locates the images in sealed.
+// Write durably appends a batch to the current file. sealedPages is a buffer of encrypted pages,
+// and each element of entries locates one image in that buffer.
 func (s *Store) Write(entries []Image, sealed []byte) error {
 	f := &s.files[s.current]
 	if err := s.create(f); err != nil {
@@ -248,7 +252,8 @@ func (s *Store) scan() error {
 }
 
 // scanFile indexes the images in file i that are not older than the ones already indexed, and
-// positions the file after its last valid batch.
+// positions the file after its last valid batch. newestTx holds the transaction of each page's
+// indexed image. The file with the newest batch becomes the current one.
 func (s *Store) scanFile(i int, newest map[page.No]uint64) error {
 	f := &s.files[i]
 	size, err := f.file.Size()
@@ -277,7 +282,8 @@ func (s *Store) scanFile(i int, newest map[page.No]uint64) error {
 	}
 }
 
-// decodedBatch is a decoded batch. bytes is zero if there is no valid batch.
+// decodedBatch is a decoded batch. sizeBytes is its encoded length, or zero if there is no valid
+// batch.
 type decodedBatch struct {
 	tx         uint64
 	hash, prev uint64
@@ -348,7 +354,8 @@ func decodeBatch(b []byte, count int) decodedBatch {
 	return batch
 }
 
-// Read fills p with the image of page no that Open found, and reports whether there is one.
+// Read fills p with the image of page no that Open found. It reports false if there is no such
+// image, or its length differs from len(p).
 func (s *Store) Read(p []byte, no page.No) (found bool, err error) {
 	image, found := s.recovered[no]
 	if !found || image.Pages*page.SizeBytes != len(p) {

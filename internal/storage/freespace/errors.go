@@ -17,8 +17,9 @@ func (e *RunSizeError) Error() string {
 }
 
 // NotAllocatedError reports an attempt to free pages that are not allocated: they were freed
-// already, were never in use, or cannot form a run. It means that one of the caller's pages holds
-// an invalid reference, so the file is corrupt.
+// already, were never in use, or cannot have been allocated as one run, for example because they
+// include a bitmap page. It means that one of the caller's pages holds an invalid reference, so the
+// file is corrupt.
 type NotAllocatedError struct {
 	No    page.No
 	Pages int

@@ -19,8 +19,8 @@ const noRun = -1
 type Runs struct {
 	Cells Cells
 	Pos   int // next cell to examine
-	// Total is the number of cells in the bitmap, and is capped at the number in Cells. It is 0 if
-	// Cells is a prefix of a bitmap of unknown length.
+	// Total is the number of cells in the bitmap. If it exceeds the number of cells in Cells, only
+	// those are examined. It is 0 if Cells is a prefix of a bitmap of unknown length.
 	Total     int
 	WordsRead int // words read so far, a measure of the cost of the search
 }
@@ -29,8 +29,12 @@ type Runs struct {
 // that reaches the end of Cells is not returned, because it might continue.
 func (r *Runs) Next() (Run, bool) { return r.next(1, r.end()) }
 
-// next returns the next run of at least n cells that begins in a word below cell limit. It reads
-// each word once, and a second time if a returned run ends in that word.
+// next returns the next run of at least n cells. It considers only the runs that begin in a word
+// that starts before limitCell, but follows such a run to its end. It reads each word once, and a
+// second time if a returned run ends in that word.
+//
+// openStart is the first cell of the run that extends from the previous word into the current one,
+// or noRun.
 func (r *Runs) next(n, limit int) (Run, bool) {
 	end, openStart := r.end(), noRun
 	i := r.Pos / wordBits

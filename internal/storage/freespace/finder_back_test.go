@@ -11,7 +11,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// collectPiecesBack returns every piece that a FinderBack yields.
+// collectPiecesBack splits runs into pieces of n cells with a FinderBack, and returns the first
+// cell of each piece, from the highest piece to the lowest.
 func collectPiecesBack(runs freespace.RunsBack, n int) []int {
 	var found []int
 	finder := freespace.FinderBack{Runs: runs, PieceCells: n}
@@ -21,6 +22,8 @@ func collectPiecesBack(runs freespace.RunsBack, n int) []int {
 	return found
 }
 
+// Each call of wantPieces gives the length of a piece, followed by the first cells of the expected
+// pieces. The comment of exampleWord lists the free runs.
 func TestFinderBack_SplitsRunsFromTheirEnd(t *testing.T) {
 	wantPieces := func(n int, want ...int) {
 		t.Helper()
@@ -41,6 +44,9 @@ func TestFinderBack_SplitsRunsFromTheirEnd(t *testing.T) {
 		28, 27, 23, 22, 21, 19, 18, 17, 16, 15, 14, 12, 8, 7, 6, 4, 3, 2, 1)
 }
 
+// Each call of wantPieces gives a name, the runs, the length of a piece, and the first cells of the
+// expected pieces. In the four-word bitmap, the free runs of 13 cells or more are 56+13, 70+15,
+// 88+17 and 108+23 (start+count).
 func TestFinderBack_CrossesWordBoundaries(t *testing.T) {
 	wantPieces := func(name string, runs freespace.RunsBack, n int, want ...int) {
 		t.Helper()
@@ -71,7 +77,8 @@ func TestFinderBack_CopyResumesAtSamePosition(t *testing.T) {
 	}
 }
 
-// naiveRunsBack finds the runs below the cell pos by scanning downward one cell at a time.
+// naiveRunsBack finds the free runs below the cell pos by scanning downward one cell at a time. If
+// unknownStart is set, it omits a run that reaches cell 0, as RunsBack does with UnknownStart.
 func naiveRunsBack(cells freespace.Cells, pos int, unknownStart bool) []freespace.Run {
 	var runs []freespace.Run
 	inRun := false

@@ -11,6 +11,8 @@ import (
 	"pgregory.net/rapid"
 )
 
+// newCells returns a bitmap with 64 cells per word. The least significant bit of a word is its
+// first cell, and a set bit is a busy cell.
 func newCells(words ...uint64) freespace.Cells {
 	var cells freespace.Cells
 	for _, w := range words {
@@ -19,7 +21,9 @@ func newCells(words ...uint64) freespace.Cells {
 	return cells
 }
 
-// collectPieces returns every piece that a Finder yields.
+// collectPieces splits the free runs among the first total cells into pieces of n cells with a
+// Finder, and returns the first cell of each piece. A total of 0 means that the length of the
+// bitmap is unknown (see Runs.Total).
 func collectPieces(cells freespace.Cells, total, n int) []int {
 	found := []int{}
 	finder := freespace.Finder{Runs: freespace.Runs{Cells: cells, Total: total}, PieceCells: n}
@@ -33,6 +37,8 @@ func collectPieces(cells freespace.Cells, total, n int) []int {
 // 47+8 (start+count), and a run from 56 that reaches the end of the word.
 const exampleWord = 0x80520A27102E21
 
+// Each call of wantPieces gives the length of a piece, followed by the first cells of the expected
+// pieces. The run from cell 56 yields no pieces, because it might continue after the word.
 func TestFinder_SplitsClosedRunsWithinWord(t *testing.T) {
 	wantPieces := func(n int, want ...int) {
 		t.Helper()
@@ -51,6 +57,8 @@ func TestFinder_SplitsClosedRunsWithinWord(t *testing.T) {
 		36, 37, 38, 39, 40, 42, 43, 45, 47, 48, 49, 50, 51, 52, 53, 54)
 }
 
+// Each call of wantPieces gives the length of the bitmap, the length of a piece, and the first
+// cells of the expected pieces.
 func TestFinder_ReturnsTrailingRunIfLengthIsKnown(t *testing.T) {
 	wantPieces := func(total, n int, want ...int) {
 		t.Helper()
@@ -64,6 +72,8 @@ func TestFinder_ReturnsTrailingRunIfLengthIsKnown(t *testing.T) {
 	wantPieces(50, 3, 1, 6, 14, 17, 21, 30, 36, 47)
 }
 
+// In the four-word bitmap, the free runs of 13 cells or more are 56+13, 70+15, 88+17 and 108+23
+// (start+count). The first and the last of them cross a word boundary.
 func TestFinder_CrossesWordBoundaries(t *testing.T) {
 	cells := newCells(exampleWord, 0xE0000E00020, 0x1A40027F025802C8, 0xEE6ACAE56C6C3DCC)
 	if diff := cmp.Diff([]int{56, 70, 88, 108}, collectPieces(cells, 0, 13)); diff != "" {
@@ -91,6 +101,10 @@ func TestFinder_CopyResumesAtSamePosition(t *testing.T) {
 	}
 }
 
+// Each call of wantFit gives the number of cells, the preferred position, and the expected first
+// cell. The first two requests find exact fits in exampleWord. The third gets cells 64 to 68, where
+// the upward search starts. The fourth finds nothing above its position, and on the way down passes
+// several longer runs before it reaches the run of 8 cells at 47.
 func TestFit_ChoosesTheExampleRuns(t *testing.T) {
 	cells := newCells(exampleWord, 0xE0000E00020, 0x1A40027F025802C8, 0xEE6ACAE56C6C3DCC)
 	wantFit := func(n, near, want int) {

@@ -2,10 +2,10 @@ package freespace
 
 import "github.com/rookerydb/rookery/internal/base/mutation"
 
-// Fit searches the first total cells for the best free run of at least n cells close to cell near,
-// and returns the run's first cell. It returns false if no run is long enough.
+// Fit searches the first totalCells cells for the best free run of at least n cells close to
+// nearCell, and returns the run's first cell. It returns false if no run is long enough.
 //
-// For locality, Fit searches upward from the start of the word that contains near, and searches
+// For locality, Fit searches upward from the start of the word that contains nearCell, and searches
 // downward only if that finds nothing. To limit fragmentation it prefers the run that leaves the
 // fewest cells unused, but not at any distance: a run that leaves w cells unused is chosen unless a
 // tighter run is found at most w words from the starting point. An exact fit is chosen immediately.
@@ -37,7 +37,8 @@ func fit(cells Cells, total, n, near int) (best Run, wordsRead int, ok bool) {
 	return best, above.WordsRead + below.WordsRead, ok
 }
 
-// tightestAbove returns the best run of at least n cells at or after runs.Pos.
+// tightestAbove returns the best run of at least n cells at or after runs.Pos, by the rule that Fit
+// describes. Each tighter run that it finds reduces the distance that remains to be searched.
 func tightestAbove(runs *Runs, n int) (best Run, found bool) {
 	origin, limit := runs.Pos, runs.end()
 	for {
@@ -60,8 +61,8 @@ func tightestAbove(runs *Runs, n int) (best Run, found bool) {
 	}
 }
 
-// tightestBelow returns the best run of at least n cells, measuring distance downward from the cell
-// origin.
+// tightestBelow is like tightestAbove, but searches downward, and measures distances from the cell
+// with the index origin.
 func tightestBelow(runs *RunsBack, n, origin int) (best Run, found bool) {
 	limit := 0
 	for {

@@ -8,9 +8,13 @@ import (
 	"pgregory.net/rapid"
 )
 
-// naiveFit applies the rule of Fit to a list of all runs. It considers the runs of at least n cells
-// in search order. A tighter run replaces the best one so far if its distance in words does not
-// exceed the number of cells that the best one wastes.
+// naiveFit applies the rule of Fit to a list of all runs. The search starts at the first cell of
+// the word that contains near. It considers the runs of at least n cells above that cell in
+// ascending order and, only if there is none, the runs below it in descending order.
+//
+// A run wastes the cells that it has in excess of n. A run that wastes fewer cells replaces the
+// best run so far if its distance from the start of the search, in words, does not exceed the
+// number of cells that the best run wastes.
 func naiveFit(cells freespace.Cells, total, n, near int) (int, bool) {
 	type candidate struct{ start, waste, distance int }
 	from := min(near, total) / 64 * 64
@@ -50,6 +54,8 @@ func TestFit_MatchesNaiveImplementation(t *testing.T) {
 	})
 }
 
+// The span starts with three free runs of 10 cells. Each call of wantFit gives the number of cells,
+// the preferred position, and the expected first cell.
 func TestFit_TradesTightnessAgainstDistance(t *testing.T) {
 	cells := allBusyCells(freespace.SpanPages)
 	for _, cell := range []int{100, 5000, 60_000} {
@@ -83,6 +89,9 @@ func TestFit_IgnoresRunsBeyondDistanceLimit(t *testing.T) {
 	}
 }
 
+// The only free run, cells 60 to 67, straddles the word boundary at 64. An upward search that
+// starts at that boundary sees only the last four cells, and returns 64 if they suffice. Every
+// other search must find the whole run at 60.
 func TestFit_FindsRunsStraddlingStartPosition(t *testing.T) {
 	cells := allBusyCells(256)
 	clearCells(cells, 60, 8)
@@ -98,8 +107,10 @@ func TestFit_FindsRunsStraddlingStartPosition(t *testing.T) {
 	}
 }
 
-// wordsReadMax bounds the words that one search reads in a span: every word once, the run at the
-// preferred position at most twice, and one more read for each run that is long enough (see Fit).
+// wordsReadMax bounds the number of word reads of one search in a span. The search reads every word
+// once, but it may read the run at the preferred position twice, upward and downward, and that run
+// can be as long as the span: hence the factor 2. The 450 allows for one more read per run that is
+// long enough; the comment of Fit explains why a search meets only a few hundred such runs.
 const wordsReadMax = 2*freespace.SpanPages/64 + 1 + 450
 
 func TestFit_ReadsBoundedNumberOfWords(t *testing.T) {
@@ -149,6 +160,7 @@ func allBusyCells(n int) freespace.Cells {
 	return cells
 }
 
+// alternatingCells returns a span in which every other cell is free.
 func alternatingCells() freespace.Cells {
 	cells := make(freespace.Cells, freespace.SpanPages/8)
 	for i := range cells {
@@ -157,6 +169,7 @@ func alternatingCells() freespace.Cells {
 	return cells
 }
 
+// markFree marks the n cells starting at cell as free.
 func clearCells(cells freespace.Cells, cell, n int) {
 	for i := cell; i < cell+n; i++ {
 		cells[i/8] &^= 1 << (i % 8)

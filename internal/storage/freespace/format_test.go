@@ -26,10 +26,12 @@ func TestFormat_MatchesDocumentedConstants(t *testing.T) {
 	}
 }
 
+// The bitmap page and the 20 allocated pages make cells 0 to 20 busy, which gives the bytes FF FF
+// 1F. Freeing the page of cell 11 then turns the second byte into F7.
 func TestFormat_MatchesDocumentedBitOrder(t *testing.T) {
 	s, pages := newSpace(t)
 	mustAlloc(t, s, 20, 0)
-	mustFree(t, s, freespace.FirstPage+11, 1) // bit 3 of byte 1
+	mustFree(t, s, freespace.FirstPage+11, 1) // cell 11 is bit 3 of byte 1
 	got := page.Payload(pages.current[freespace.FirstPage])[:4]
 	if want := []byte{0xFF, 0xF7, 0x1F, 0}; string(got) != string(want) {
 		t.Errorf("cells %x, want %x", got, want)

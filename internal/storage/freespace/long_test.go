@@ -12,8 +12,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// historyModel is the reference model for a long history: a busy flag per page, and the list of
-// allocated runs.
+// historyModel applies a history, which is a random sequence of Alloc and Free calls, to a Space,
+// and tracks the expected result: a busy flag per page, and the list of allocated runs (FreeRun
+// serves only as a range of pages here). Bitmap pages, the first page of each span, are not marked
+// in busy.
 type historyModel struct {
 	space     *freespace.Space
 	pages     *flatPages
@@ -79,7 +81,8 @@ func (m *historyModel) alloc(t *testing.T, n int, near page.No) {
 	}
 }
 
-// freeRun frees all pages of the i-th run.
+// freeAllocatedRun frees all pages of m.allocatedRuns[i], and checks that this changes neither the
+// number of bitmap pages nor the length of the file.
 func (m *historyModel) freeRun(t *testing.T, i int) {
 	t.Helper()
 	run, next, bitmaps := m.runs[i], m.space.NextPage(), m.pages.created
@@ -132,8 +135,10 @@ func historyLength(t *testing.T) int {
 	return 10_000_000
 }
 
-// The history oscillates between a nearly empty file and one in which the last page of the last
-// span is allocated. Near the top, it allocates single pages until none is left.
+// The history oscillates between a nearly empty file and a full one, in which every page of both
+// spans is allocated. While growing is set, seven of eight operations allocate; otherwise seven of
+// eight free. Once the file has almost reached the end of the second span, the history allocates
+// only single pages, so that it uses up every free page.
 func TestSpace_LeaksNoPagesInLongHistory(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)

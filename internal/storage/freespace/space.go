@@ -12,15 +12,15 @@ type Pages interface {
 	// Copy returns a writable version of page no. See btree.Pages.
 	Copy(no page.No) ([]byte, error)
 	// Create returns the writable bytes of page no, which has never been in use. The bytes are
-	// zero, except for the header fields that other packages manage (transaction and owner).
+	// zero, except for the two header fields that other packages manage: page.Tx and page.Owner.
 	Create(no page.No) ([]byte, error)
 }
 
 // Space allocates and frees pages within one write transaction. It is not safe for concurrent use.
 // After an error, the caller must roll back the transaction.
 //
-// A freed page can be allocated again immediately. Preserving its old contents for older snapshots
-// is the page table's responsibility.
+// A freed page can be allocated again immediately. Package storage preserves its old contents for
+// older snapshots.
 //
 // The methods of Pages must not call back into Space, because maintaining the bitmap never
 // allocates or frees a page. Space asserts this.
@@ -53,8 +53,9 @@ func (s *Space) View() View { return s.view }
 // Alloc allocates a run of n pages and returns the number of its first page. It returns a
 // *RunSizeError unless n is between 1 and RunPagesMax.
 //
-// Alloc prefers a tightly fitting run close to page near (0 for no preference), then any free run
-// below NextPage, and otherwise grows the file. A run never crosses a span boundary.
+// Alloc prefers a tightly fitting run close to nearPage (0 for no preference) in the same span. It
+// then tries the other spans in order, and grows the file only if no span has a long enough free
+// run below NextPage. A run never crosses a span boundary.
 func (s *Space) Alloc(n int, near page.No) (page.No, error) {
 	if n < 1 || n > RunPagesMax {
 		return 0, &RunSizeError{Pages: n}
@@ -84,8 +85,8 @@ func (s *Space) beginChange() {
 
 func (s *Space) endChange() { s.changing = false }
 
-// allocInSpan allocates n cells of a span close to cell near. It returns false if the span has no
-// such run below NextPage.
+// allocInSpan allocates n cells of a span close to nearCell. It returns false if the span has no
+// free run of that length below NextPage.
 func (s *Space) allocInSpan(span, n, near int) (page.No, bool, error) {
 	h := s.hints.spanHint(span)
 	if h.runMax < n {
@@ -105,8 +106,8 @@ func (s *Space) allocInSpan(span, n, near int) (page.No, bool, error) {
 }
 
 // grow allocates n pages at the end of the file, starting with any free pages that are already
-// there. If the last span is too short, grow starts a new span, and the remaining pages of the
-// previous span become free.
+// there. If the run would cross the end of the last span, grow starts a new span, and the remaining
+// pages of the previous span become free.
 func (s *Space) grow(n int) (page.No, error) {
 	span := s.view.spanCount() - 1
 	cells, err := s.view.cells(span)

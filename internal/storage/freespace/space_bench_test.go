@@ -70,7 +70,8 @@ func BenchmarkAlloc_Fragmented(b *testing.B) {
 }
 
 // BenchmarkAlloc_Miss requests two consecutive pages from a file that has only isolated free pages.
-// Each iteration also frees a page, which invalidates the hint and forces a new search.
+// Space remembers a failed search of a span (see Hints), so each iteration also allocates and frees
+// a single page, which forces a new search of that page's span.
 func BenchmarkAlloc_Miss(b *testing.B) {
 	for _, gap := range []int{2, 64} {
 		b.Run(fmt.Sprintf("gap=%d", gap), func(b *testing.B) {
@@ -85,8 +86,8 @@ func BenchmarkAlloc_Miss(b *testing.B) {
 	}
 }
 
-// BenchmarkAlloc_LastRun requests a run that exists only at the end of a span whose other free
-// pages are isolated.
+// BenchmarkAlloc_LastRun measures Fit, the search that Alloc uses, for a run that exists only at
+// the end of a span whose other free pages are isolated.
 func BenchmarkAlloc_LastRun(b *testing.B) {
 	cells := make(freespace.Cells, freespace.SpanPages/8)
 	for i := range cells {

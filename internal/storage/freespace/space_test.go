@@ -106,6 +106,8 @@ func TestAlloc_AllocatesPagesInOrder(t *testing.T) {
 	}
 }
 
+// Each call of wantAlloc gives the number of pages, the preferred position, and the expected first
+// page.
 func TestAlloc_UsesFreedPagesFirst(t *testing.T) {
 	s, _ := newSpace(t)
 	mustAlloc(t, s, 1000, 0)
@@ -121,7 +123,7 @@ func TestAlloc_UsesFreedPagesFirst(t *testing.T) {
 	wantAlloc(5, 0, 200)
 	wantAlloc(1, 0, 100)
 	wantAlloc(2, 890, 900)
-	wantAlloc(1, 5_000_000, 902) // past the end of the file
+	wantAlloc(1, 5_000_000, 902) // the preferred position is past the end of the file
 	wantAlloc(17, 0, 903)
 	wantAlloc(3, 0, 1003)
 	if got, want := s.NextPage(), page.No(1006); got != want {
@@ -129,6 +131,8 @@ func TestAlloc_UsesFreedPagesFirst(t *testing.T) {
 	}
 }
 
+// Hints lets a search skip the leading words of a bitmap that have no free cell. After a page in
+// such a word has been freed, the search must no longer skip that word.
 func TestAlloc_ReusesPagesFreedBeforeHintPosition(t *testing.T) {
 	s, _ := newSpace(t)
 	mustAlloc(t, s, 1000, 0)
@@ -155,10 +159,13 @@ func TestAlloc_GrowsFromFreePagesAtTheEnd(t *testing.T) {
 	}
 }
 
+// A run that does not fit into the rest of a span starts a new span. The pages that remain in the
+// old span must still be allocated later, although Hints had recorded that it has no free page.
 func TestAlloc_NeverCrossesABitmapPage(t *testing.T) {
 	s, pages := newSpace(t)
 	const second = freespace.FirstPage + freespace.SpanPages
-	if got := mustAlloc(t, s, 1, 0); got != 3 { // the hint now records that no page is free below the end
+	// Hints now records that the first span has no free page below NextPage
+	if got := mustAlloc(t, s, 1, 0); got != 3 {
 		t.Fatalf("got page %d, want 3", got)
 	}
 	if got := mustAlloc(t, s, freespace.RunPagesMax-11, 0); got != 4 {
@@ -198,6 +205,9 @@ func TestAlloc_RejectsInvalidRunLengths(t *testing.T) {
 	}
 }
 
+// Each call of wantRejected gives a first page and a number of pages. The cases are pages before
+// the first span, bitmap pages, runs that include the free pages 50 and 51, invalid lengths, and
+// runs that reach past the end of the file.
 func TestFree_RejectsUnallocatedPages(t *testing.T) {
 	s, _ := newSpace(t)
 	mustAlloc(t, s, freespace.RunPagesMax, 0)
@@ -294,7 +304,8 @@ func TestSpace_PropagatesPageErrors(t *testing.T) {
 	}
 }
 
-// model is a naive allocator with a busy flag per page.
+// model tracks the expected state of a Space, with a busy flag per page. Bitmap pages count as
+// busy.
 type model struct {
 	busy map[page.No]bool
 	next page.No

@@ -14,13 +14,16 @@ type Reader interface {
 
 // View is a read-only view of the free pages in one snapshot. Next is the snapshot's next page
 // number: pages at or after it have never been used.
+//
+// The file is divided into spans of SpanPages pages. The first page of each span is a bitmap page,
+// which holds one cell (a bit) for every page of the span; see format.go.
 type View struct {
 	Pages Reader
 	Next  page.No
 }
 
-// IsFree reports whether page no is available for allocation. Pages before the first span never
-// are, and pages at or after Next always are.
+// IsFree reports whether page no is available for allocation. Pages below FirstPage are never
+// available, and pages at or after Next always are.
 func (v View) IsFree(no page.No) (bool, error) {
 	if no < FirstPage || no >= v.Next {
 		return no >= v.Next, nil
@@ -102,7 +105,8 @@ func (v View) cells(span int) (Cells, error) {
 	return decodeBitmap(p, no)
 }
 
-// decodeBitmap verifies that p is bitmap page no, and returns its cells.
+// decodeBitmap verifies that p is bitmap page no, and returns its cells. Cell 0 describes the
+// bitmap page itself, so it is busy in every valid bitmap.
 func decodeBitmap(p []byte, no page.No) (Cells, error) {
 	if len(p) != page.SizeBytes || page.Number(p) != no || page.KindOf(p) != page.Bitmap {
 		return nil, &BitmapError{No: no}

@@ -6,14 +6,17 @@ import "time"
 type BusyTime [kindEnd]time.Duration
 
 // BusyTimeBetween returns how much of the interval between from and to was spent in each kind of
-// operation. It includes operations that are still running, but not events that have already left
-// the ring buffer.
+// operation. The times of operations that overlap are added up. It includes operations that are
+// still running, but not events that have already left the ring buffer.
+//
+// Events are ordered by the time at which they ended, so BusyTimeBetween reads the ring buffer in
+// batches from the newest event backward, until it reaches an event that ended before the interval.
 func (r *Recorder) BusyTimeBetween(from, to time.Time) (spent BusyTime) {
 	add := func(kind Kind, start, end time.Time) {
 		spent[kind] += max(0, min(end.Sub(from), to.Sub(from))-max(0, start.Sub(from)))
 	}
-	// read before the completed events, so that an operation that ends in between is counted twice
-	// rather than missed
+	// The running operations are read before the completed events, so that an operation that ends
+	// in between is counted twice rather than missed.
 	running := r.Running()
 	for _, op := range running {
 		add(op.Kind, op.Start, to)

@@ -7,6 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/iometrics"
 )
 
+// The interval runs from 50.5 ms to 350 ms. It contains the second half of one write, 149 whole
+// writes, and the first 50 ms of a sync that starts at 300 ms.
 func TestBusyTimeBetween_CountsOnlyTimeWithinInterval(t *testing.T) {
 	clock := newClock()
 	r, start := iometrics.New(iometrics.Options{Now: clock.read}), clock.now

@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// FormatError reports a file that is not a recording in this format, or is incomplete.
+// FormatError reports that the input of ReadExport is not a valid export file, or is truncated.
 type FormatError struct {
 	Line   int // 1-based
 	Reason string

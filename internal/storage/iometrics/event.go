@@ -22,5 +22,5 @@ type Running struct {
 	File  string
 	Start time.Time
 	Bytes int64
-	Slow  bool // the operation has already been reported as slow
+	Slow  bool // Watch.Poll has already reported the operation as hanging
 }

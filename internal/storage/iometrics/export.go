@@ -13,8 +13,8 @@ import (
 // Export is a recording of the I/O of one database's environments, taken at one point in time.
 type Export struct {
 	Database string
-	Node     string    // node tag
-	Taken    time.Time // UTC
+	Node     string    // tag of the node that made the recording, such as "A"
+	Taken    time.Time // time of the recording, UTC
 
 	Environments []Environment
 }

@@ -70,6 +70,8 @@ func TestExport_RoundTrips(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) { check(t, drawExport(t)) })
 }
 
+// drawExport generates a valid Export. Its times are at most 7 billion seconds after 1970, because
+// ReadExport rejects years after 2200.
 func drawExport(t *rapid.T) iometrics.Export {
 	instant := rapid.Custom(func(t *rapid.T) time.Time {
 		return time.Unix(rapid.Int64Range(0, 7_000_000_000).Draw(t, "seconds"), rapid.Int64Range(0, 999_999_999).Draw(t, "nanoseconds")).UTC()
@@ -93,6 +95,10 @@ func drawExport(t *rapid.T) iometrics.Export {
 	return export
 }
 
+// Each call of wantFormatError gives the expected line number, a part of the expected reason, and
+// the input. In the encoding of sampleExport, line 1 is the head, lines 2 and 5 are environments,
+// lines 3, 4 and 6 are events, and line 7 is the last line. The duration of 562949953.5 ms is just
+// above DurationMax.
 func TestReadExport_ReportsLineAndReason(t *testing.T) {
 	valid := string(appendExport(nil, sampleExport()))
 	wantFormatError := func(line int, reason, text string) {
@@ -133,7 +139,7 @@ func TestReadExport_ReportsLineAndReason(t *testing.T) {
 }
 
 // FuzzReadExport checks that ReadExport never panics, and that every export it accepts survives a
-// round trip.
+// round trip and can be drawn by a Timeline.
 func FuzzReadExport(f *testing.F) {
 	f.Add(appendExport(nil, sampleExport()))
 	f.Add(appendExport(nil, iometrics.Export{}))

@@ -43,8 +43,8 @@ type bodyLine struct {
 	Events *int // total number of events; only in the last line
 }
 
-// AppendEvent appends e as a JSON object. Export files, responses and messages all use this
-// encoding.
+// AppendEvent appends e as a JSON object. Export files, HTTP responses and the messages of the live
+// I/O stream all use this encoding.
 func AppendEvent(dst []byte, e Event) []byte {
 	dst = append(dst, `{"Sequence":`...)
 	dst = strconv.AppendUint(dst, e.Sequence, 10)
@@ -79,7 +79,8 @@ func AppendMilliseconds(dst []byte, d time.Duration) []byte {
 	if rest == 0 {
 		return dst
 	}
-	// the leading 1 preserves the fraction's leading zeros
+	// Adding 1,000,000 pads the fraction to six digits after a leading 1, which is dropped below:
+	// 50 ns becomes "1000050", and then ".00005".
 	digits := strconv.AppendInt(nil, int64(time.Millisecond)+rest, 10)
 	end := len(digits)
 	for digits[end-1] == '0' {
@@ -116,8 +117,8 @@ func (l *bodyLine) toEvent() (e Event, reason string) {
 	}, ""
 }
 
-// isValidTime reports whether t, and the end of any event that starts at t, can be represented as
-// nanoseconds since 1970.
+// isValidTime reports whether t is in the years 1970 to 2200. In that range, both t and the end of
+// any event that starts at t fit into an int64 as nanoseconds since 1970.
 func isValidTime(t time.Time) bool {
 	const yearMin, yearMax = 1970, 2200
 	return t.UTC().Year() >= yearMin && t.UTC().Year() <= yearMax

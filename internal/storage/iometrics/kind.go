@@ -9,13 +9,13 @@ type Kind uint8
 // each consist of several such calls.
 const (
 	JournalWrite Kind = iota + 1 // writing a commit's record, which is durable when the write returns
-	JournalFill                  // filling a new journal file with zeros
+	JournalFill                  // preallocating a new journal file, or filling it with zeros
 	DataWrite                    // writing a run of pages to the data file
-	DataGrow                     // preallocating blocks for the data file or a new journal
+	DataGrow                     // preallocating blocks for the data file
 	HeaderWrite                  // writing a header file
 	OtherWrite                   // writing any other file
 	Sync                         // syncing a file or directory
-	Flush                        // copying committed pages to the data file, from selecting them to the last write
+	Flush                        // a whole flush: selecting committed pages, and writing them to the data file
 	Recovery                     // replaying the journals when the environment is opened
 
 	kindEnd
@@ -58,7 +58,7 @@ func parseKind(name string) (Kind, bool) {
 // amount of work.
 func (k Kind) IsSingleCall() bool { return k < Flush }
 
-// Track identifies the row of a timeline on which a kind is drawn.
+// Track identifies the row of a Timeline on which a kind is drawn.
 type Track uint8
 
 // The tracks of a timeline, from top to bottom.

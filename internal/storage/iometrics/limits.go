@@ -11,12 +11,14 @@ const (
 	// eventsMin is the initial capacity of the ring buffer. It keeps the cost at 12 KiB per
 	// database on a node with hundreds of idle databases.
 	eventsMin = 256
-	// copyEventsMax is the maximum number of events that are copied per acquisition of the lock.
+	// copyEventsMax is the maximum number of events that a reader copies each time it holds
+	// Recorder.mu.
 	copyEventsMax = 32
 	// MinutesMax is the number of minutes for which per-minute statistics are kept.
 	MinutesMax = 60
-	// runningMax is the number of concurrent operations that can be tracked. An environment has
-	// only its writer and three background goroutines.
+	// runningMax is the number of concurrent operations that can be tracked. That is ample, because
+	// the I/O of an environment comes from its writer and three background goroutines: the flusher,
+	// the syncer and the journal preparer.
 	runningMax = 16
 	// SlowMax is the number of slow operations that are listed. Older slow operations are only
 	// counted.
@@ -32,8 +34,8 @@ const (
 	// environmentsMax limits the number of environments in an export file, which covers a database
 	// and its indexes.
 	environmentsMax = 1024
-	// importEventsMax limits the number of events in an export file. A million events take 100 MB
-	// of memory to read.
+	// fileEventsMax limits the number of events that ReadExport accepts in one export file. A
+	// million events take 100 MB of memory to read.
 	importEventsMax = 1 << 20
 	// timelineWidthMax limits the number of columns in a timeline.
 	timelineWidthMax = 1000

@@ -8,9 +8,9 @@ import (
 )
 
 // DefaultSlowAfter is the default duration at which an operation counts as slow. It is ten thousand
-// times a small durable write on a typical disk and fifty times a sync on a memory card, so it
-// indicates a failing disk rather than a cheap one. It is also short enough that a caller waiting
-// for the write has not yet given up.
+// times as long as a small durable write takes on a typical disk, and fifty times as long as a sync
+// takes on a memory card, so it indicates a failing disk rather than a cheap one. It is also short
+// enough that a caller waiting for the write has not yet given up.
 const DefaultSlowAfter = time.Second
 
 // Options configures a Recorder. Now is required.
@@ -50,11 +50,11 @@ type Op struct {
 	slot     int8 // index in runningOps, or noSlot if all slots were in use
 }
 
-// Begin records the start of an operation on file. bytes is its size, as far as the caller knows
-// it. The caller must call Done or DoneBytes on the result.
+// Begin records the start of an operation on file. bytes is the size of the operation, as far as
+// the caller knows it. The caller must call Done or DoneBytes on the result.
 //
-// The Recorder retains file, so callers should pass the same string for the same name instead of
-// building a new one.
+// Every event retains its file name. Callers should therefore reuse one string per file instead of
+// building a new one for each operation, so that the events share its memory.
 func (r *Recorder) Begin(kind Kind, file string, bytes int64) Op {
 	op := Op{recorder: r, start: r.now(), bytes: bytes, file: file, kind: kind}
 	r.mu.Lock()
@@ -94,9 +94,9 @@ func (r *Recorder) Last() uint64 {
 	return r.ring.last
 }
 
-// Since appends to dst at most limit events with a sequence number greater than sequence, oldest
-// first. lost is the number of such events that had already been overwritten. The result may
-// include operations that end while Since is copying.
+// Since appends to dst at most limit events whose sequence number is greater than the argument
+// after, oldest first. lost is the number of such events that had already been overwritten. The
+// result may include operations that end while Since is copying.
 func (r *Recorder) Since(sequence uint64, limit int, dst []Event) (events []Event, lost uint64) {
 	for limit > 0 {
 		var batchLost uint64

@@ -20,8 +20,8 @@ func (c *fakeClock) read() time.Time { return c.now }
 
 func (c *fakeClock) advance(d time.Duration) { c.now = c.now.Add(d) }
 
-// However operations overlap, the recorder retains the newest events and has correct statistics for
-// all of them.
+// No matter how operations overlap, the recorder retains the newest events, and its statistics
+// count all events, including the overwritten ones.
 func TestRecorder_MatchesListOfEvents(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		clock := newClock()
@@ -44,7 +44,7 @@ type model struct {
 type runningOp struct {
 	op      iometrics.Op
 	event   iometrics.Event
-	tracked bool // a slot was free when the operation began
+	tracked bool // Recorder.Running lists the operation: fewer than 16 (runningMax) were listed when it began
 }
 
 func (m *model) begin(t *rapid.T) {
@@ -108,6 +108,8 @@ func (m *model) recordEnd(e iometrics.Event) {
 	m.totals[e.Kind] = total
 }
 
+// check compares the recorder's events, totals and running operations with the model. The limits 31
+// and 33 are on either side of the 32 events (copyEventsMax) that Since copies at once.
 func (m *model) check(t *rapid.T) {
 	after := uint64(rapid.IntRange(0, len(m.events)).Draw(t, "after"))
 	limit := rapid.SampledFrom([]int{0, 1, 31, 33, 100, iometrics.EventsMax}).Draw(t, "limit")
@@ -180,7 +182,8 @@ func TestRecorder_AssignsEventsToMinuteOfTheirEnd(t *testing.T) {
 
 // Concurrent readers see every event of many concurrent writers exactly once.
 func TestRecorder_IsSafeForConcurrentUse(t *testing.T) {
-	// more writers than can be tracked, but fewer events than the ring holds
+	// There are more writers than the recorder can track as running, but fewer events than the ring
+	// holds, so no event is lost.
 	const writers, eventsPerWriter = 20, 300
 	r := iometrics.New(iometrics.Options{Now: time.Now})
 	var writing, reading sync.WaitGroup
@@ -239,6 +242,9 @@ func TestRecorder_DoesNotAllocate(t *testing.T) {
 }
 
 // A Watch reports an operation once while it hangs, and once when it completes after being slow.
+//
+// The hanging sync and the flush become events 1 and 2. SlowMax+5 slow syncs follow, which makes
+// SlowMax+6 slow operations in all. Only the last SlowMax of them are listed, starting with event 8.
 func TestWatch_ReportsEachSlowOperationOnce(t *testing.T) {
 	clock := newClock()
 	r := iometrics.New(iometrics.Options{Now: clock.read, SlowAfter: 5 * time.Second})

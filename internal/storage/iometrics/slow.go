@@ -11,6 +11,8 @@ type runningOps struct {
 	ops  [runningMax]runningOp
 }
 
+// runningOp is an operation in progress. Watch.Poll sets countedAsSlow when it finds the operation
+// hanging, so that the operation is not counted again when it ends.
 type runningOp struct {
 	start time.Time
 	bytes int64
@@ -68,7 +70,9 @@ func (l *slowList) add(e Event) {
 	l.count++
 }
 
-// since returns the retained events that were added after the first seen events, oldest first.
+// since returns the retained events, oldest first. It omits as many of the earliest events ever
+// added as the argument skip specifies, so a caller that passes an earlier value of count gets only
+// the events added since then.
 func (l *slowList) since(seen uint64) []Event {
 	if l.count > SlowMax {
 		seen = max(seen, l.count-SlowMax)
@@ -111,9 +115,10 @@ type Watch struct {
 // Watch returns a new Watch that has not reported anything yet.
 func (r *Recorder) Watch() *Watch { return &Watch{recorder: r} }
 
-// Poll returns the operations that have become slow since the previous call. hanging lists the ones
-// that are still running, each only once, and ended lists the ones that have completed. Calls must
-// not be concurrent.
+// Poll returns what is new since the previous call. hanging lists the running operations that have
+// become slow, each only once, and ended lists the slow operations that have completed. An
+// operation can therefore appear first in hanging and, in a later call, in ended. Calls must not be
+// concurrent.
 func (w *Watch) Poll() (hanging []Running, ended []Event) {
 	r := w.recorder
 	now := r.now()

@@ -78,7 +78,8 @@ func timeRange(events []Event) (from, to time.Time) {
 	return from, to
 }
 
-// drawTracks draws the time axis and, below it, one row per track.
+// drawTracks draws the time axis and, below it, one row per track that has events. The axis is 10
+// characters wider than t.Width, because each row also has a label of 8 characters and two bars.
 func (t Timeline) drawTracks(b *strings.Builder, events []Event, from, to time.Time) {
 	width := time.Duration(t.Width)
 	columnDuration := max(to.Sub(from)/width, 1)
@@ -146,10 +147,10 @@ func writeStats(b *strings.Builder, events []Event) {
 	}
 }
 
-// longestShown is the number of operations that writeLongest lists as the longest.
+// longestShown is the number of operations that writeLongestAndFailed lists as the longest.
 const longestShown = 5
 
-// writeLongest lists the longest single-call operations, and then all failed operations.
+// writeLongestAndFailed lists the longest single-call operations, and then all failed operations.
 func writeLongest(b *strings.Builder, events []Event) {
 	single := slices.DeleteFunc(slices.Clone(events), func(e Event) bool { return !e.Kind.IsSingleCall() })
 	slices.SortStableFunc(single, func(a, b Event) int { return cmp.Compare(b.Duration, a.Duration) })

@@ -10,6 +10,8 @@ import (
 )
 
 // The workload is one second of commits, a concurrent flush, and the sync that follows the flush.
+// The path contains a terminal escape sequence, which Draw must make harmless. The expected text
+// starts with a newline for readability, which wantDrawing drops.
 func TestTimeline_DrawsKnownWorkload(t *testing.T) {
 	origin := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	const ms = time.Millisecond
@@ -24,8 +26,8 @@ func TestTimeline_DrawsKnownWorkload(t *testing.T) {
 	}
 	add(iometrics.DataWrite, "data", 295*ms, 105*ms, 1<<20)
 	add(iometrics.DataWrite, "data", 400*ms, 150*ms, 1<<20)
-	// The flush spans the two writes. Their overlap counts once, and the flush's first 10 ms are
-	// visible in the drawing.
+	// The flush spans the two data writes and shares their track, where overlapping time counts
+	// once. It starts 10 ms before the end of a 50 ms column, which therefore shows a low bar.
 	add(iometrics.Flush, "data", 290*ms, 270*ms, 2<<20)
 	add(iometrics.Sync, "data", 560*ms, 440*ms, 0)
 	events[len(events)-1].Failed = true

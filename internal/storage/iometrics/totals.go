@@ -5,7 +5,9 @@ import (
 	"time"
 )
 
-// Totals holds the statistics of one kind of operation since the environment was opened.
+// Totals holds the statistics of one kind of operation since the environment was opened. Count is
+// the number of completed operations, including the Failed ones. Time is the sum of their
+// durations, and Longest is the maximum.
 type Totals struct {
 	Kind          Kind
 	Count, Failed uint64
@@ -43,7 +45,8 @@ func (h *Histogram) Quantile(q float64) time.Duration {
 	return 0
 }
 
-// Minute holds the statistics of the operations of one kind that ended during one minute.
+// Minute holds the statistics of the operations of one kind that ended during one minute. The
+// fields have the same meaning as in Totals.
 type Minute struct {
 	Kind          Kind
 	Start         time.Time // start of the minute, UTC
@@ -54,11 +57,13 @@ type Minute struct {
 
 // kindStats holds the statistics of one kind of operation. It is guarded by Recorder.mu.
 type kindStats struct {
-	totals  Totals
-	minutes *[MinutesMax]minuteStats // allocated on the first event, because most kinds are rare
+	totals Totals
+	// indexed by unixMinute % MinutesMax; allocated on the first event, because most kinds are rare
+	minutes *[MinutesMax]minuteStats
 }
 
-// minuteStats is a compact form of Minute. number is in minutes since 1970.
+// minuteStats is a compact form of Minute. unixMinute is the start of the minute, in minutes since 1970.
+// The fields time and longest are in nanoseconds.
 type minuteStats struct {
 	number        int64
 	count         uint64

@@ -12,7 +12,9 @@ const (
 	Free                   // the page or run was freed; the change has no ranges and no hash
 )
 
-// Change describes what one transaction did to one page or run of pages.
+// Change describes what one transaction did to one page or run of consecutive pages. The new
+// contents are given as ranges, each of which holds the bytes to write at one offset (see
+// AppendDiff).
 type Change struct {
 	Page   uint64
 	Pages  int // number of pages in the run; 1 for a single page
@@ -44,6 +46,8 @@ func AppendPage(dst []byte, page, hash uint64, before, after []byte) []byte {
 	return AppendDiff(dst, before, after)
 }
 
+// appendChange appends the two uvarints that start every change: the page number, and the number of
+// pages with the kind packed into its two lowest bits.
 func appendChange(dst []byte, page uint64, pages int, kind ChangeKind) []byte {
 	dst = binary.AppendUvarint(dst, page)
 	return binary.AppendUvarint(dst, uint64(pages)<<2|uint64(kind))

@@ -18,14 +18,15 @@ type Cipher interface {
 	Algorithm() uint8
 	// Nonce returns a nonce that, with overwhelming probability, has never been used before.
 	Nonce() ([NonceBytes]byte, error)
-	// SealRecord encrypts payload in place and sets tag, which also authenticates associated.
+	// SealRecord encrypts payload in place with the key of transaction tx, and sets tag. The tag
+	// authenticates both the payload and the associated data, which is not encrypted.
 	SealRecord(payload []byte, tag *[TagBytes]byte, nonce [NonceBytes]byte, tx uint64, associated []byte)
 	// OpenRecord decrypts payload in place. It returns an error if authentication fails.
 	OpenRecord(payload []byte, tag [TagBytes]byte, nonce [NonceBytes]byte, tx uint64, associated []byte) error
 }
 
 // encrypt encrypts payload in place and stores the tag, nonce and algorithm in header. All other
-// header fields except the hash must already be set.
+// header fields except the hash must already be set, because the tag authenticates the header.
 func encrypt(header, payload []byte, tx uint64, c Cipher) error {
 	nonce, err := c.Nonce()
 	if err != nil {
@@ -40,7 +41,8 @@ func encrypt(header, payload []byte, tx uint64, c Cipher) error {
 }
 
 // decrypt returns the plaintext of payload: payload itself if the record is not encrypted, and
-// otherwise a buffer owned by d.
+// otherwise a buffer owned by d. The associated data is the header as encrypt saw it, with the hash
+// and the tag still zero.
 func (d *Decoder) decrypt(header, payload []byte) ([]byte, error) {
 	algorithm := header[cipherOff]
 	switch {

@@ -36,8 +36,8 @@ var zeros [PageBytes]byte
 // range (uvarint), and its bytes. A length of 0 terminates the list. Ranges resolve to absolute
 // offsets and contain the new bytes themselves, so applying them is idempotent.
 func AppendDiff(dst, before, after []byte) []byte {
-	// check first, because an unconditional Assert would allocate for its two arguments on every
-	// page
+	// The if statement guards Assert, because an unconditional call would allocate for its two
+	// format arguments on every page.
 	if len(before) != len(after) || len(after)%8 != 0 {
 		invariant.Assert(false, "diff of %d bytes against %d", len(after), len(before))
 	}
@@ -56,12 +56,13 @@ func AppendDiff(dst, before, after []byte) []byte {
 	}
 }
 
-// AppendNew appends the ranges that turn zeros into after.
+// AppendDiffFromZeros appends the ranges that turn a page or run of zeros into after.
 func AppendNew(dst, after []byte) []byte {
 	if len(after) == PageBytes {
 		return AppendDiff(dst, zeros[:], after)
 	}
-	// An overflow run holds one large value, so it is not worth searching for gaps of zeros.
+	// Only an overflow run is longer than a page. It holds one large value, so it is not worth
+	// searching for gaps of zeros.
 	if content := bytes.TrimRight(after, "\x00"); len(content) > 0 {
 		dst = appendRange(dst, 0, content)
 	}
@@ -102,8 +103,9 @@ func appendRange(dst []byte, distance int, content []byte) []byte {
 	return append(dst, content...)
 }
 
-// decodeRange decodes one range, whose distance is relative to off. content is nil at the end of
-// the list.
+// decodeRange decodes one range of a page or run of size bytes. off is the end of the previous
+// range. It returns the range's bytes and the offset, start, at which they belong. content is nil
+// at the end of the list.
 func decodeRange(src []byte, off, size int) (content []byte, start int, rest []byte, err error) {
 	length, n := binary.Uvarint(src)
 	if n <= 0 {

@@ -27,7 +27,7 @@ func TestDiff_TurnsBeforeIntoAfter(t *testing.T) {
 }
 
 // wantApplies checks that applying ranges to a copy of before produces after. It applies them
-// twice, as recovery may.
+// twice, as recovery may. It also appends an 'x' to the ranges, which Apply must return unconsumed.
 func wantApplies(t *testing.T, ranges, before, after []byte) {
 	t.Helper()
 	got := bytes.Clone(before)
@@ -45,6 +45,8 @@ func wantApplies(t *testing.T, ranges, before, after []byte) {
 	}
 }
 
+// randomPage returns a page with a random prefix, followed by zeros. The prefix uses only the byte
+// values 0 to 3, so that a random change often leaves a byte as it was.
 func randomPage(random *rand.Rand) []byte {
 	p := make([]byte, journal.PageBytes)
 	for i := range p[:random.IntN(len(p)+1)] {
@@ -53,6 +55,8 @@ func randomPage(random *rand.Rand) []byte {
 	return p
 }
 
+// Each expected size is the sum of the terminator (1 byte), the lengths and distances of the
+// ranges, and the bytes in the ranges.
 func TestDiff_IsSmallForSmallChanges(t *testing.T) {
 	wantDiffBytes := func(want int, change func(p []byte)) {
 		t.Helper()
@@ -62,14 +66,17 @@ func TestDiff_IsSmallForSmallChanges(t *testing.T) {
 			t.Errorf("the encoded ranges have %d bytes, want %d", got, want)
 		}
 	}
-	wantDiffBytes(1, func([]byte) {})                             // only the terminator
-	wantDiffBytes(1+2+1, func(p []byte) { p[0] = 1 })             // length, distance, byte
+	wantDiffBytes(1, func([]byte) {}) // only the terminator
+	// one byte each for the length, the distance and the content
+	wantDiffBytes(1+2+1, func(p []byte) { p[0] = 1 })
 	wantDiffBytes(1+3+1, func(p []byte) { p[8191] = 1 })          // the distance takes two bytes
 	wantDiffBytes(1+2+9, func(p []byte) { p[3], p[11] = 1, 1 })   // a small gap is included in the range
 	wantDiffBytes(1+2*2+2, func(p []byte) { p[0], p[64] = 1, 1 }) // a large gap starts a new range
 	wantDiffBytes(1+3+300, func(p []byte) { copy(p, bytes.Repeat([]byte{1}, 300)) })
 }
 
+// The expected size is the sum of the terminator, the length (2 bytes), the distance, and bytes 0
+// to 9000 of the run.
 func TestAppendNew_EncodesRunUpToLastNonzeroByte(t *testing.T) {
 	run := make([]byte, 3*journal.PageBytes)
 	run[5], run[9000] = 1, 2
@@ -80,6 +87,10 @@ func TestAppendNew_EncodesRunUpToLastNonzeroByte(t *testing.T) {
 	wantApplies(t, ranges, make([]byte, len(run)), run)
 }
 
+// A range is a length, a distance and its bytes, and the destination has 16 bytes. The first three
+// inputs end before the length, the distance and the bytes. The next two extend past the
+// destination. The last two have the largest uint64 as their length and as their distance, which
+// must not overflow the bounds check.
 func TestApply_RejectsMalformedRanges(t *testing.T) {
 	wantRejected := func(src []byte) {
 		t.Helper()

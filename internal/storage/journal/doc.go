@@ -2,16 +2,20 @@
 // replays them, and recycles the journal files that hold them.
 //
 // Start at Log.Append (log.go) and Replay (replay.go). format.go and docs/format/journal.md
-// describe the record format.
+// describe the record format. For backups, a Follower (follow.go) reads the records of a live log,
+// and a Rebuilder (rebuild.go) turns such records back into files.
 //
 // A record holds one transaction: a header, followed by a diff against the previous version of each
 // page that the transaction modified (change.go, diff.go). A record is durable when Append returns.
 // That takes a single write, because it overwrites blocks that already exist: files are filled with
 // zeros, or recycled, before they are needed (pool.go).
 //
+// When the caller no longer needs the records in a file, it retires the file. A retired file is
+// either deleted or kept as a spare, which is later recycled: renamed, and overwritten with new
+// records.
+//
 // The package sees pages only as page numbers and runs of PageBytes bytes. It leaves failure
-// handling to the caller, which must not append again after an error from Append, unless the error
-// came from creating a file and is transient according to vfs.IsTransient.
+// handling to the caller. Log.Append says after which errors the log may still be used.
 //
 // The only lock is pool.mu, which is not held during file operations. The only goroutines are those
 // of Replay, which applies one record while it reads the next.

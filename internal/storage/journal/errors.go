@@ -9,8 +9,8 @@ import (
 // CorruptError reports a gap in the log: a record is missing or invalid although valid records
 // follow it, or the file at which replay starts is missing.
 //
-// Opening with Storage.Dangerous.IgnoreInvalidJournalErrors (Options.IgnoreInvalid) recovers the
-// records before the gap.
+// With Options.IgnoreInvalid, which is the server setting
+// Storage.Dangerous.IgnoreInvalidJournalErrors, Replay recovers the records before the gap instead.
 type CorruptError struct {
 	At     Position // position at which the next valid record was expected
 	Reason string   // what was found, in lower case

@@ -14,7 +14,8 @@ const (
 	fileSuffix  = ".journal"
 	sparePrefix = "spare-"
 	tempName    = "making.new" // a file that is being filled with zeros; discarded after a crash
-	nameDigits  = 19           // digits of the largest int64, so that names sort numerically
+	// numbers are zero-padded to the length of the largest int64, so that names sort numerically
+	nameDigits = 19
 )
 
 // fileInfo describes one journal file, either in use or spare.

@@ -16,14 +16,14 @@ import (
 // ErrNoSuccessor reports that the journals do not contain the next record that a Follower needs.
 var ErrNoSuccessor = errors.New("the next record is not in the journals")
 
-// Follower reads committed records while the writer keeps appending. It returns them in their
-// stored form, so it needs no cipher. The caller must prevent the files from being retired. A
-// Follower never reads past the end position that it was given, because a write may be in progress
-// there.
+// Follower reads committed records while the writer keeps appending. It returns them as they are
+// stored, without decompressing or decrypting them, so it needs no cipher. The caller must prevent
+// the files from being retired. A Follower never reads past the end position that it was given,
+// because a write may be in progress there.
 type Follower struct {
 	opts Options
-	// point after the last record read; the next record may be in a later file, and this file may
-	// no longer exist
+	// the point after the last record read; the next record may be in a later file, and the file
+	// that current.Journal names may no longer exist
 	current     Start
 	end         Position
 	window      fileWindow
@@ -127,8 +127,9 @@ func (f *Follower) read(p Position) (Header, []byte, error) {
 	return h, record, nil
 }
 
-// loadFileNumbers loads f.fileNumbers on first use. It looks only at file names, because files may
-// be created and renamed concurrently.
+// loadFileNumbers loads f.fileNumbers on first use. Unlike listFiles, it looks only at the names,
+// because files are created and renamed concurrently, and Stat would fail for a file that has been
+// renamed since it was listed.
 func (f *Follower) loadFileNumbers() error {
 	if f.fileNumbers != nil {
 		return nil

@@ -5,8 +5,8 @@ import "github.com/rookerydb/rookery/internal/base/vfs"
 // PageBytes is the size of a page. Package storage asserts that it equals page.SizeBytes.
 const PageBytes = 8192
 
-// BlockBytes is the alignment of records, which are padded to a multiple of it, as write-through
-// files require.
+// BlockBytes is the alignment of records, which are padded to a multiple of it, as files opened
+// with vfs.WriteThrough require.
 const BlockBytes = vfs.AlignBytes
 
 // HeaderBytes is the length of a record header.
@@ -26,7 +26,7 @@ const (
 	hashOff     = 8   // u64, XXH3-64 of everything from versionOff to the end of the stored payload
 	versionOff  = 16  // u16
 	flagsOff    = 18  // u16, see flagCompressed
-	stateLenOff = 20  // u16, length of the state
+	stateLenOff = 20  // u16, length of Header.State
 	envOff      = 24  // 16 bytes, environment ID
 	journalOff  = 40  // u64, number of the journal file
 	txOff       = 48  // u64, transaction ID
@@ -34,11 +34,12 @@ const (
 	storedOff   = 64  // u64, length of the stored payload that follows the header
 	rawOff      = 72  // u64, length of the payload after decompression
 	nextPageOff = 80  // u64, number of pages that the data file needs after this transaction
-	stateOff    = 96  // StateBytesMax bytes, the state after this transaction, encoded by the caller
+	stateOff    = 96  // StateBytesMax bytes reserved for Header.State
 	tagOff      = 224 // 16 bytes, authentication tag; the associated data is the header with hash and tag zeroed
 	nonceOff    = 240 // 12 bytes
 	cipherOff   = 252 // u8, encryption algorithm; 0 for a plaintext payload
 )
 
-// flagCompressed marks a payload that is compressed as a single S2 block.
+// flagCompressed marks a payload that is compressed as a single block in the S2 format, an
+// extension of Snappy.
 const flagCompressed = 1

@@ -27,8 +27,9 @@ type Options struct {
 	CompressAbove      int    // payloads longer than this many bytes are compressed
 	IgnoreInvalid      bool   // Replay stops at the first invalid record, even if valid records follow
 	Cipher             Cipher // nil for plaintext records
-	// Replayed is the number of the last file in which Replay found records, or 0 if that is
-	// unknown. Create may immediately reuse files with higher numbers.
+	// LastReplayedJournal is the number of the last file in which Replay found records, or 0 if
+	// that is unknown. Files with higher numbers were prepared but never used, so Create may reuse
+	// them immediately.
 	Replayed uint64
 }
 
@@ -58,7 +59,8 @@ type AppendResult struct {
 // the hash that the first record stores as its predecessor's.
 //
 // Existing journals remain until they are retired, and existing spares are reused. If the returned
-// error is transient according to vfs.IsTransient, Create may be called again.
+// error is transient according to vfs.IsTransient and is not a *WriteError, Create may be called
+// again.
 func Create(opts Options, prevHash uint64) (*Log, error) {
 	p, err := newPool(opts)
 	if err != nil {
@@ -78,9 +80,10 @@ func (l *Log) End() Position { return Position{Journal: l.number, Off: l.off} }
 // Append writes one record with the changes in payload, and returns once it is durable. It fills in
 // the header's Env, Journal, Prev and Hash.
 //
-// If the error is transient according to vfs.IsTransient and is not a *WriteError, nothing was
-// written and Append may be called again. After a *WriteError the contents of the disk are unknown.
-// The log must not be used after any error that is not transient.
+// After a *WriteError the contents of the disk are unknown, and the log must not be used any more.
+// After a *TooLargeError, or any other error that is transient according to vfs.IsTransient,
+// nothing was written and Append may be called again. The log must not be used after any of the
+// remaining errors.
 func (l *Log) Append(h Header, payload []byte) (AppendResult, error) {
 	if len(payload) > PayloadBytesMax {
 		return AppendResult{}, &TooLargeError{Bytes: len(payload)}
@@ -137,7 +140,7 @@ func (l *Log) rotate(minBytes int64) error {
 // other than the writer. It is cheap when there is nothing to do.
 func (l *Log) Prepare() error { return l.pool.prepare() }
 
-// Retire turns the files whose numbers are less than before into spares, or deletes them. Calls
+// Retire turns the files whose numbers are less than firstKept into spares, or deletes them. Calls
 // must not be concurrent with each other.
 func (l *Log) Retire(before uint64) error { return l.pool.retire(before) }
 
@@ -146,8 +149,8 @@ func (l *Log) Close() error {
 	return errors.Join(l.current.Close(), l.pool.close())
 }
 
-// WriteError reports that a record could not be written. How much of it reached the disk is
-// unknown.
+// WriteError reports a failure after which it is unknown what reached the disk: in writing a
+// record, in closing the previous file, or in syncing the directory after a file got its name.
 type WriteError struct {
 	At  Position
 	Err error

@@ -39,7 +39,9 @@ func createLog(t *testing.T, opts journal.Options) *journal.Log {
 	return log
 }
 
-// appendRecord appends a record whose payload is size bytes of text.
+// appendRecord appends the record of transaction tx, with the state "state <tx>" and a payload of
+// size bytes of text. With the size 3000, which most tests use, the record fills one block of 4096
+// bytes.
 func appendRecord(t *testing.T, log *journal.Log, tx, size int) journal.AppendResult {
 	t.Helper()
 	result, err := log.Append(journal.Header{Tx: uint64(tx), NextPage: 3, State: fmt.Append(nil, "state ", tx)}, newPayload(tx, size))
@@ -53,7 +55,8 @@ func newPayload(tx, size int) []byte {
 	return []byte(strings.Repeat(fmt.Sprint("tx ", tx, ";"), size)[:size])
 }
 
-// replay replays the log and returns one line of text per record.
+// replay replays the log and returns one line of text per record: its transaction, its state and
+// the length of its payload, such as "6 state 6 3000".
 func replay(opts journal.Options, from journal.Start) (lines []string, end journal.ReplayResult, err error) {
 	end, err = journal.Replay(opts, from, func(r journal.Record) error {
 		lines = append(lines, fmt.Sprintf("%d %s %d", r.Tx, r.State, len(r.Payload)))
@@ -130,6 +133,8 @@ func TestReplay_EndsAtATornRecord(t *testing.T) {
 	}
 }
 
+// flipBit takes a file number and an offset in that file. The records are 4096 bytes apart, and
+// each starts with a header of 256 bytes.
 func TestReplay_RejectsGapInLog(t *testing.T) {
 	wantGapDetected := func(name string, damage func(disk *memfs.FS)) {
 		t.Helper()
@@ -226,6 +231,8 @@ func prevHash(t *testing.T, disk vfs.FS, number uint64) uint64 {
 	return firstRecord(t, disk, number).Prev
 }
 
+// Two records fill the first file, so the third needs a new file, for which the disk has too little
+// space.
 func TestAppend_RecoversFromFullDisk(t *testing.T) {
 	disk := newDisk(t)
 	log := createLog(t, testOptions(disk))
@@ -340,7 +347,8 @@ func TestRetire_DeletesOversizedFiles(t *testing.T) {
 }
 
 // A valid record of the next transaction that does not store its predecessor's hash belongs to a
-// different log, one that was restarted from a different header.
+// different history of the environment, and must not be applied. The test writes such a record with
+// a second Log, created with an arbitrary wrong hash.
 func TestReplay_RejectsRecordFromAnotherHashChain(t *testing.T) {
 	disk := newDisk(t)
 	log := createLog(t, testOptions(disk))

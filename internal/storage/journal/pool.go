@@ -22,7 +22,7 @@ type pool struct {
 	needsNext atomic.Bool
 
 	mu          sync.Mutex
-	changed     *sync.Cond // signaled when next or creating changes
+	changed     *sync.Cond // signaled when creating becomes false
 	files       []fileInfo // files in use, sorted by number; the last is the current one
 	spares      []fileInfo
 	next        *preparedFile
@@ -40,9 +40,9 @@ type preparedFile struct {
 	handle vfs.File
 }
 
-// newPool takes over the files in the directory. Files up to Options.Replayed count as in use and
-// may be retired later; those above it become spares. It deletes any temporary file left by a
-// crash.
+// newPool takes over the files in the directory. Files up to Options.LastReplayedJournal count as
+// in use and may be retired later; those above it become spares. If that option is 0, all files
+// count as in use. newPool also deletes any temporary file left by a crash.
 func newPool(opts Options) (*pool, error) {
 	listed, err := listFiles(opts.FS, opts.Dir)
 	if err != nil {
@@ -61,8 +61,8 @@ func newPool(opts Options) (*pool, error) {
 	return p, p.recycleUnused()
 }
 
-// recycleUnused turns the files that were prepared but never used into spares. This lets a log
-// start even if the disk has no space for another file.
+// convertUnusedToSpares turns the files that were prepared but never used into spares. This lets a
+// log start even if the disk has no space for another file.
 func (p *pool) recycleUnused() error {
 	if p.opts.Replayed == 0 {
 		return nil
@@ -215,7 +215,8 @@ func (p *pool) createFile(number uint64, size int64, spare fileInfo, recycle boo
 		}
 		return nil, fmt.Errorf("name journal %d: %w", number, err)
 	}
-	// the sync was not attempted, so it is safe to try again later
+	// vfs.ErrExhausted means that the sync was not even attempted, so it is safe to try again
+	// later.
 	if err := p.opts.FS.SyncDir(p.opts.Dir); errors.Is(err, vfs.ErrExhausted) {
 		p.revertToSpare(fileInfo{Number: number, SizeBytes: size})
 		return nil, fmt.Errorf("sync the journal directory: %w", err)
@@ -272,7 +273,7 @@ func (p *pool) removeIfExists(name string) error {
 	return p.opts.FS.Remove(name)
 }
 
-// retire turns the files whose numbers are less than before into spares. It keeps the largest
+// retire turns the files whose numbers are less than firstKept into spares. It keeps the largest
 // SparesMax spares and deletes the others.
 func (p *pool) retire(before uint64) error {
 	for {
@@ -286,8 +287,8 @@ func (p *pool) retire(before uint64) error {
 	}
 }
 
-// popRetirable removes the first file from the list if its number is less than before. keep reports
-// whether the file is worth keeping as a spare.
+// popRetirable removes the first file from p.files if its number is less than firstKept. keep
+// reports whether the file is worth keeping as a spare.
 func (p *pool) popRetirable(before uint64) (retired fileInfo, keep, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -338,8 +339,8 @@ func (p *pool) retireFile(retired fileInfo, keep bool) error {
 	return nil
 }
 
-// putBack reinserts f at the front of files after a file operation failed without effect, so that
-// the operation can be retried.
+// putBack reinserts f at the front of list, which is p.files or p.spares, after a file operation
+// failed without effect, so that the operation can be retried.
 func (p *pool) putBack(files *[]fileInfo, f fileInfo) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

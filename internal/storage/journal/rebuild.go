@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// Rebuilder recreates journal files from records read by a Follower. Each record must go into the
-// file that its header names, because its hash covers the file number.
+// Rebuilder recreates journal files from records read by a Follower, so that a restore can replay
+// them. Each record must go into the file that its header names, because its hash covers the file
+// number.
 type Rebuilder struct {
 	fs          vfs.FS
 	dir         string
@@ -105,7 +106,7 @@ func (r *Rebuilder) Finish(env EnvID, from Start) error {
 	err := r.finishFile()
 	switch {
 	case err != nil:
-	case r.first.Journal != from.Journal: // Replay requires the starting file to exist
+	case r.first.Journal != from.Journal: // Replay requires the starting file to exist, so create it empty
 		if err = r.startFile(fileName(from.Journal)); err == nil {
 			err = r.finishFile()
 		}
@@ -118,8 +119,10 @@ func (r *Rebuilder) Finish(env EnvID, from Start) error {
 	return r.fs.SyncDir(r.dir)
 }
 
-// shiftRecords moves the records of a file to the offset at which Replay expects them. It writes
-// zeros before them instead of leaving a hole, because the file will later be reused as a spare.
+// shiftRecords moves the records of file to.Journal, which Add wrote from offset 0, to the offset
+// to.Off, at which Replay expects the first of them. It writes zeros before them instead of leaving
+// a hole, because the file will later be reused as a spare, and all blocks of a spare must have
+// been written (see preparedFile).
 func (r *Rebuilder) shiftRecords(to Position) error {
 	name := path.Join(r.dir, fileName(to.Journal))
 	records, err := r.fs.Open(name, 0)

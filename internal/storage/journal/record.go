@@ -22,8 +22,11 @@ type Header struct {
 	Tx       uint64
 	Prev     uint64 // hash of the previous record
 	NextPage uint64 // number of pages that the data file needs after the transaction
-	State    []byte // the caller's state after the transaction, at most StateBytesMax bytes
-	Hash     uint64 // hash of the record; computed when encoding, and set when decoding
+	// State is the caller's state after the transaction, at most StateBytesMax bytes. This package
+	// does not interpret it; package storage puts the root of its catalog and the commit time
+	// there.
+	State []byte
+	Hash  uint64 // hash of the record; computed when encoding, and set when decoding
 }
 
 // Record is a decoded record.
@@ -71,7 +74,7 @@ func (d *Decoder) Decode(src []byte) (Record, error) {
 	if err != nil {
 		return Record{}, err
 	}
-	stored, _ := storedBytes(src) // ReadHeader has already validated it
+	stored, _ := storedBytes(src) // ReadHeader has already validated the header
 	r := Record{Header: h, Bytes: size}
 	payload, err := d.decrypt(src[:HeaderBytes], src[HeaderBytes:HeaderBytes+stored:HeaderBytes+stored])
 	if err != nil {
@@ -233,8 +236,8 @@ type payloadInfo struct {
 	flags       uint16
 }
 
-// seal completes a record whose payload is already in place. It writes the header, clears the
-// padding, encrypts the payload if c is not nil, and returns the record's hash.
+// finishRecord completes a record whose payload is already in place. It writes the header, clears
+// the padding, encrypts the payload if c is not nil, and returns the record's hash.
 func seal(record []byte, h Header, info payloadInfo, c Cipher) (uint64, error) {
 	invariant.Assert(len(h.State) <= StateBytesMax, "state of %d bytes", len(h.State))
 	clear(record[:HeaderBytes])

@@ -18,6 +18,8 @@ var sampleHeader = journal.Header{
 
 const neverCompress = journal.PayloadBytesMax
 
+// Each call of check gives the payload, the length above which it is compressed, and the expected
+// length of the record: a header of 256 bytes and the stored payload, padded to a multiple of 4096.
 func TestRecord_RoundTrips(t *testing.T) {
 	random := rand.New(rand.NewPCG(3, 4))
 	noise := make([]byte, 20_000)
@@ -87,6 +89,10 @@ func TestChange_RoundTrips(t *testing.T) {
 // In each input, the first number is the page, and the second is the number of pages shifted left
 // by two bits, plus the kind. Thus 4 is a Diff of one page, which must be followed by an 8-byte
 // hash and by ranges.
+//
+// In order, the inputs have: no page; no second number; zero pages (twice); an unknown kind; no
+// hash; a short hash; no ranges; a truncated uvarint as the first and as the second number; and a
+// range past the end of the page.
 func TestDecodeChange_RejectsMalformedInput(t *testing.T) {
 	for _, src := range [][]byte{
 		nil,

@@ -11,12 +11,15 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// Start is the point from which a log is replayed, as stored in the environment's header: every
-// transaction up to Tx is already in the data file.
+// Start is a point between two records of a log, from which reading can start. Replay starts at the
+// point stored in the environment's header, up to which every transaction is already in the data
+// file. ReplayResult and Follower use the same type for the point that they have reached.
 type Start struct {
-	Position        // position of the record after Tx
-	Tx       uint64 // last transaction contained in the data file
-	Hash     uint64 // hash of the record of Tx
+	// position just after the record of Tx; the next record is there, or at the start of a later
+	// file
+	Position
+	Tx   uint64 // last transaction before the point
+	Hash uint64 // hash of the record of Tx
 }
 
 // ReplayResult describes where a replay ended.
@@ -76,6 +79,8 @@ func (r *replayer) wipe() {
 	}
 }
 
+// run applies the records in order, and then checks that no valid record follows the end of the
+// log. Each iteration reads the next record before it waits for the previous one to be applied.
 func (r *replayer) run(apply func(Record) error) error {
 	if !r.hasFile(r.result.Journal) {
 		if err := r.reportCorrupt("the file is missing"); err != nil {
@@ -104,6 +109,7 @@ func (r *replayer) run(apply func(Record) error) error {
 	}
 }
 
+// noWait stands in for the result of startApply before the first record.
 func noWait() error { return nil }
 
 // startApply starts applying record in another goroutine, and returns a function that waits for the

@@ -7,8 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// BytesBetween returns the number of bytes between two positions, counting only files that are in
-// use.
+// BytesBetween returns the size of the journal files between two positions, including the unused
+// ends of files and excluding files that have been retired. Package storage uses it to measure the
+// journals that a backup retains.
 func (l *Log) BytesBetween(from, to Position) (total int64) {
 	l.pool.mu.Lock()
 	defer l.pool.mu.Unlock()
@@ -29,7 +30,7 @@ func (l *Log) BytesBetween(from, to Position) (total int64) {
 }
 
 // Remove is like Retire, but deletes the files instead of keeping spares. It is meant for a full
-// disk.
+// disk, on which the journals that were retained for a backup must be given up.
 func (l *Log) Remove(before uint64) error {
 	for {
 		retired, _, ok := l.pool.popRetirable(before)
@@ -42,8 +43,8 @@ func (l *Log) Remove(before uint64) error {
 	}
 }
 
-// RemoveBefore deletes the journals in dir whose numbers are less than before, and returns how many
-// it deleted. No Log may be open on dir.
+// RemoveBefore is like Log.Remove for a directory on which no Log is open. It deletes the journals
+// in dir whose numbers are less than firstKept, and returns how many it deleted.
 func RemoveBefore(fsys vfs.FS, dir string, before uint64) (removed int, err error) {
 	listed, err := listFiles(fsys, dir)
 	if err != nil {

@@ -65,7 +65,9 @@ type Reason uint8
 const (
 	BadChecksum Reason = iota // the bytes changed after they were sealed, or were never sealed
 	WrongNumber               // the header has a different page number
-	BadSize                   // there are fewer bytes than the page or run requires
+	// there are fewer bytes than the page or run requires, or its overflow length is above the
+	// limit
+	BadSize
 )
 
 // String returns the reason in lower-case words.

@@ -35,16 +35,17 @@ const (
 // Kind identifies what a page holds.
 type Kind uint8
 
-// The page kinds. Zero is not a kind, so a page of all zeros is never valid.
+// The page kinds. Zero is not a kind, so a page of all zeros is never valid. Package btree
+// describes both kinds of trees, package section the sections, and package freespace the bitmaps.
 const (
 	Branch        Kind = 1 // inner node of a B+tree
 	Leaf          Kind = 2 // leaf of a B+tree
-	FixedBranch   Kind = 3 // inner node of a fixed-size tree
-	FixedLeaf     Kind = 4 // leaf of a fixed-size tree
-	SectionHeader Kind = 5 // first page of a raw data section
-	SectionData   Kind = 6 // slotted rows of a raw data section
+	FixedBranch   Kind = 3 // inner node of a B+tree whose keys and values have a fixed size
+	FixedLeaf     Kind = 4 // leaf of a B+tree whose keys and values have a fixed size
+	SectionHeader Kind = 5 // first page of a section, which is a group of pages that hold table rows
+	SectionData   Kind = 6 // page of a section, with rows that are addressed through slots
 	Overflow      Kind = 7 // first page of a run that holds one large value; the other pages have no header
-	Bitmap        Kind = 8 // allocation bitmap of a span of pages
+	Bitmap        Kind = 8 // allocation bitmap, with one bit for each page in a range of the file
 )
 
 // String returns the kind in lower-case words.

@@ -12,8 +12,8 @@ type No uint64
 // String returns the number in decimal.
 func (n No) String() string { return strconv.FormatUint(uint64(n), 10) }
 
-// RunPages returns the number of pages that an overflow run needs for a value of n bytes. n is
-// between 0 and OverflowBytesMax.
+// RunLenForValue returns the number of pages that an overflow run needs for a value of valueBytes
+// bytes, which is between 0 and OverflowBytesMax.
 func RunPages(n int) int { return (HeaderBytes + n + SizeBytes - 1) / SizeBytes }
 
 // RunLen returns the number of pages in the page or run that starts with p. Only an overflow run

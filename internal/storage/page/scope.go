@@ -1,8 +1,8 @@
 package page
 
-// Scope is an optional interface for page readers that hold memory for the pages they return. A
-// traversal calls Mark when it starts and Release when it is done, to release the pages that it
-// visited.
+// Scope is an optional interface for page readers that hold memory for the pages they return, such
+// as a reader that decrypts each page into a buffer. A traversal calls Mark when it starts and
+// Release when it is done, to release the pages that it visited.
 type Scope interface {
 	// Mark returns a token that represents the pages held at this point.
 	Mark() int

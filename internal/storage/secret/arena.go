@@ -54,7 +54,7 @@ func (a *Arena) Alloc(n int) ([]byte, error) {
 	return c.alloc(frames), nil
 }
 
-// grow adds a chunk that is large enough for a run of the given number of frames.
+// grow adds a chunk that is large enough for the given number of consecutive frames.
 func (a *Arena) grow(frames int) (*chunk, error) {
 	memory, err := allocRegion(max(frames, chunkFrames)*FrameBytes, a.options)
 	if !a.options.MustLock {
@@ -85,8 +85,8 @@ func (a *Arena) Free(b []byte) {
 	invariant.Assert(i >= 0, "freed memory does not belong to this arena")
 	c := a.chunks[i]
 	a.usedFrames -= int64(c.freeRun(b))
-	// Release an oversized chunk at once: it was sized for one long run, and the next such run will
-	// have a different length.
+	// Release an oversized chunk at once: it was sized for one large allocation, and the next one
+	// is unlikely to have the same size.
 	if c.isEmpty() && c.frames() > chunkFrames {
 		a.releaseChunk(i)
 	}

@@ -52,7 +52,9 @@ func TestArena_ReportsStats(t *testing.T) {
 	wantStats := func(bytes, used int64) {
 		t.Helper()
 		got := a.Stats()
-		got.LockFailures = 0 // locking may or may not be permitted on this machine
+		// LockFailures and LockedBytes are not checked, because locking may or may not be permitted
+		// on this machine.
+		got.LockFailures = 0
 		if got.LockedBytes != 0 {
 			got.LockedBytes = got.Bytes
 		}
@@ -120,7 +122,7 @@ func TestShrink_ReleasesIdleChunks(t *testing.T) {
 	a.Shrink()
 	wantChunks(1)
 	a.Shrink()
-	wantChunks(1) // in use
+	wantChunks(1) // the remaining chunk is still in use
 	a.Free(second)
 	a.Shrink()
 	a.Shrink()

@@ -28,7 +28,8 @@ func mappingFlags(t *testing.T, b []byte) string {
 }
 
 // flagsAtAddress returns the kernel's flags of the mapping that contains address, or "" if the
-// address is not mapped.
+// address is not mapped. Every flag in the result has a space on both sides, so that callers can
+// search for " dd ".
 func flagsAtAddress(t *testing.T, address uintptr) string {
 	t.Helper()
 	maps, err := os.Open("/proc/self/smaps")
@@ -66,7 +67,8 @@ func TestMemory_IsLockedAndExcludedFromCoreDumps(t *testing.T) {
 }
 
 // A key is wiped even if its owner forgets to call Destroy, or cannot know when its last user is
-// done.
+// done. The test takes the key's memory as released once no mapping with the flag "dd" contains its
+// address, because the process may reuse the address for an ordinary mapping.
 func TestSealed_IsDestroyedWhenUnreachable(t *testing.T) {
 	address := func() uintptr {
 		s, err := secret.Seal(newKey(), fixedPad(), secret.Options{})
@@ -98,8 +100,10 @@ func TestMemory_WithLowLockLimit(t *testing.T) {
 	}
 }
 
-// limitLockedMemory limits the memory that this process may lock, and drops the capability that
-// lets root ignore the limit. Capabilities are per thread, so it locks the test to its thread.
+// limitLockedMemory skips the test unless it runs in a child process of
+// TestMemory_WithLowLockLimit. In such a process, it limits the memory that may be locked, and
+// drops the capability that lets root ignore the limit. Capabilities are per thread, so it locks
+// the test to its thread.
 func limitLockedMemory(t *testing.T, bytes uint64) {
 	t.Helper()
 	if os.Getenv("ROOKERY_TEST_LOCK") != "little" {
@@ -120,6 +124,8 @@ func limitLockedMemory(t *testing.T, bytes uint64) {
 	}
 }
 
+// If no memory may be locked, an arena still obtains its chunk, with no locked bytes and one lock
+// failure, and a key still works.
 func TestChild_WorksWithoutLocking(t *testing.T) {
 	limitLockedMemory(t, 0)
 	a, s := newArena(t), newSealed(t)
@@ -134,6 +140,8 @@ func TestChild_WorksWithoutLocking(t *testing.T) {
 	s.Close()
 }
 
+// If no memory may be locked, Alloc and Seal fail with an error that says what to do. The arena
+// keeps no memory and counts one lock failure.
 func TestChild_FailsWithMustLock(t *testing.T) {
 	limitLockedMemory(t, 0)
 	a := secret.NewArena(secret.Options{MustLock: true})
@@ -161,7 +169,8 @@ func TestChild_FailsWithMustLock(t *testing.T) {
 }
 
 // Decrypted pages never use up the locked memory quota, so that another database's key can still be
-// locked.
+// locked. Of the four chunks, only the first stays locked, and the other three count as lock
+// failures.
 func TestChild_LeavesHeadroomForKeys(t *testing.T) {
 	limitLockedMemory(t, 2*secret.ChunkBytes+100<<10) // two chunks would fit, but leave too little headroom
 	a := newArena(t)

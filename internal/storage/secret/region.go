@@ -33,8 +33,9 @@ func allocRegion(n int, o Options) (region, error) {
 	return r, nil
 }
 
-// leaveHeadroom unlocks the region again if locking it left less than headroomBytes of the locked
-// memory quota.
+// leaveHeadroom unlocks the region again, and sets its lockErr, if locking it left less than
+// headroomBytes of the locked memory quota. It finds that out by trying to lock a temporary region
+// of that size.
 func (r *region) leaveHeadroom() {
 	if r.lockErr != nil {
 		return

@@ -4,6 +4,8 @@ package secret
 
 import "errors"
 
+// lockHint is the advice in the message of a LockError. On this system the package uses the Go
+// heap, and locking always fails.
 const lockHint = "this system has no memory that Rookery knows how to lock"
 
 func systemPageBytes() int { return FrameBytes }

@@ -19,6 +19,7 @@ func systemLock(b []byte) error { return unix.Mlock(b) }
 
 func systemUnlock(b []byte) { _ = unix.Munlock(b) }
 
-// systemFree returns b to the system, which also unlocks it. That can fail only for memory that
-// systemAlloc did not return, which then stays mapped but has been wiped.
+// systemFree returns b to the system, which also unlocks it. It ignores errors, because Munmap can
+// fail only for memory that systemAlloc did not return. Such memory stays mapped, but the caller
+// has already wiped it.
 func systemFree(b []byte) { _ = unix.Munmap(b) }

@@ -7,6 +7,7 @@ import (
 	"golang.org/x/sys/windows"
 )
 
+// lockHint is the advice in the message of a LockError.
 const lockHint = `raise the minimum working set of the process, or give its user the right "Lock pages in memory"`
 
 func systemPageBytes() int { return windows.Getpagesize() }
@@ -43,8 +44,9 @@ func systemUnlock(b []byte) {
 	_ = windows.VirtualUnlock(uintptr(unsafe.Pointer(unsafe.SliceData(b))), uintptr(len(b)))
 }
 
-// systemFree returns b to the system, which also unlocks it. That can fail only for memory that
-// systemAlloc did not return, which then stays mapped but has been wiped.
+// systemFree returns b to the system, which also unlocks it. It ignores errors, because VirtualFree
+// can fail only for memory that systemAlloc did not return. Such memory stays mapped, but the
+// caller has already wiped it.
 func systemFree(b []byte) {
 	_ = windows.VirtualFree(uintptr(unsafe.Pointer(unsafe.SliceData(b))), 0, windows.MEM_RELEASE)
 }

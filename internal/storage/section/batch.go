@@ -32,9 +32,10 @@ type Batch struct {
 // GetBatch is like Get for the rows b.IDs[:n]. It stores the rows that precede the first error in
 // b.Rows, and returns their number. It does not allocate.
 //
-// Rows that are adjacent in key order are scattered over pages, so a scan spends most of its time
-// on cache misses. GetBatch performs each step for the whole batch before it starts the next, which
-// lets the misses overlap. It first prefetches the page header and slot of every row, and then the
+// Rows that are adjacent in an index of a table are scattered over pages, so a scan spends most of
+// its time on cache misses. GetBatch performs each step for the whole batch before it starts the
+// next, which lets the misses overlap. It first prefetches the page header and slot of every row.
+// It then loads the pages into b.Rows, replaces each page there with its row, and prefetches the
 // first two cache lines of every row.
 func (v View) GetBatch(b *Batch, n int) (count int, err error) {
 	v.prefetchPages(b, n)
@@ -73,7 +74,8 @@ func (v View) prefetchPages(b *Batch, n int) {
 // cacheLineBytes is the size of a cache line on current processors.
 const cacheLineBytes = 64
 
-// prefetchRows prefetches the first two cache lines of each row.
+// prefetchRows prefetches the first two cache lines of each of the first n rows, by reading 8 bytes
+// of each line. It skips rows that are too short for that.
 func (b *Batch) prefetchRows(n int) {
 	for _, row := range b.Rows[:n] {
 		if len(row) >= cacheLineBytes+8 {
@@ -86,8 +88,8 @@ func (b *Batch) prefetchRows(n int) {
 // prefetcher takes over.
 const prefetchBytesMax = 2 << 10
 
-// PrefetchRest prefetches the remainder of the first n rows. Call it when they are about to be
-// copied.
+// PrefetchRest prefetches the part of the first n rows that follows the two cache lines that
+// GetBatch has prefetched. Call it when the rows are about to be copied.
 func (b *Batch) PrefetchRest(n int) {
 	var sum uint64
 	for _, row := range b.Rows[:n] {

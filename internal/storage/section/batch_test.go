@@ -22,6 +22,8 @@ func (p *countingPrefetcher) Prefetch(at []page.Location) uint64 {
 	return 0
 }
 
+// The test fetches batches of every size from 0 to BatchMax. Each row of each batch is prefetched
+// once, so the number of locations is the sum of those sizes.
 func TestGetBatch_MatchesGet(t *testing.T) {
 	f := newFixture(t)
 	var ids []section.RowID
@@ -54,8 +56,11 @@ func TestGetBatch_MatchesGet(t *testing.T) {
 	}
 }
 
-// An error in one row does not hide the rows before it. The test builds invalid row IDs itself: the
-// low 10 bits of an ID are the slot, and the rest is the page number.
+// An error in one row does not hide the rows before it. wantErrorAfter takes the number of rows
+// that GetBatch must return before the error, followed by the IDs.
+//
+// The test builds invalid row IDs itself: the low 10 bits of an ID are the slot, and the rest is
+// the page number. Thus first + 1000 is an unused slot of an existing page.
 func TestGetBatch_StopsAtFirstError(t *testing.T) {
 	f := newFixture(t)
 	first, second := f.insert(10), f.insert(5000)

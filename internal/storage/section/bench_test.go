@@ -9,7 +9,8 @@ import (
 )
 
 // slicePages is a minimal implementation of section.Pages, so that benchmarks measure only this
-// package.
+// package. The slice is indexed by page number. The benchmarks start it with three unused entries,
+// because a real file allocates pages from number 3.
 type slicePages struct{ pages [][]byte }
 
 func (s *slicePages) Page(no page.No) ([]byte, error) { return s.pages[no], nil }
@@ -68,7 +69,8 @@ func BenchmarkGet(b *testing.B) {
 }
 
 // BenchmarkDeleteInsert deletes rows at scattered positions and inserts new ones, which is the
-// steady state when the number of rows is constant.
+// steady state when the number of rows is constant. The multipliers are arbitrary primes that
+// scatter the positions and the row lengths.
 func BenchmarkDeleteInsert(b *testing.B) {
 	s := section.New(&slicePages{pages: make([][]byte, 3)}, section.State{})
 	const rows = 20_000

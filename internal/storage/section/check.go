@@ -35,7 +35,9 @@ type checker struct {
 	// a problem was found, so the walk may be incomplete and its counts are meaningless
 	damaged       bool
 	pendingLevels map[page.No]uint8 // highest level of each section that has not yet been seen in a free list
-	found         State
+	// found is the State that the walk has computed from the pages so far. In the end it must equal
+	// the stored State.
+	found State
 }
 
 func (c *checker) report(err error) {
@@ -88,6 +90,8 @@ func (c *checker) checkLinkedSection(no, prev page.No) (next page.No) {
 	return h.link(nextOff)
 }
 
+// checkSection checks the data pages of the section with header h. It also checks that the header
+// records no level for the pages that have not been created.
 func (c *checker) checkSection(h headerPage, no page.No) {
 	c.markReached(no, h.pageCount())
 	c.found.Sections++
@@ -101,6 +105,8 @@ func (c *checker) checkSection(h headerPage, no page.No) {
 
 func isNonzero(b byte) bool { return b != 0 }
 
+// checkDataPage checks the i-th data page of a section, and its level in the header h. The active
+// page must be recorded as levelFull, whatever its free space.
 func (c *checker) checkDataPage(h headerPage, header page.No, i int) {
 	no := header + 1 + page.No(i)
 	d, err := readDataPage(c.view.reader, no)
@@ -216,6 +222,8 @@ func (c *checker) checkFreeListEntry(no, prev page.No, level uint8) (next page.N
 	return h.link(nextInListOff)
 }
 
+// checkUnlistedAndCounts checks that the sections that are in no free list are full. If no problem
+// has been found at all, it also compares c.found with the stored State.
 func (c *checker) compareCounts() {
 	if c.stopped {
 		return

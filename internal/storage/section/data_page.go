@@ -29,7 +29,7 @@ func asDataPage(p []byte, no page.No) (dataPage, error) {
 	return d, nil
 }
 
-// initDataPage initializes p as an empty data page of the section whose header page is header.
+// initDataPage initializes p as an empty data page of the section whose header page is headerNo.
 func initDataPage(p []byte, no, header page.No) dataPage {
 	page.Init(p, no, page.SectionData)
 	page.SetOwner(p, uint64(header))
@@ -58,7 +58,9 @@ func (d dataPage) setFirstFree(n int) { binary.LittleEndian.PutUint16(d[firstFre
 func (d dataPage) rowCount() int     { return int(binary.LittleEndian.Uint16(d[rowsOff:])) }
 func (d dataPage) setRowCount(n int) { binary.LittleEndian.PutUint16(d[rowsOff:], uint16(n)) }
 
-// slot returns the offset and length fields of slot i, which must be below slotCount.
+// slot returns the offset and length fields of slot i, which must be below slotCount. The length
+// includes stubBit. In a free slot, the offset is 0, and the length field holds the next free slot
+// plus one.
 func (d dataPage) slot(i int) (off, length int) {
 	s := d[slotsOff+i*slotBytes:][:slotBytes]
 	return int(binary.LittleEndian.Uint16(s)), int(binary.LittleEndian.Uint16(s[slotLengthOff:]))
@@ -81,7 +83,8 @@ func (d dataPage) cell(i int) (cell []byte, stub, ok bool) {
 	if off == 0 || off+length > page.SizeBytes || stub && length != stubBytes {
 		return nil, false, false
 	}
-	// an empty cell may have any offset, because its neighbors may have been removed
+	// An empty cell may have an offset below Upper, because Upper rises when the cell next to it is
+	// removed.
 	if length > 0 && off < page.Upper(d) {
 		return nil, false, false
 	}
@@ -132,6 +135,8 @@ func (d dataPage) allocCell(n int) (slot int, cell []byte, ok bool) {
 	return slot, d.putCell(slot, n), true
 }
 
+// allocSlot takes the first free slot, or appends a new slot if none is free, and returns its
+// index. It returns false if the chain of free slots is corrupt.
 func (d dataPage) allocSlot() (int, bool) {
 	if free := d.firstFree(); free != 0 {
 		off, next := d.slot(free - 1)
@@ -169,7 +174,8 @@ func (d dataPage) remove(slot int) {
 	d.setRowCount(d.rowCount() - 1)
 }
 
-// dropCell frees the bytes of the cell in slot.
+// dropCell frees the bytes of the cell in slot. The lowest cell joins the contiguous free space at
+// once; the bytes of any other cell are dead until compact.
 func (d dataPage) dropCell(slot int) {
 	off, length := d.slot(slot)
 	length &^= stubBit

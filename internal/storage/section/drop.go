@@ -19,7 +19,7 @@ func Drop(pages Pages, state State) error {
 	})
 }
 
-// dropRuns frees the overflow runs of the large rows in a data page.
+// dropOverflowRuns frees the overflow runs of the large rows in a data page.
 func (s *Sections) dropRuns(no page.No) error {
 	if s.state.OverflowPages == 0 {
 		return nil // no overflow runs remain, so the page need not be read

@@ -5,8 +5,11 @@ import (
 	"io"
 )
 
-// Dump writes the sections as text, in a stable order: one line per section, one per data page with
-// its free space, and one per row with its length. It stops at the first error.
+// Dump writes the sections as text, in a stable order: one line with the State, one per section,
+// one per data page, and one per row with its length. It stops at the first error.
+//
+// In the output, "made" is the number of data pages created, "list" is the level of the section's
+// free list, and "room" is the number of free bytes in a page.
 func Dump(w io.Writer, v View) error {
 	s := v.state
 	_, err := fmt.Fprintf(w, "sections %d rows %d bytes %d pages %d overflow pages %d active %d\n",

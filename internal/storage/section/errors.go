@@ -11,8 +11,8 @@ import (
 // corrupt data.
 type NoRowError struct{ ID RowID }
 
-// Kind returns fault.Corrupt, because row IDs are stored only in indexes, which must be consistent
-// with the rows.
+// Kind returns fault.Corrupt, because row IDs are stored only in the index trees of a table, which
+// must be consistent with the rows.
 func (e *NoRowError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *NoRowError) Error() string { return fmt.Sprintf("no row %v", e.ID) }

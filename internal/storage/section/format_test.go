@@ -51,7 +51,8 @@ func TestFormat_DataPage(t *testing.T) {
 	want := map[string][]byte{
 		// lower is 80, upper is 8192-14, and the removed row has 4 bytes
 		"lower, upper, dead": {80, 0, 0xF2, 0x1F, 4, 0},
-		"first free, rows":   {2, 0, 2, 0}, // the first free slot is slot 1; there are two rows
+		// the first free slot is slot 1, which is stored plus one; there are two rows
+		"first free, rows": {2, 0, 2, 0},
 		// Slot 0 points to 8192-5. Slot 1 is free and ends the chain of free slots. Slot 2 points
 		// to 8192-14.
 		"slots": {0xFB, 0x1F, 5, 0, 0, 0, 0, 0, 0xF2, 0x1F, 5, 0},

@@ -21,8 +21,8 @@ func (s *Sections) ensureActivePage(n int) (dataPage, error) {
 	return s.activate(d.headerNo(), requiredLevel(n))
 }
 
-// retireActive deactivates the active page, and records its free space level in its section's
-// header.
+// deactivate records the free space level of d, the active page, in its section's header, and
+// leaves the sections without an active page.
 func (s *Sections) retireActive(d dataPage) error {
 	h, i, err := s.findHeader(s.state.Active, d)
 	if err != nil {
@@ -60,6 +60,7 @@ func (s *Sections) activate(preferred page.No, level uint8) (dataPage, error) {
 	return s.activateNew()
 }
 
+// activateNew creates a section, and makes its first data page the active page.
 func (s *Sections) activateNew() (dataPage, error) {
 	no, err := s.newSection()
 	if err != nil {
@@ -130,6 +131,8 @@ func (s *Sections) copyHeader(no page.No) (headerPage, error) {
 	return asHeaderPage(p, no)
 }
 
+// setLevel records the level of the i-th data page in the section's header. It then frees the
+// section if it has no rows left, and otherwise moves it to the free list that it now belongs in.
 func (s *Sections) setLevel(header page.No, i int, level uint8) error {
 	h, err := s.copyHeader(header)
 	if err != nil {

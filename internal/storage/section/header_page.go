@@ -56,6 +56,8 @@ func (h headerPage) dataPageIndex(no page.No) (int, bool) {
 // levels returns the free space levels of the data pages created so far.
 func (h headerPage) levels() []byte { return h[levelsOff:][:h.createdCount()] }
 
+// listLevel returns the level of the free list that the section is in, or levelFull if it is in
+// none.
 func (h headerPage) listLevel() uint8         { return h[listLevelOff] }
 func (h headerPage) setListLevel(level uint8) { h[listLevelOff] = level }
 

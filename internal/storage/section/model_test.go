@@ -10,6 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
+// drawLength generates the length of a row. The class "cell" is close to CellBytesMax, at which a
+// row moves to an overflow run. "small" is listed twice to make it more likely.
 func drawLength(t *rapid.T) int {
 	switch rapid.SampledFrom([]string{"tiny", "small", "small", "medium", "cell", "long"}).Draw(t, "size") {
 	case "tiny":
@@ -25,7 +27,12 @@ func drawLength(t *rapid.T) int {
 }
 
 // TestSections_MatchMap compares Sections with a map, across commits and round trips of the encoded
-// State.
+// State. The bytes 'x' and 'y' around the encoding show that AppendState appends and that
+// DecodeState leaves the rest.
+//
+// Get must fail for a deleted row. The type of its error is checked only if the row's page is
+// committed and still exists, because memPages returns its own error for a page that was freed with
+// its section.
 func TestSections_MatchMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		pages, model, seed := newMemPages(), map[section.RowID][]byte{}, 0

@@ -11,12 +11,13 @@ type Reader interface {
 }
 
 // Pages provides the pages of a write transaction. This package returns errors from these methods
-// unchanged.
+// unchanged. Alloc and Free are for the overflow runs of large rows; AllocRun, Create and FreeRun
+// are for sections.
 //
-// A section is a run of ordinary pages, each with its own header and its own versions, and most of
-// them are not needed until long after the first. Their page numbers are therefore reserved
-// together, and each page is created only when it receives its first row. A page that was never
-// created must not be read or freed individually.
+// Unlike an overflow run, a section consists of ordinary pages, each of which has its own page
+// header and is copied on write separately. Most of them are not needed until long after the first.
+// Their page numbers are therefore reserved together, and each page is created only when it
+// receives its first row. A page that was never created must not be read or freed individually.
 type Pages interface {
 	Reader
 	// Alloc returns a new, writable overflow run of the given number of pages. It is zeroed except
@@ -34,6 +35,6 @@ type Pages interface {
 	Copy(no page.No) ([]byte, error)
 	// Free frees the overflow run that starts at no. Its bytes must not be used afterwards.
 	Free(no page.No) error
-	// FreeRun frees all pages of an AllocRun, whether or not they were created.
+	// FreeRun frees all pages that one call of AllocRun reserved, whether or not they were created.
 	FreeRun(first page.No, pages int) error
 }

@@ -19,6 +19,7 @@ var errInjected = errors.New("injected page error")
 type memPages struct {
 	committed map[page.No][]byte
 	pristine  map[page.No][]byte // a second copy of committed, to detect writes to it
+	// changed holds the pages that were created or copied since the last commit.
 	changed   map[page.No][]byte
 	allocated map[page.No]int // lengths of the allocated runs, by first page
 	next      page.No
@@ -28,6 +29,7 @@ type memPages struct {
 	created int // pages created since the last commit
 }
 
+// newMemPages returns an empty memPages. Like a real file, it allocates pages from number 3.
 func newMemPages() *memPages {
 	return &memPages{
 		committed: map[page.No][]byte{}, pristine: map[page.No][]byte{}, changed: map[page.No][]byte{},
@@ -35,6 +37,7 @@ func newMemPages() *memPages {
 	}
 }
 
+// countOp counts a page operation, and returns errInjected if it is the one that failAt selects.
 func (m *memPages) countOp() error {
 	m.ops++
 	if m.ops-1 == m.failAt {
@@ -130,7 +133,7 @@ func (m *memPages) FreeRun(first page.No, pages int) error {
 	return nil
 }
 
-// commit ends a transaction.
+// commit ends a transaction, after it has checked that no committed page was modified in place.
 func (m *memPages) commit(t testingT) {
 	t.Helper()
 	for no, p := range m.committed {

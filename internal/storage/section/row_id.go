@@ -7,8 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/page"
 )
 
-// RowID identifies a row by its page number and slot. It is valid until the row is deleted or moves
-// to another page.
+// RowID identifies a row by its page number and slot: the low 10 bits (slotBits) hold the slot, and
+// the other bits the page number. It is valid until the row is deleted or moves to another page.
 //
 // Zero is never a valid ID, because page zero holds no rows. The IDs of deleted rows are reused.
 type RowID uint64

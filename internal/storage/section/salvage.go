@@ -32,9 +32,9 @@ func (p DataPage) Cell(slot int) (row []byte, run page.No, ok bool) {
 	return cell, 0, ok
 }
 
-// Remnants finds each occurrence of magic outside all live cells, and yields the rest of the page
-// from there. Such a position may hold the remains of a row that was deleted or moved. magic must
-// not be empty.
+// Remnants searches for the remains of rows that were deleted or moved. magic is the byte sequence
+// with which the caller's rows start, and must not be empty. For each occurrence of magic outside
+// all live cells, Remnants yields the rest of the page from there.
 func (p DataPage) Remnants(magic []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
 		starts := p.cellStarts()
@@ -51,7 +51,8 @@ func (p DataPage) Remnants(magic []byte) iter.Seq[[]byte] {
 	}
 }
 
-// cellStarts returns a bitmap of the page offsets at which a cell begins.
+// cellStarts returns a bitmap of the page offsets at which a cell begins. It lets Remnants dismiss
+// the usual match, the start of a live row, without the linear search of inCell.
 func (p DataPage) cellStarts() (bits [page.SizeBytes / 8]uint8) {
 	for i := range p.Slots() {
 		if off, _ := p.page.slot(i); off != 0 && off < page.SizeBytes {

@@ -11,8 +11,8 @@ import (
 // errStop ends an iteration early. It is never returned to callers.
 var errStop = errors.New("stop")
 
-// Sections is a writable View, for use in a write transaction. If a modification returns an error,
-// the caller must roll back the transaction.
+// Sections is a set of sections that can be modified: a writable View, for use in a write
+// transaction. If a modification returns an error, the caller must roll back the transaction.
 //
 // The caller must persist the State after the last modification. Rows passed to Insert and Replace
 // must not point into pages of the same sections, because modifications move rows.
@@ -81,6 +81,8 @@ func (s *Sections) rowBuffer(d dataPage, slot int, cell []byte, n int) ([]byte, 
 	return overflowRow(run), nil
 }
 
+// newOverflowRun allocates the overflow run for a row of n bytes in the section whose header page
+// is headerNo.
 func (s *Sections) newRun(header page.No, n int) (page.No, []byte, error) {
 	no, run, err := s.pages.Alloc(page.RunPages(n))
 	if err != nil {
@@ -93,7 +95,7 @@ func (s *Sections) newRun(header page.No, n int) (page.No, []byte, error) {
 	return no, run, nil
 }
 
-// freeRun frees the overflow run that a stub points to, and returns the length of its row.
+// freeOverflowRun frees the overflow run that a stub points to, and returns the length of its row.
 func (s *Sections) freeRun(no page.No) (int, error) {
 	run, err := readRun(s.pages, no)
 	if err != nil {
@@ -146,8 +148,8 @@ func (s *Sections) ReserveReplace(id RowID, n int) (RowID, []byte, error) {
 	return newID, buf, s.Delete(id)
 }
 
-// rewriteRun reuses a row's overflow run for a new row of n bytes, and returns the buffer. ok is
-// false if the new row needs a different number of pages.
+// rewriteOverflowRun reuses a row's overflow run for a new row of n bytes, and returns the buffer.
+// ok is false if the new row needs a different number of pages.
 func (s *Sections) rewriteRun(no page.No, n int) (buf []byte, ok bool, err error) {
 	run, err := readRun(s.pages, no)
 	if err != nil || page.RunLen(run) != page.RunPages(n) {

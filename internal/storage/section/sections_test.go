@@ -56,7 +56,7 @@ func TestInsert_ModifiesOnePageWithoutAllocating(t *testing.T) {
 	if len(f.pages.changed) != 1 {
 		t.Errorf("%d pages changed, want 1", len(f.pages.changed))
 	}
-	allocs := testing.AllocsPerRun(5, func() { // 40 rows fill a page, so insert fewer
+	allocs := testing.AllocsPerRun(5, func() { // only a few runs, so that all rows still fit into the first page
 		if _, err := f.Insert(data); err != nil {
 			t.Fatal(err)
 		}
@@ -138,6 +138,8 @@ func TestInsert_RejectsOversizedRow(t *testing.T) {
 	f.wantRow(id, 1)
 }
 
+// The lengths move the row back and forth between its cell and an overflow run. The last two are
+// CellBytesMax and one more.
 func TestReplace_KeepsIDWhileRowFitsPage(t *testing.T) {
 	f := newFixture(t)
 	id, neighbour := f.insert(3000), f.insert(3000)
@@ -241,7 +243,9 @@ func TestDelete_MakesSpaceReusable(t *testing.T) {
 			ids = append(ids, f.insert(n))
 		}
 		pages := f.State().Pages
-		for round := range 60 { // each round empties different pages
+		// each round replaces another 10 consecutive rows out of every 200, and so empties
+		// different pages
+		for round := range 60 {
 			inRound := func(i int) bool { return i/10%20 == round%20 }
 			for i := range ids {
 				if inRound(i) {
@@ -278,6 +282,8 @@ func TestDelete_FreesEmptySectionsExceptActive(t *testing.T) {
 	f.wantRow(f.insert(10), 10)
 }
 
+// The test builds invalid row IDs itself: the low 10 bits of an ID are the slot, and the rest is
+// the page number.
 func TestSections_RejectsUnknownRowID(t *testing.T) {
 	f := newFixture(t)
 	id := f.insert(10)
@@ -330,6 +336,8 @@ section 3 pages 8 made 1 list 3
 	}
 }
 
+// After two inputs that are too short, the invalid states have a section but no active page, a
+// first section but a count of zero sections, and rows but no section.
 func TestDecodeState_RejectsInconsistentState(t *testing.T) {
 	good := section.State{
 		First: 3, Active: 4, FreeLists: [3]page.No{5, 6, 7},
@@ -385,7 +393,9 @@ func collectProblems(v section.View) []error {
 }
 
 // metadataOffsets returns the offsets of the bytes in p that describe structure rather than row
-// contents.
+// contents; see the layouts in format.go. In a data page, these include the slots. In a header
+// page, they are all fields except the padding at offsets 69 to 71, up to the end of the 511 levels
+// at offset 104.
 func metadataOffsets(p []byte) []int {
 	var offs []int
 	add := func(from, to int) {
@@ -408,8 +418,9 @@ func metadataOffsets(p []byte) []int {
 	return offs
 }
 
-// FuzzPages writes arbitrary bytes into the pages, and checks that no operation panics: reads
-// return either errors or rows within bounds.
+// FuzzPages overwrites the bytes at offset off in one of the pages with damage, and checks that no
+// operation panics afterwards. The seeds damage a slot, the fields lower and upper of a data page,
+// and a section header.
 func FuzzPages(f *testing.F) {
 	f.Add(uint16(70), []byte{0xFF, 0xFF}, uint8(1))
 	f.Add(uint16(10), []byte{0, 0, 0, 0}, uint8(1))

@@ -12,9 +12,11 @@ const StateBytes = 10 * 8
 // State is everything that describes a set of sections, apart from its pages. The zero State is an
 // empty set.
 type State struct {
-	First         page.No            // header page of the newest section; zero if there is none
-	Active        page.No            // data page that receives new rows; zero if there is none
-	FreeLists     [listCount]page.No // first section of each free list: for 1 KiB, for 2 KiB, and for any row
+	First  page.No // header page of the newest section; zero if there is none
+	Active page.No // data page that receives new rows; zero if there is none
+	// header page of the first section in the free lists of level1KiB, level2KiB and levelAnyCell;
+	// zero for an empty list
+	FreeLists     [listCount]page.No
 	Sections      uint64
 	Rows          uint64
 	Bytes         uint64 // total length of all rows

@@ -83,7 +83,7 @@ func readHeaderPage(pages Reader, no page.No) (headerPage, error) {
 	return asHeaderPage(p, no)
 }
 
-// readRun returns the overflow run of a row.
+// readOverflowRun returns the overflow run of a row.
 func readRun(pages Reader, no page.No) ([]byte, error) {
 	p, err := pages.Page(no)
 	if err != nil {

@@ -27,7 +27,9 @@ func Options(fs vfs.FS) storage.Options {
 	})
 }
 
-// Open opens an environment with Options. When the test ends, it checks and closes the environment.
+// Open opens an environment with the options that Options(fs) returns. When the test ends, it
+// closes the environment, after running Check on it unless the environment has failed (see
+// storage.Env.Failed).
 func Open(t testing.TB, fs vfs.FS) *storage.Env {
 	t.Helper()
 	return OpenWith(t, Options(fs))

@@ -16,7 +16,7 @@ func Encryption(algorithm crypt.Algorithm, seed byte) *storage.Encryption {
 	key := [secret.KeyBytes]byte{1, 2, 3}
 	sealed, err := secret.Seal(&key, rand.NewChaCha8([32]byte{1}), secret.Options{})
 	if err != nil {
-		panic(err) // could not allocate 32 bytes
+		panic(err) // with these arguments, Seal fails only if the system is out of memory
 	}
 	return &storage.Encryption{
 		Key: sealed, Memory: secret.NewArena(secret.Options{}), Algorithm: algorithm,
@@ -36,8 +36,9 @@ func (s *sharedRandom) Read(p []byte) (int, error) {
 	return s.random.Read(p)
 }
 
-// SkipIfEncrypted skips the test if the helpers create encrypted environments. It is for tests that
-// count something that encryption changes.
+// SkipIfEncrypted skips the test in builds with the tag "encrypted", in which the helpers of this
+// package create encrypted environments. It is for tests that count something that encryption
+// changes.
 func SkipIfEncrypted(t testing.TB, reason string) {
 	t.Helper()
 	if Encrypted {

@@ -92,6 +92,8 @@ func (w *Workload) commit(env *storage.Env) (*storage.Pending, error) {
 	return tx.CommitAsync()
 }
 
+// change makes one random change, both in tx and in the expected state. The bounds in the switch
+// are cumulative percentages.
 func (w *Workload) change(tx *storage.WriteTx, random *rand.Rand) error {
 	switch n := random.IntN(100); {
 	case n < 30:
@@ -290,6 +292,8 @@ func ReadDigest(tx storage.Tx) (uint64, error) {
 	return d.Sum64(), err
 }
 
+// digest hashes a sequence of keys and values. It prefixes each with its length, so that moving a
+// byte from a key to its value changes the hash.
 type digest struct{ xxh3.Hasher }
 
 func (d *digest) add(key, value []byte) {

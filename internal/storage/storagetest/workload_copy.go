@@ -101,6 +101,7 @@ func (p *rowsPart) Copy(b *storage.Batch) (done bool, err error) {
 	return true, c.Err()
 }
 
+// cursor is the part of btree.Cursor that resume needs.
 type cursor interface {
 	First() bool
 	Seek(key []byte) bool
@@ -120,7 +121,8 @@ func (p *rowsPart) resume(c cursor, entries uint64) bool {
 }
 
 // unindexedRowsPart handles the temporary rows, which no index refers to. Since they cannot be
-// looked up, it inserts the same number of placeholder rows instead of copying them.
+// looked up, it inserts the same number of placeholder rows instead of copying them. That suffices,
+// because the digest ignores these rows.
 type unindexedRowsPart struct{ copied uint64 }
 
 // Names returns the name of the temporary rows.

@@ -162,7 +162,7 @@ func (c *checker) isOneToOne(ix *index, rowCount int) bool {
 	defer c.table.batchPool.Put(verifier.batch)
 	savedYield := c.yield
 	defer func() { c.yield = savedYield }()
-	// suppress errors from the walk; the slow path will report them
+	// An error from the walk only marks the index as failed; the slow path will report it.
 	c.yield = func(error) bool { verifier.failed = true; return true }
 	for e := range c.walk(ix) {
 		if verifier.add(e); verifier.failed {
@@ -181,14 +181,17 @@ type batchVerifier struct {
 	rows    section.View
 	batch   *section.Batch
 
-	last       []byte // key of the previous entry, including the row ID in a non-unique index
-	keys       []byte // concatenated keys of the entries in the batch
+	last []byte // key of the previous entry, including the row ID in a non-unique index
+	keys []byte // concatenated keys of the entries in the batch
+	// keyEnds holds, for each entry in the batch, the offset in keys at which its key ends.
 	keyEnds    [section.BatchMax]int
 	batchLen   int // number of entries in the batch
 	entryCount int // total number of entries
 	failed     bool
 }
 
+// add checks that e sorts after the previous entry, and adds it to the batch, which it flushes when
+// it is full.
 func (v *batchVerifier) add(e entry) {
 	if len(e.id) != rowIDBytes {
 		v.failed = true
@@ -256,6 +259,7 @@ func (c *checker) walk(ix *index) iter.Seq[entry] {
 	}
 }
 
+// walkFixed implements walk for a Uint64 index, whose keys it yields as 8 big-endian bytes.
 func (c *checker) walkFixed(ix *index) iter.Seq[entry] {
 	return func(yield func(entry) bool) {
 		tree, ok := c.tx.FixedTree(ix.tree)

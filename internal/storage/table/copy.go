@@ -14,14 +14,16 @@ import (
 // Rows are copied unchanged, and get new IDs.
 //
 // The rows are copied first, in the order of one index, called the leading index, which is built
-// along with them. Each other index is then copied in its own order: an entry leads to its row in
-// the source, and that row's leading key leads to its ID in the copy. No per-row state is needed,
-// however large the table is, and every tree is filled in key order, which produces full pages.
+// along with them. That is the first Uint64 index or, if there is none, the primary index. Each
+// other index is then copied in its own order. To find the new row ID for an entry, the copier
+// loads the row from the source, computes its key in the leading index, and looks that key up in
+// the copy. No per-row state is needed, however large the table is, and every tree is filled in key
+// order, which produces full pages.
 func (t *Table) Part() storage.Part {
 	copier := &tableCopier{table: t, leading: &t.primary}
 	for i := range t.indexes {
-		// A Uint64 index usually follows the order of writes, so rows that were adjacent stay
-		// adjacent.
+		// A Uint64 index usually holds a sequence number such as the etag, and so follows the order
+		// of writes. In its order, rows that were adjacent in the source stay adjacent.
 		if t.indexes[i].Uint64 {
 			copier.leading = &t.indexes[i]
 			break

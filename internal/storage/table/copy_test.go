@@ -84,8 +84,8 @@ func openSmallEnv(t rapid.TB) *storagetest.Env {
 	return storagetest.NewEnvWith(t, opts)
 }
 
-// A table without a Uint64 index uses its primary index as the leading index. The copy must be
-// complete and consistent.
+// A table without a Uint64 index uses its primary index as the leading index, in whose order the
+// rows are copied (see Table.Part). The copy must be complete and consistent.
 func TestPart_UsesPrimaryKeyAsLeadingIndex(t *testing.T) {
 	e := storagetest.NewEnv(t)
 	defer e.MustClose(t)
@@ -120,7 +120,9 @@ func byteFields(list ...string) (out [][]byte) {
 	return out
 }
 
-// Copying an inconsistent table fails, rather than silently omitting data.
+// Copying an inconsistent table fails, rather than silently omitting data. The test damages the
+// structures of newPeople directly: "people" holds its rows, whose kind is 77, and "people.<index>"
+// is the tree of an index.
 func TestPart_RejectsCorruptTable(t *testing.T) {
 	wantCopyError := func(name string, damage func(tx *storage.WriteTx) error) {
 		t.Helper()

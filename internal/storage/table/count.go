@@ -10,8 +10,9 @@ import (
 // leaves. CountPrefix halves the stride whenever a skip would pass the last key with the prefix.
 const countStride = 1024
 
-// CountPrefix counts the rows whose keys in the index start with prefix and are at least from. It
-// reads no rows. It stops once the count reaches limit, and may then return slightly more.
+// CountPrefix counts the rows whose keys in the index start with prefix and are at least startKey,
+// which must not sort before prefix. It reads no rows. It stops once the count reaches limit, and
+// the result may then exceed limit by less than countStride.
 func (t *Table) CountPrefix(tx storage.Tx, index string, prefix, from []byte, limit int64) (int64, error) {
 	tree, ok := tx.Tree(t.mustFindIndex(index).tree)
 	if !ok {

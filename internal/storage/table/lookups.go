@@ -39,8 +39,8 @@ func (t *Table) GetMany(tx storage.Tx, l *Lookups, n int) {
 			count++
 		}
 	}
-	// after an error, Found returns false for the remaining rows, and the caller's call to Get
-	// reports the error
+	// The error is ignored: Found returns false for the remaining rows, and the caller's fallback
+	// to Get reports it.
 	fetched, _ := t.sections(tx).GetBatch(&l.rows, count)
 	l.rows.PrefetchRest(fetched)
 	for i, b := range l.rows.Rows[:fetched] {
@@ -48,8 +48,9 @@ func (t *Table) GetMany(tx storage.Tx, l *Lookups, n int) {
 	}
 }
 
-// Found sets row to the result of lookup i and returns true. If it returns false, the caller must
-// call Get, which distinguishes a missing row from an error.
+// Found sets row to the result of lookup i of the last GetMany, and returns true. If it returns
+// false, the caller must fall back to Get: the row may be missing, reading it may have failed, or
+// GetMany may have skipped the lookup, as it does when the pages are not in memory.
 func (t *Table) Found(l *Lookups, i int, row *Row) bool {
 	return l.found[i] != nil && t.parseRow(0, l.found[i], row) == nil
 }

@@ -9,9 +9,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// Get returns the row with the given primary key. It does not allocate; the row points into a page.
+// Get returns the row with the given primary key, or false if there is none. It does not allocate;
+// the row points into a page.
 //
-// It returns an error of kind fault.Corrupt, a *CorruptIndexError or an error from storage. It does
+// Any error is of kind fault.Corrupt, such as a *CorruptIndexError, or comes from storage. Get does
 // not verify the row's own checksum, because the checksum of its page has been verified.
 func (t *Table) Get(tx storage.Tx, key []byte) (Row, bool, error) {
 	return t.get(tx, &t.primary, key)
@@ -49,7 +50,11 @@ func (t *Table) get(tx storage.Tx, ix *index, key []byte) (row Row, ok bool, err
 	return row, true, nil
 }
 
-// lookup returns the value stored for key in the index: an encoded row ID if the index is unique.
+// lookup returns the value stored for key in the index. In a unique index, that is an encoded row
+// ID. In a non-unique index, key must end with the row ID, and the value is empty.
+//
+// In a write transaction, lookup prefers the tree's writable handle, which remembers the path to
+// the key and so speeds up a following change to it.
 func (ix *index) lookup(tx storage.Tx, key []byte) (value []byte, ok bool, err error) {
 	if ix.Uint64 {
 		invariant.Assert(len(key) == 8, "key of %d bytes for the Uint64 index %q", len(key), ix.Name)

@@ -23,9 +23,12 @@ type churnTable struct {
 	random   *rand.Rand
 	sizes    []int // body sizes to choose from
 	inserted uint64
-	live     []person
+	// live holds the rows that are in the table now.
+	live []person
 }
 
+// add inserts n new rows, in transactions of 200 rows. Multiplying the row's number by a large
+// constant, modulo a prime, scatters the primary keys and keeps them distinct.
 func (c *churnTable) add(t rapid.TB, n int) {
 	t.Helper()
 	for chunk := range slices.Chunk(make([]struct{}, n), 200) {

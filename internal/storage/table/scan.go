@@ -12,8 +12,8 @@ import (
 )
 
 // Ascend yields rows in ascending order of an index ("" names the primary index), starting with the
-// first row whose key is at least from. A nil from starts with the first row. Rows point into
-// pages. The sequence stops at the first error.
+// first row whose key is at least startKey, or with the first row if startKey is nil. Rows point
+// into pages. The sequence stops at the first error.
 //
 // In a write transaction, the table must not be modified during the iteration.
 func (t *Table) Ascend(tx storage.Tx, index string, from []byte) iter.Seq2[Row, error] {
@@ -28,14 +28,14 @@ func (t *Table) AscendPrefix(tx storage.Tx, index string, prefix []byte) iter.Se
 }
 
 // Descend is like Ascend in descending order. It starts with the last row whose key is at most
-// from, or with the last row if from is nil. In a non-unique index, it includes all rows whose key
-// equals from.
+// startKey, or with the last row if startKey is nil. In a non-unique index, it includes all rows
+// whose key equals startKey.
 func (t *Table) Descend(tx storage.Tx, index string, from []byte) iter.Seq2[Row, error] {
 	return t.scan(tx, t.mustFindIndex(index), scanSpec{from: from, descending: true})
 }
 
-// DescendPast is like Descend, but omits the first skip rows. It skips their index entries without
-// reading the rows.
+// DescendPast is like Descend, but omits the first skipCount rows. It skips their index entries
+// without reading the rows.
 func (t *Table) DescendPast(tx storage.Tx, index string, from []byte, skip int) iter.Seq2[Row, error] {
 	return t.scan(tx, t.mustFindIndex(index), scanSpec{from: from, descending: true, skip: skip})
 }
@@ -55,7 +55,7 @@ func (t *Table) scan(tx storage.Tx, ix *index, spec scanSpec) iter.Seq2[Row, err
 	return t.scanTree(tx, ix, spec)
 }
 
-// scanTree scans an index that is stored in a B+tree.
+// scanTree scans an index that is stored in a btree.Tree, that is, any index but a Uint64 one.
 func (t *Table) scanTree(tx storage.Tx, ix *index, spec scanSpec) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		tree, ok := tx.Tree(ix.tree)
@@ -106,7 +106,7 @@ func (s *scanSpec) seek(ix *index, c *btree.Cursor) bool {
 	return c.Seek(s.from)
 }
 
-// seekDescending positions c on the last entry whose key is at most from.
+// seekDescending positions c on the last entry whose key is at most s.startKey.
 func (s *scanSpec) seekDescending(ix *index, c *btree.Cursor) bool {
 	last := s.from
 	if ix.allowsDuplicates() {
@@ -135,7 +135,7 @@ func (ix *index) split(key, value []byte) (indexKey, id []byte) {
 	return key[:len(key)-rowIDBytes], key[len(key)-rowIDBytes:]
 }
 
-// scanFixed scans an index that is stored in a fixed-size tree.
+// scanFixed scans a Uint64 index, which is stored in a btree.FixedTree.
 func (t *Table) scanFixed(tx storage.Tx, ix *index, spec scanSpec) iter.Seq2[Row, error] {
 	return func(yield func(Row, error) bool) {
 		tree, ok := tx.FixedTree(ix.tree)

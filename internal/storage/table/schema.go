@@ -30,11 +30,12 @@ type Schema struct {
 type Index struct {
 	Name string
 	// Fields lists the row's fields whose bytes are concatenated to form the key. The caller must
-	// ensure that every field but the last either has a fixed length or is prefix-free, so that no
-	// value is a prefix of another.
+	// ensure that every field but the last either has a fixed length or is prefix-free, which means
+	// that no value is a prefix of another. Otherwise different values could yield the same key, as
+	// "ab"+"c" and "a"+"bc" do.
 	Fields []int
-	// Uint64 stores the index in a fixed-size tree. The key must be a single 8-byte big-endian
-	// field. Such an index is always unique.
+	// Uint64 stores the index in a btree.FixedTree, whose keys are uint64 values. The key must be a
+	// single 8-byte big-endian field. Such an index is always unique.
 	Uint64 bool
 	// Unique rejects a second row with the same key. In a non-unique index, the row ID is appended
 	// to the key, so rows with equal keys are ordered by ID.

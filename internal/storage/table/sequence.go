@@ -8,8 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/section"
 )
 
-// Sequence iterates over the rows of a table in the order of a Uint64 index, one range at a time.
-// It is meant for callers that merge several tables. It reads no row until Take yields it.
+// Sequence iterates over the rows of a table in the order of a Uint64 index. It is meant for
+// callers that merge several tables by key: Peek shows the next key of each table, and Take yields
+// the rows of one table up to a given key. Only Take reads rows, and none beyond that key.
 //
 // Rows point into pages, and the table must not be modified while the Sequence is in use.
 type Sequence struct {
@@ -19,7 +20,7 @@ type Sequence struct {
 	cursor btree.FixedCursor
 }
 
-// Sequence returns a Sequence of the rows whose keys in a Uint64 index are at least from.
+// Sequence returns a Sequence of the rows whose keys in a Uint64 index are at least startKey.
 func (t *Table) Sequence(tx storage.Tx, index string, from uint64) (s Sequence, err error) {
 	s.table, s.index = t, t.mustFindIndex(index)
 	tree, ok := tx.FixedTree(s.index.tree)
@@ -39,9 +40,9 @@ func (s *Sequence) Peek() (key uint64, ok bool) {
 	return s.cursor.Key(), true
 }
 
-// Take yields the remaining rows whose keys are at most last, together with their keys. It returns
-// false if yield returned false, or after it has yielded an error. The Sequence must not be used
-// after that.
+// Take yields the remaining rows whose keys are at most lastKey, together with their keys. The key
+// that accompanies an error has no meaning. Take returns false if yield returned false, or after it
+// has yielded an error. The Sequence must not be used after that.
 func (s *Sequence) Take(last uint64, yield func(key uint64, row Row, err error) bool) (more bool) {
 	var keys [section.BatchMax]uint64 // keys of the batch being yielded
 	i := 0
@@ -65,7 +66,7 @@ func (s *Sequence) Take(last uint64, yield func(key uint64, row Row, err error) 
 	return more
 }
 
-// CountFrom counts the rows whose keys in a Uint64 index are at least from. It reads only the
+// CountFrom counts the rows whose keys in a Uint64 index are at least startKey. It reads only the
 // index, about one page per few hundred rows.
 func (t *Table) CountFrom(tx storage.Tx, index string, from uint64) (int64, error) {
 	tree, ok := tx.FixedTree(t.mustFindIndex(index).tree)

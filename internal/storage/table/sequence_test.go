@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table"
 )
 
-// However a Sequence is split into ranges, it yields the same rows as Ascend, each with its key.
+// No matter how its keys are divided among the calls of Take, a Sequence yields the same rows as
+// Ascend, each with its key.
 func TestSequence_MatchesAscend(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		e, rows := storagetest.NewEnv(t), newPeople()

@@ -54,9 +54,12 @@ func (t *Table) Structures() []string {
 
 // Put stores a row with the given fields, replacing any row with the same primary key.
 //
-// The fields are copied. They may point into a page of tx, unless they are part of a key. Put
-// returns a *DuplicateKeyError or an error of kind fault.TooLarge before it writes anything. All
-// other errors come from storage.
+// The fields are copied into the new row before anything is written, so they may point into a page
+// of tx. Fields that are part of a key must not, because keys are still used after writes have
+// changed the pages.
+//
+// Put returns a *DuplicateKeyError or an error of kind fault.TooLarge before it writes anything.
+// All other errors come from storage.
 func (t *Table) Put(tx *storage.WriteTx, fields [][]byte) error {
 	w := t.startWrite(tx)
 	w.encodeRow(fields)
@@ -275,15 +278,17 @@ func (w *writeOp) putRow() {
 	binary.BigEndian.PutUint64(w.idBytes[:], uint64(w.id))
 }
 
+// putPrimaryEntry points the primary key at the new row, unless that row has kept the ID of the row
+// that it replaced.
 func (w *writeOp) putPrimary() {
 	if w.err == nil && !(w.rowExists && w.id == w.oldID) {
 		w.err = w.primary.Put(w.key, w.idBytes[:])
 	}
 }
 
-// putIndexes updates every secondary index from the old row to the new one. If the row has moved
-// but kept its key, the entry of a unique index is simply overwritten. A non-unique index has the
-// row ID in its key, so the old entry must be removed.
+// putSecondaryEntries updates every secondary index from the old row to the new one. If the row has
+// moved but kept its key, the entry of a unique index is simply overwritten. A non-unique index has
+// the row ID in its key, so the old entry must be removed.
 func (w *writeOp) putIndexes() {
 	for i := range w.trees {
 		ix, tree := &w.table.indexes[i], &w.trees[i]
@@ -298,7 +303,7 @@ func (w *writeOp) putIndexes() {
 	}
 }
 
-// putEntry adds an entry from tree's new key to the new row.
+// putEntry adds the new row's entry, under the key tree.key, to a secondary index.
 func (w *writeOp) putEntry(ix *index, tree *indexTree) {
 	if w.err != nil {
 		return

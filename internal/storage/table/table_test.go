@@ -38,6 +38,8 @@ const (
 	byName   = "name"
 )
 
+// newPeople returns the table under test, with one index of each kind. The constants above name its
+// indexes; byKey is empty because "" names the primary index.
 func newPeople() *table.Table {
 	return table.New(table.Schema{
 		Name: "people", Kind: 77, Fields: 5,
@@ -134,6 +136,9 @@ func (f *peopleFixture) findConflict(p person) (index string, rejected bool) {
 	return "", false
 }
 
+// put writes p to the table and the model. If p conflicts with another person in a unique index,
+// put checks that the table rejects it instead. It uses Insert rather than Put for new keys with an
+// even number, so that both methods are tested.
 func (f *peopleFixture) put(t rapid.TB, tx *storage.WriteTx, p person) {
 	write := f.table.Put
 	if _, exists := f.model[p.key]; !exists && p.number%2 == 0 {
@@ -209,8 +214,9 @@ func (f *peopleFixture) wantLookups(t *rapid.T, tx storage.Tx) {
 	}
 }
 
-// drawPerson generates a person from so few keys that collisions are common. Only a few of the
-// longer bodies fit in a page, so rows have to move, and the longest needs an overflow run.
+// drawPerson generates a person from so few keys that collisions are common. A page holds only two
+// or three of the longer bodies, so rows have to move when they grow, and the longest body needs an
+// overflow run.
 func drawPerson(t *rapid.T) person {
 	letter := rapid.SampledFrom([]string{"a", "b", "ba", "c", "\x00", "zz"})
 	return person{
@@ -286,6 +292,9 @@ func TestPut_MovesRowsThatGrow(t *testing.T) {
 	fixture.MustView(t, func(tx storage.Tx) { fixture.wantMatchesModel(t, tx) })
 }
 
+// The first three cases exceed KeyBytesMax by one byte: in the primary index; in the non-unique
+// index byTown, which appends 8 bytes of row ID to the town; and in byName, whose key starts with
+// the 2 bytes of the town. The other two repeat Ann's number and her name.
 func TestPut_RejectsBeforeWriting(t *testing.T) {
 	fixture := &peopleFixture{Env: storagetest.NewEnv(t), table: newPeople(), model: map[string]person{}}
 	defer fixture.MustClose(t)
@@ -339,7 +348,10 @@ func TestNew_PanicsOnBadSchemas(t *testing.T) {
 }
 
 // Check detects corruption that is injected by writing to the table's structures directly, or
-// through another table with the same names.
+// through another table with the same names but another row kind than the 77 of newPeople.
+//
+// The local function tree replaces the first entry of the named tree with the result of change, or
+// deletes that entry if the new key is nil.
 func TestCheck_DetectsInjectedCorruption(t *testing.T) {
 	fixture := &peopleFixture{Env: storagetest.NewEnv(t), table: newPeople(), model: map[string]person{}}
 	defer fixture.MustClose(t)

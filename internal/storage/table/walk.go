@@ -19,9 +19,9 @@ import (
 // walk reaches it: it may be yielded twice if its key in this index increases, and not at all if
 // the key decreases.
 //
-// Walk panics if the index is not unique, because a key could not identify a position between two
-// rows. The sequence stops at the first error, which is a *storage.ClosedError if the environment
-// is closed.
+// Walk panics if the index is not unique: it resumes from a key after each renewal, and could not
+// resume between two rows with the same key. The sequence stops at the first error, which is a
+// *storage.ClosedError if the environment is closed.
 func (t *Table) Walk(tx *storage.ReadTx, index string, from []byte) iter.Seq2[Row, error] {
 	ix := t.mustFindIndex(index)
 	invariant.Assert(!ix.allowsDuplicates(), "table %q: Walk by the non-unique index %q", t.schema.Name, index)
@@ -49,8 +49,8 @@ type walkSegment struct {
 	next  []byte // key of the segment's last row; after advanceKey, the key at which the next segment starts
 }
 
-// walk yields rows until their total size, or tx.PinnedBytes, reaches tx.PulseBytes. It returns
-// false if the whole Walk is finished.
+// walk yields rows until their total size reaches tx.PulseBytes, or until the pages that tx holds
+// in memory (tx.PinnedBytes) do. It returns false if the whole Walk is finished.
 func (s *walkSegment) walk(tx *storage.ReadTx, from []byte) (more bool) {
 	for row, err := range s.table.Ascend(tx, s.index.Name, from) {
 		if err != nil {
@@ -72,8 +72,8 @@ func (s *walkSegment) walk(tx *storage.ReadTx, from []byte) (more bool) {
 	return false
 }
 
-// advanceKey replaces next with the smallest key that is greater. It returns false if there is
-// none.
+// advanceKey replaces s.resumeKey with the smallest possible key that is greater. It returns false
+// if there is none.
 func (s *walkSegment) advanceKey() bool {
 	if !s.index.Uint64 {
 		s.next = append(s.next, 0)

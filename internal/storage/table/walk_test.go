@@ -28,6 +28,7 @@ func openWithPulseBytes(t rapid.TB, pulseBytes int64) *storagetest.Env {
 	return storagetest.NewEnvWith(t, opts)
 }
 
+// putWalkRow commits a row of newWalkTable with the given name and number, and a body of 100 bytes.
 func putNumber(t rapid.TB, env *storagetest.Env, rows *table.Table, name string, number uint64) {
 	t.Helper()
 	env.MustUpdate(t, func(tx *storage.WriteTx) error {
@@ -36,7 +37,8 @@ func putNumber(t rapid.TB, env *storagetest.Env, rows *table.Table, name string,
 }
 
 // Unchanged rows are yielded exactly once, whatever is written concurrently and wherever the walk
-// renews its transaction.
+// renews its transaction. The row "last" has the largest possible number, after which the walk must
+// end rather than wrap around to 0.
 func TestWalk_YieldsUnchangedRowsExactlyOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		env, rows := openWithPulseBytes(t, int64(rapid.IntRange(1, 3000).Draw(t, "pulse"))), newWalkTable()
@@ -69,7 +71,7 @@ func TestWalk_YieldsUnchangedRowsExactlyOnce(t *testing.T) {
 			for range rapid.IntRange(0, 2).Draw(t, "writes") {
 				n := rapid.IntRange(0, 600).Draw(t, "number")
 				if n%10 == 0 {
-					continue // these rows must stay unchanged
+					continue // the initial rows, whose numbers are multiples of 10, must stay unchanged
 				}
 				putNumber(t, env, rows, fmt.Sprintf("%03d", n), uint64(n))
 			}
@@ -84,8 +86,8 @@ func TestWalk_YieldsUnchangedRowsExactlyOnce(t *testing.T) {
 	})
 }
 
-// With a small PulseBytes, the walk's snapshot keeps up with new commits, so the data file can
-// advance. With a large one, the snapshot stays where it was.
+// With a small PulseBytes, the walk's snapshot keeps up with new commits, so it does not retain old
+// pages and journals. With a large one, the snapshot stays where it was.
 func TestWalk_RenewsSnapshotAfterPulseBytes(t *testing.T) {
 	for pulse, wantRenewed := range map[int64]bool{1 << 10: true, 1 << 30: false} {
 		env, rows := openWithPulseBytes(t, pulse), newWalkTable()
@@ -115,8 +117,8 @@ func TestWalk_RenewsSnapshotAfterPulseBytes(t *testing.T) {
 	}
 }
 
-// After a row with the longest possible key, the resume key is longer than any key that can be
-// stored.
+// Walk resumes from the last key with a zero byte appended. After a row with the longest possible
+// key, that is longer than any key that can be stored.
 func TestWalk_ResumesAfterLongestKey(t *testing.T) {
 	env, rows := openWithPulseBytes(t, 1), newWalkTable()
 	defer env.MustClose(t)

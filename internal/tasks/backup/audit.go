@@ -12,12 +12,15 @@ import (
 )
 
 // audit lists the target to check that it still has the log files and backups that were uploaded,
-// and records a gap if some are missing.
+// and records a gap if some are missing. It is unrelated to the server's audit log.
 //
 // Files that are missing in the middle of the log show as a gap in the listing. Files that are
-// missing at its end show only because the log stops before s.auditedTx, the position at the
-// previous audit. In that case nothing up to the current position is trusted, and the log is
-// restorable again only after a new snapshot.
+// missing at its end show only because the listed log stops before s.auditedTx, up to which the log
+// had been shipped at the previous audit. In that case nothing that has been shipped so far is
+// trusted, and the log is restorable again only after a new snapshot.
+//
+// After a slow listing, audit postpones the next audit by setting s.lastAudit to a time in the
+// future; see auditPauseFactor.
 func (s *shipper) audit(ctx context.Context, hold *storage.LogHold) error {
 	start, txAtStart := time.Now(), s.position.Tx
 	listing, err := s.listWhileSending(ctx, hold)

@@ -107,7 +107,9 @@ func (r *backupRun) runPass(ctx context.Context, uploads []*targetUpload) {
 			r.beginStage(StageDrill, 0, 0)
 			if up.err = r.drill(ctx, up.destination, plan.Request{LastFileName: up.result.File}); isErrorType[*verify.NoSpaceError](up.err) {
 				r.beginStage(StageRetention, 0, 0)
-				_ = r.applyRetention(ctx, up) // retention may free the missing space; its errors go into the result
+				// The drill lacked disk space, which retention may free. The failed upload is
+				// skipped by the retention below, so apply it here. Its errors go into the result.
+				_ = r.applyRetention(ctx, up)
 			}
 		}
 	}
@@ -154,6 +156,11 @@ func (r *backupRun) readEtag(uploads []*targetUpload) {
 }
 
 // chooseMethod decides which kind of backup a target gets, and on which parent it builds.
+//
+// The backup is a full one if that was requested, if the target has no intact chain, if the chain's
+// object lock ends too soon, or if an interrupted full backup can be resumed. Otherwise it is
+// incremental. An incremental snapshot writes no files if nothing has changed or the shipped log
+// suffices, unless r.forceSnapshot is set.
 func (r *backupRun) chooseMethod(ctx context.Context, up *targetUpload) {
 	if up.parent = up.head(); r.full || up.parent == nil || !r.lockSuffices(up.parent.KeepUntil) {
 		up.parent = nil
@@ -195,6 +202,7 @@ func (r *backupRun) isUnchanged(up *targetUpload) bool {
 	return samePoint(up.parent.Documents.End, r.env.LastCommit()) && r.hasClusterData(up)
 }
 
+// samePoint reports whether a and b are the same commit. It ignores their times.
 func samePoint(a, b storage.LogPoint) bool { return a.Tx == b.Tx && a.Hash == b.Hash }
 
 // groupUploads returns the uploads that need backup files, grouped so that the members of a group
@@ -205,8 +213,9 @@ func groupUploads(uploads []*targetUpload) (groups [][]*targetUpload) {
 		if up.result.Method != MethodFull && up.result.Method != MethodIncremental {
 			continue
 		}
-		// The key has the whole manifest and not just its ID, because a resumed backup ends
-		// differently in each target.
+		// The key has the parent's whole manifest and not just its ID. A backup that was
+		// interrupted is resumed from a different point in each target, so parents with the same ID
+		// can have different contents.
 		var parent *archive.Manifest
 		if up.parent != nil {
 			parent = &up.parent.Manifest
@@ -257,8 +266,9 @@ func (r *backupRun) addSentBytes(up *targetUpload, bytes int64) {
 }
 
 // recordCompleted records a backup whose manifest has been stored in the target of up. The backup
-// becomes the target's base backup, unless a new timeline has begun in the meantime. mark is the
-// position of the backup's cluster data, or nil if it has none.
+// becomes the target's base backup, unless a new timeline has begun in the meantime. mark
+// summarizes the backup's cluster data, so that later changes can be detected; it is nil if the
+// backup has no cluster data.
 func (r *backupRun) recordCompleted(up *targetUpload, m *archive.Manifest, mark *clusterdata.Mark) {
 	method, chainStart := MethodFull, m.Time
 	if !m.Full() {
@@ -307,6 +317,8 @@ func (r *backupRun) recordOutcomes(ctx context.Context, uploads []*targetUpload)
 	r.saveState()
 }
 
+// beginStage resets the progress for a new stage, and reports it. Progress.Full carries over from
+// the previous stage; until the methods are chosen, it shows whether a full backup was requested.
 func (r *backupRun) beginStage(stage Stage, round int, totalBytes int64) {
 	r.progress = Progress{Stage: stage, Full: r.progress.Full || r.full && stage == StagePreparing, Round: round, TotalBytes: totalBytes}
 	r.reportProgress(0)

@@ -286,6 +286,8 @@ func TestBackup_OneTimeBackupLeavesNoStateOrHolds(t *testing.T) {
 	})
 }
 
+// A chain is locked for LockFor+FullEvery+lockSlack, here 27 hours. It accepts an incremental
+// backup only while at least LockFor (24 hours) of that lock remain, that is, for 3 hours.
 func TestBackup_FallsBackToFullWhenChainIsUnusable(t *testing.T) {
 	skipIfShort(t)
 	for name, disrupt := range map[string]func(f *fixture){
@@ -357,6 +359,10 @@ func TestBackup_FailsOnCorruptPage(t *testing.T) {
 	})
 }
 
+// No file in the target may contain the text of a document ("needle") or the key of a
+// compare-exchange value ("ocks/" matches both "locks/" and "Locks/" of backuptest.ChangeCluster).
+// A snapshot must also contain the wrapped key of the database, which storagetest.Encryption sets
+// to {1, 2, 3}.
 func TestBackup_LeavesNoClearText(t *testing.T) {
 	skipIfShort(t)
 	for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {
@@ -408,6 +414,10 @@ func (f *fixture) wantLogicalRestore(target *targettest.Memory) {
 	f.wantClusterData(target)
 }
 
+// A chain of logical backups restores in both targets, although one of them missed a backup. The
+// test also checks that the next backup is a full one after the task's holds on tombstones were
+// released, and that Cleanup leaves no state file and no hold. The names of the holds contain the
+// fixture's task ID, as "7/".
 func TestBackup_LogicalChainRestores(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 13, 2, func(f *fixture) {

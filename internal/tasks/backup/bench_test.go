@@ -37,6 +37,8 @@ func putOrder(b *testing.B, rng *rand.Rand, no int) *database.Put {
 	return putCommand(b, fmt.Sprint("orders/", no), text.String())
 }
 
+// openOrders creates a database in dir with the given number of orders, rounded up to a multiple of
+// 500, and flushes and syncs it.
 func openOrders(b *testing.B, fsys vfs.FS, dir string, documents int, rng *rand.Rand) *database.DB {
 	b.Helper()
 	db := backuptest.Open(b, fsys, dbName, func(o *database.Options) { o.Dir, o.Storage = dir, database.StorageOptions{} })
@@ -54,7 +56,8 @@ func openOrders(b *testing.B, fsys vfs.FS, dir string, documents int, rng *rand.
 
 // BenchmarkThirtyDays measures the storage used by a full backup of 50,000 documents and 30 daily
 // incremental backups. Each day rewrites 1% of the documents, chosen at random, each in its own
-// transaction. Run it with -benchtime 1x.
+// transaction. It compares three tasks: incremental snapshots ("pages"), a snapshot with the
+// continuous log ("log"), and logical backups ("logical"). Run it with -benchtime 1x.
 func BenchmarkThirtyDays(b *testing.B) {
 	const documents, days = 50_000, 30
 	configs := map[string]Config{
@@ -122,7 +125,8 @@ func openOnDisk(b *testing.B) (db *database.DB, dir string, snapshot func(contex
 }
 
 // BenchmarkSnapshot compares a full snapshot of an idle database, including the read-back, with a
-// synced copy of its pages.
+// plain copy of its data file that is then synced. The metric "rate/copy" is the speed of the
+// snapshot as a fraction of the speed of that copy.
 func BenchmarkSnapshot(b *testing.B) {
 	db, dir, snapshot := openOnDisk(b)
 	size := int64(db.StorageStats().UsedPages) * archive.PageBytes
@@ -150,7 +154,7 @@ func BenchmarkSnapshot(b *testing.B) {
 }
 
 // BenchmarkPutBesideSnapshot measures the put latency of one client, alternately during a snapshot
-// and for an equal time without one.
+// (the metric "p99-µs-beside") and for an equal time without one ("p99-µs-alone").
 func BenchmarkPutBesideSnapshot(b *testing.B) {
 	db, _, snapshot := openOnDisk(b)
 	rng := rand.New(rand.NewPCG(3, 4))

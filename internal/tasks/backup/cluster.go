@@ -29,7 +29,9 @@ func (r *Runner) databaseRecord() (*state.Database, bool) {
 }
 
 // lastClusterTx returns the index of the last cluster-wide transaction that the database has
-// applied. Every later state of the database includes it.
+// applied. A copy of the database that is taken afterwards contains the documents of that
+// transaction and of all earlier ones, so the cluster data of the same backup can omit those
+// transactions.
 func (r *Runner) lastClusterTx() (uint64, error) {
 	record, ok := r.databaseRecord()
 	if !ok {
@@ -39,10 +41,11 @@ func (r *Runner) lastClusterTx() (uint64, error) {
 	return uint64(index), err
 }
 
-// awaitClusterLog waits until this node has applied every cluster-wide transaction whose documents
-// are already in the database. Replication can deliver the documents first, and captured cluster
-// data would then lack the transaction's values. If no majority answers, the backup continues, and
-// a restore reports what is missing.
+// awaitRaftLog waits until this node has applied, from the Raft log, every cluster-wide transaction
+// whose documents are already in the database. Replication can deliver the documents first, and
+// captured cluster data would then lack the transaction's compare-exchange values. A database that
+// has no other replica need not wait. If no majority responds, the backup continues, and a restore
+// reports what is missing.
 func (r *Runner) awaitClusterLog(ctx context.Context) {
 	if record, ok := r.databaseRecord(); !ok || len(record.Topology.Nodes()) == 1 && len(record.Topology.Leaving) == 0 {
 		return
@@ -54,8 +57,9 @@ func (r *Runner) awaitClusterLog(ctx context.Context) {
 	}
 }
 
-// holdTransactions calls Cluster.HoldTransactions for the runner's database. It does nothing if the
-// database has no record in a cluster.
+// holdTransactions keeps the cluster from discarding the cluster-wide transactions that the
+// database applies from now until release is called, so that a backup can still capture them; see
+// cluster.Cluster.HoldTransactions. It does nothing if the database has no record in a cluster.
 func (r *Runner) holdTransactions() (release func()) {
 	record, ok := r.databaseRecord()
 	if !ok {
@@ -77,8 +81,8 @@ func (r *Runner) recordChanges() *values.Recorder {
 	})
 }
 
-// hasClusterData reports whether the parent backup of up is known to contain the current cluster
-// data.
+// parentHasCurrentClusterData reports whether the parent backup of up is known to contain the
+// current cluster data. That can be known only for a base backup that this Runner wrote.
 func (r *Runner) hasClusterData(up *targetUpload) bool {
 	if r.opts.Cluster == nil {
 		return true
@@ -101,8 +105,8 @@ type clusterCapture struct {
 	mark   *clusterdata.Mark
 }
 
-// captureClusterData writes the current cluster data to a spool. It returns nil if the runner has no
-// cluster.
+// captureClusterData writes the current cluster data to a spool, without the cluster-wide
+// transactions up to lastClusterTx. It returns nil if the runner has no cluster.
 func (r *Runner) captureClusterData(ctx context.Context, lastClusterTx uint64) (_ *clusterCapture, err error) {
 	if r.opts.Cluster == nil {
 		return nil, nil
@@ -140,11 +144,14 @@ func (c *clusterCapture) close() {
 	}
 }
 
-// clusterLog tracks the cluster data that is shipped along with the log to one target: a full file,
-// followed by deltas.
+// clusterLog tracks the files of cluster data that are shipped along with the continuous log to one
+// target: a full file with all the data, followed by deltas, each of which has the changes since
+// the previous file.
 type clusterLog struct {
-	index uint64            // Raft log index of the last stored file
-	mark  *clusterdata.Mark // position of the last stored file; nil if the next file must be a full one
+	index uint64 // Raft log index of the last stored file
+	// summary of the last stored file, against which the next delta is computed; nil if the next
+	// file must be a full one
+	mark *clusterdata.Mark
 	// pending is the file that is packed but not stored yet, or nil.
 	pending   *packedClusterFile
 	coveredTx storage.TxID // the stored files have the values of all cluster-wide transactions up to this commit
@@ -233,7 +240,9 @@ func (s *shipper) packClusterData() error {
 	return err
 }
 
-// uploadPendingClusterData uploads the pending file of cluster data, if there is one.
+// uploadPendingClusterData uploads the pending file of cluster data, if there is one. If the target
+// corrupts the file, no delta can build on it, so the next file will be a full one. After any other
+// error, the file stays pending.
 func (s *shipper) uploadPendingClusterData(ctx context.Context) error {
 	r, log := s.runner, &s.cluster
 	pending := log.pending

@@ -24,7 +24,7 @@ type destination struct {
 	openMu ctxMutex // guards opened
 	opened objstore.Target
 
-	// Guarded by Runner.mu.
+	// The fields below are guarded by Runner.mu.
 	state       *targetState
 	base        *baseBackup // nil if there is none, or the target has not been listed yet
 	baseVersion int         // incremented by setBase, to detect a change during a listing
@@ -36,12 +36,14 @@ type destination struct {
 type baseBackup struct {
 	id           archive.ID
 	name, folder string
-	end          storage.LogPoint
-	time         time.Time
+	// end is the last commit in the backup. It is zero for a logical backup.
+	end  storage.LogPoint
+	time time.Time
 	// chainStart is the time of the chain's full backup.
 	chainStart time.Time
-	keepUntil  time.Time
-	mark       *clusterdata.Mark // position of its cluster data; nil unless this Runner wrote it
+	// keepUntil is the end of the chain's object lock, or zero if the chain is not locked.
+	keepUntil time.Time
+	mark      *clusterdata.Mark // summary of the backup's cluster data; nil unless this Runner wrote the backup
 }
 
 func newBaseBackup(m *archive.Manifest, chainStart time.Time) *baseBackup {
@@ -52,6 +54,9 @@ func newBaseBackup(m *archive.Manifest, chainStart time.Time) *baseBackup {
 	return b
 }
 
+// newDestination returns the destination for one target of a task. Its holdName consists of the
+// task ID, which parseTaskID reads back, the kind of target, and a short hash of the target's
+// location.
 func newDestination(d objstore.Destination, task uint64) *destination {
 	sum := sha256.Sum256([]byte(d.Location()))
 	return &destination{Destination: d, holdName: fmt.Sprintf("%d/%s-%x", task, d.Kind(), sum[:4]), openMu: newCtxMutex()}
@@ -88,7 +93,9 @@ func (d *destination) close() error {
 }
 
 // put stores a file and reads it back. If the file appears damaged, put tries once more, to
-// distinguish a bad download from a bad file.
+// distinguish a bad download from a bad file. It returns the outcome of the second attempt, unless
+// both attempts were bad uploads (see isBadUpload); then it returns the first error, which
+// describes the damage.
 func (d *destination) put(ctx context.Context, target objstore.Target, object archive.Object, content io.ReaderAt, keepUntil time.Time) error {
 	err := archive.PutVerified(ctx, target, object, content, keepUntil)
 	if isErrorType[*archive.DamagedError](err) {

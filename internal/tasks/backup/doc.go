@@ -7,9 +7,23 @@
 // back (restore, verify). A Runner knows nothing of schedules, HTTP or task ownership: the node
 // that owns the task calls it.
 //
-// A chain is a full backup and the incremental backups that build on it. A timeline is one unbroken
-// history of the database's commits; a new one begins with a full backup. A drill is a test
-// restore.
+// The package uses these terms:
+//   - A target is a place that stores the files, such as a folder or a bucket. If it supports
+//     object lock, it refuses to delete a file before a given time.
+//   - A snapshot is a backup that copies the pages of the database, and a logical backup exports
+//     its documents. The last file of either is the manifest, which lists the other files.
+//   - Cluster data is what the cluster stores for the database: its record, compare-exchange values
+//     and identities.
+//   - A chain is a full backup and the incremental backups that build on it. A timeline is one
+//     unbroken history of the database's commits; a new one begins with a full backup.
+//   - The continuous log consists of the database's journal records, which are shipped (uploaded)
+//     as log files soon after they are committed. A restore replays them on top of a snapshot.
+//   - A target's base backup is its newest backup in the timeline, if the chain is intact. The log
+//     and the next incremental backup build on it.
+//   - A gap is a period whose commits cannot be restored from a target. The safe point is the
+//     newest commit that can.
+//   - A hold makes the database retain journals or tombstones until they are backed up.
+//   - A drill is a test restore.
 //
 // The targets are the source of truth. Every backup, and every start of log shipping, begins by
 // listing the target, and builds only on files that it finds there and that belong to the
@@ -17,9 +31,9 @@
 // work: if it is lost, a new timeline begins.
 //
 // Goroutines: a backup compresses and encrypts in the caller's goroutine, and starts one goroutine
-// per file and target, with at most two files in flight. Ship starts one goroutine per target and
-// one that takes the backups which the log needs, and keeps the status current in the caller's
-// goroutine. Each call to a target runs in its own goroutine (watchdog.go).
+// per file and target, with at most two files in flight. Ship starts one goroutine per target, and
+// one that takes a new base backup whenever the log needs one; it keeps the status current in the
+// caller's goroutine. Each call to a target runs in its own goroutine (watchdog.go).
 //
 // Lock order: Runner.runMu (one backup or drill at a time), shipper.shipMu, Runner.saveMu,
 // Runner.mu.

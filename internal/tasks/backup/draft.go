@@ -16,11 +16,14 @@ type draft struct {
 	Copy     envCopy
 }
 
-// envCopy is the progress of copying one storage environment.
+// envCopy is the progress of copying one storage environment. Name is the directory of an index, or
+// empty for the documents, and ID is the ID of the environment.
 type envCopy struct {
-	Name   string
-	ID     string
-	Since  storage.TxID // start of the parent backup's copy; 0 if there is none
+	Name string
+	ID   string
+	// the commit at which the parent backup began to copy this environment; 0 if all pages are
+	// copied
+	Since  storage.TxID
 	Parts  []archive.Part
 	Ranges []pageRange // ascending; the last range ends at noEnd
 }
@@ -36,13 +39,15 @@ type pageRange struct {
 	Since storage.LogPoint
 }
 
+// noEnd is the End of a range that extends to the end of the data file.
 const noEnd = storage.PageNo(math.MaxInt64)
 
 // allPagesSince returns a single range that selects every page written after p.
 func allPagesSince(p storage.LogPoint) []pageRange { return []pageRange{{End: noEnd, Since: p}} }
 
-// remainingRanges returns the ranges that remain to be copied once an export that began at start
-// has reached page end.
+// remainingRanges returns the ranges that remain to be copied after an export of the commit
+// exportStart has copied the selected pages below nextPage. Those pages need to be copied again
+// only if they were written after exportStart.
 func remainingRanges(ranges []pageRange, start storage.LogPoint, end storage.PageNo) []pageRange {
 	for len(ranges) > 0 && ranges[0].End <= end {
 		ranges = ranges[1:]
@@ -86,7 +91,8 @@ func (r *backupRun) resumableDraft(up *targetUpload) *draft {
 	return nil
 }
 
-// isListedIn reports whether c lists all files of the draft with their expected sizes.
+// isListedIn reports whether c lists all files of the draft with their expected sizes. The draft
+// has no manifest in the target yet, so the catalog has its files under Unclaimed.
 func (d *draft) isListedIn(c *archive.Catalog) bool {
 	sizes := map[string]int64{}
 	for _, group := range c.Unclaimed {

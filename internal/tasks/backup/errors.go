@@ -33,7 +33,11 @@ func (*InvalidError) Kind() fault.Kind { return fault.Invalid }
 func (e *InvalidError) Error() string { return e.Reason }
 
 var (
-	errLagging          = errors.New("the target is slower than the others")
+	// errLagging drops a target from the first pass of a backup, because it is slower than the
+	// others. The target then gets a second pass; see backupRun.backUp.
+	errLagging = errors.New("the target is slower than the others")
+	// errAllTargetsFailed stops a snapshot that has no target left. Each upload keeps its own
+	// error.
 	errAllTargetsFailed = errors.New("all targets have failed")
 )
 

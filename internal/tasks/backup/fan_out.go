@@ -56,11 +56,14 @@ func startFanOut(ctx context.Context, uploads []*targetUpload, work func(context
 	return f
 }
 
-// wait waits for all goroutines and records each error in its upload. Unless waitForSlow is set, an
-// upload fails with errLagging if it is still running lagMax after the first one succeeded.
+// wait waits for all goroutines and records each error in its upload. Unless waitForSlow is set, it
+// cancels the uploads that are still running lagMax after the first one succeeded. They fail with
+// errLagging, unless their error shows that the target has stored wrong bytes (see isBadUpload).
 func (f *fanOut) wait(waitForSlow bool) {
 	for up, cancel := range f.cancels {
-		if up.err != nil { // the upload failed in an earlier fanOut, after this one had started
+		// A snapshot has several fanOuts in flight, one per file. If the target has failed in an
+		// earlier one since this one started, stop its upload here too.
+		if up.err != nil {
 			cancel(up.err)
 		}
 	}

@@ -31,9 +31,9 @@ type faultInjector struct {
 	faultRand     *rand.Rand
 	faults        []targettest.Fault
 	faultPercent  int
-	callsUntilCut int // calls until the power cut; negative means never
+	callsUntilCut int // calls to the targets that remain before the power cut; negative means never
 	image         *crashImage
-	damaged       bool // a target has stored wrong bytes
+	damaged       bool // Flip or Shorten was injected, so a target may have stored wrong bytes
 }
 
 // crashImage is the node's disk and its targets after a power cut, and the status that the node had
@@ -44,6 +44,10 @@ type crashImage struct {
 	targets []*targettest.Memory
 }
 
+// fault chooses the fault for a call to a target, and cuts the power first if that is due. It
+// injects a random one of fi.faults into faultPercent percent of the calls, with two exceptions:
+// Lose is injected only into uploads, and Flip and Shorten are injected into downloads only half as
+// often.
 func (fi *faultInjector) fault(c targettest.Call) targettest.Fault {
 	fi.mu.Lock()
 	defer fi.mu.Unlock()
@@ -62,6 +66,8 @@ func (fi *faultInjector) fault(c targettest.Call) targettest.Fault {
 	return f
 }
 
+// cutPower stores in fi.image what a power cut at this moment would leave. The node keeps running
+// until runUntilPowerCut replaces its disk and targets with the image. The caller holds fi.mu.
 func (fi *faultInjector) cutPower() {
 	fi.image = &crashImage{status: fi.runner.Status(), disk: fi.disk.AfterCrash(memfs.CrashModes()[fi.faultRand.IntN(4)], fi.faultRand.Uint64())}
 	for _, target := range fi.targets {
@@ -75,7 +81,10 @@ func (fi *faultInjector) isPowerCut() bool {
 	return fi.image != nil
 }
 
-// runUntilPowerCut starts the node, runs random steps until a power cut, and checks what remains.
+// runUntilPowerCut starts the node and runs up to 12 random steps. The power is cut during a random
+// call to a target, or else after the last step. runUntilPowerCut then switches to the disk and the
+// targets that the cut left, and checks their restore points. One time in ten it also compacts the
+// database, so that the next start begins a new timeline.
 func (fi *faultInjector) runUntilPowerCut() {
 	fi.start()
 	fi.mu.Lock()
@@ -175,8 +184,8 @@ func (fi *faultInjector) isSuperseded(target *targettest.Memory, file string) bo
 	return fi.config.Retention != plan.Rule{} && len(all) > 0 && all[len(all)-1].FileName() > file
 }
 
-// wantListedPoint checks that no listed backup is incomplete, and restores a random point of those
-// that the listing offers.
+// wantListedPoint checks that no listed backup is incomplete, and restores a random transaction
+// that plan.Points reports as restorable.
 func (fi *faultInjector) wantListedPoint(target *targettest.Memory) {
 	points := plan.Points(fi.catalog(target))
 	for _, b := range points.Backups {

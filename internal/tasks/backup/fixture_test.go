@@ -36,7 +36,7 @@ type fixture struct {
 	targets []*targettest.Memory
 	config  Config
 
-	// Settings for the next start.
+	// Settings that take effect when the database is next opened or the runner is next started.
 	encrypted        bool
 	storage          database.StorageOptions
 	tuning           tuning
@@ -167,7 +167,8 @@ func (f *fixture) wait(d time.Duration) {
 	synctest.Wait()
 }
 
-// backUp takes a backup, and checks that it succeeds in each target with the given methods.
+// backUp takes a backup, and checks that it succeeds in all targets. If methods are given,
+// methods[i] is the method expected for target i.
 func (f *fixture) backUp(full bool, methods ...Method) Result {
 	f.t.Helper()
 	synctest.Wait()
@@ -184,6 +185,8 @@ func (f *fixture) backUp(full bool, methods ...Method) Result {
 
 func (f *fixture) status(i int) TargetStatus { return f.runner.Status().Targets[i] }
 
+// catalog lists a clone of target, so that the listing is not subject to injected faults and is not
+// recorded among the target's calls.
 func (f *fixture) catalog(target *targettest.Memory) *archive.Catalog {
 	f.t.Helper()
 	c, err := archive.List(f.t.Context(), target.Clone(), f.config.Key)
@@ -217,8 +220,9 @@ func (f *fixture) tryRestore(target *targettest.Memory, request plan.Request) (r
 	return r, err
 }
 
-// wantConsistent checks a restored database, compares it with the original if that state was
-// recorded, and closes it.
+// wantConsistent checks that a restored database is at the commit that the restore reported, and
+// that it passes the store's integrity check. If recordState recorded that commit, it also compares
+// the contents, and returns true. It closes the restored database.
 func (f *fixture) wantConsistent(r restoredDB) (compared bool) {
 	f.t.Helper()
 	defer r.Close()
@@ -302,6 +306,8 @@ func faultOnPut(text string, n int, fault targettest.Fault, persistent bool) fun
 	}
 }
 
+// newestFile returns the last name in sort order that ends with suffix. That is the newest such
+// file, because names begin with a timestamp.
 func newestFile(target *targettest.Memory, suffix string) (name string) {
 	for _, n := range target.Names() {
 		if strings.HasSuffix(n, suffix) {

@@ -36,7 +36,8 @@ const (
 	shipEvery        = 4 * time.Second
 	logFileBytes     = 4 << 20         // bytes of records per log file; each target has one such file in memory
 	finalShipTimeout = 2 * time.Second // time allowed for shipping the last commits when the task stops
-	auditEvery       = 10 * time.Minute
+	// auditEvery is how often a shipper lists its target to check that no file is missing.
+	auditEvery = 10 * time.Minute
 	// The pause between audits is at least auditPauseFactor times the duration of the last listing,
 	// so that a long log is not listed continuously.
 	auditPauseFactor = 100
@@ -45,9 +46,11 @@ const (
 	replayBytesMax = 2 << 30
 	// compareLogBytesMin is the log size below which the log serves as an incremental backup
 	// without a check whether the changed pages would be smaller. That check reads the data file.
-	compareLogBytesMin   = 32 << 20
-	deltasMax            = 256            // consecutive deltas of cluster data; a restore fetches each one
-	fullClusterDataEvery = 24 * time.Hour // retention can delete only deltas that are followed by a full file
+	compareLogBytesMin = 32 << 20
+	deltasMax          = 256 // consecutive deltas of cluster data; a restore fetches each one
+	// fullClusterDataEvery is the age after which a full file of cluster data replaces the next
+	// delta. Retention can delete only deltas that are followed by a full file.
+	fullClusterDataEvery = 24 * time.Hour
 	// retryMin and retryMax bound the backoff between the backups that Ship starts.
 	retryMin = 5 * time.Second
 	retryMax = 10 * time.Minute
@@ -82,28 +85,37 @@ const (
 	busyWindow = 100 * time.Millisecond
 	// pauseFactor is the ratio of pause time to work time while the database is busy.
 	pauseFactor = 3
-	// firstRoundPauseFactor applies to the first round of a snapshot, which does most of the work
-	// and needs no log. Later rounds must catch up with the writers.
+	// firstRoundPauseFactor replaces pauseFactor in the first round of a snapshot, which does most
+	// of the work. That round can afford long pauses, because a restore replays only the log that
+	// is written during the last round. Later rounds must catch up with the writers.
 	firstRoundPauseFactor = 11
-	yieldBytes            = 128 << 10 // bytes read back between two pauses
-	yieldPause            = 3 * time.Millisecond
-	pauseMin              = time.Millisecond // the resolution of timers
-	pauseMax              = time.Second
+	// yieldBytes is how much a yieldingTarget downloads between two pauses, each of which lasts
+	// yieldPause.
+	yieldBytes = 128 << 10
+	yieldPause = 3 * time.Millisecond
+	pauseMin   = time.Millisecond // shortest pause of a pacer: the resolution of timers
+	pauseMax   = time.Second
 )
 
 // Verification, and limits of the task's state.
 const (
 	// watchEvery is how often Watch checks whether a verification or a drill is due.
-	watchEvery  = 10 * time.Minute
+	watchEvery = 10 * time.Minute
+	// verifyEvery is how often Watch verifies a share of the files in each target.
 	verifyEvery = time.Hour
 	// drillRetryAfter is how long Watch waits before it repeats a failed drill.
 	drillRetryAfter = 6 * time.Hour
-	drillEvery      = 24 * time.Hour
+	// drillEvery is how often Watch runs a drill for a continuous task.
+	drillEvery = 24 * time.Hour
 	// verifyWithin is the period within which Watch reads every stored file again.
 	verifyWithin = 30 * 24 * time.Hour
 	// sweepAfter is the age at which an unfinished upload is deleted from a target.
-	sweepAfter       = 24 * time.Hour
-	gapsMax          = 20
-	damagedMax       = 1000
-	reportedNamesMax = 20 // applies to damaged files and refused deletions
+	sweepAfter = 24 * time.Hour
+	// gapsMax and damagedMax limit the gaps and the names of damaged files in the state of a
+	// target.
+	gapsMax    = 20
+	damagedMax = 1000
+	// reportedNamesMax limits the damaged files, warnings and refused deletions that are reported
+	// for a target.
+	reportedNamesMax = 20
 )

@@ -43,7 +43,12 @@ func (l *targetListing) head() *archive.Backup {
 	return l.newest
 }
 
-// listTarget lists a target, and updates the destination's base backup from the listing.
+// listTarget lists the task's files in a target. A one-time backup builds on nothing, so it gets an
+// empty listing.
+//
+// listTarget also updates the destination's base backup from the listing, unless the listing may be
+// outdated: it lacks a base backup that exists, or the base backup or the timeline has changed in
+// the meantime.
 func (r *Runner) listTarget(ctx context.Context, d *destination, timeline *archive.Timeline) (*targetListing, error) {
 	target, err := r.openTarget(ctx, d)
 	if err != nil {
@@ -79,8 +84,9 @@ func (r *Runner) listTarget(ctx context.Context, d *destination, timeline *archi
 	return listing, nil
 }
 
-// invalidateBase forgets the base backup, because its chain can no longer be relied on, and moves
-// the safe point back to the start of that chain. The caller holds Runner.mu.
+// invalidateBase forgets the base backup, because its chain can no longer be relied on. It clears
+// the safe point, and moves targetState.SafeAt back to the start of that chain. If the log is being
+// shipped, it also opens a gap from that time. The caller holds Runner.mu.
 func (d *destination) invalidateBase() {
 	if d.base == nil {
 		return
@@ -156,8 +162,10 @@ func (l *targetListing) analyzeLog(log *archive.LogFolder, damaged []string) {
 	}
 }
 
-// contradictsDatabase reports whether the backups or the names of the log files show a history that
-// differs from the database's.
+// contradictsDatabase reports whether the listing alone shows a history that differs from the
+// database's: the newest backup starts at a commit that is not in the database's history, or that
+// backup or the log ends after the database's last commit. It reads no log file, because their
+// names include their transaction IDs.
 func (r *Runner) contradictsDatabase(listing *targetListing) bool {
 	last := r.env.LastCommit()
 	if mutation.Is(mutation.KeepTimeline) {

@@ -22,6 +22,8 @@ type logicalBackup struct {
 	cluster  *clusterCapture
 }
 
+// writeLogical writes one logical backup to a group of targets, and records errors in the uploads.
+// If an incremental backup turns out to be impossible, it writes a full one instead.
 func (r *backupRun) writeLogical(ctx context.Context, uploads []*targetUpload, timeline *archive.Timeline) {
 	backup := &logicalBackup{backupRun: r, uploads: uploads, manifest: r.newManifest(uploads, timeline)}
 	err := backup.write(ctx)
@@ -38,7 +40,7 @@ func (r *backupRun) writeLogical(ctx context.Context, uploads []*targetUpload, t
 }
 
 // holdsTombstones reports whether the task retains tombstones for its next incremental logical
-// backup.
+// backup, which needs them to record deletions.
 func (r *Runner) holdsTombstones() bool {
 	return r.config.Kind == archive.Logical && r.config.Incremental && r.config.TaskID != 0
 }
@@ -82,7 +84,9 @@ func (l *logicalBackup) write(ctx context.Context) error {
 	return nil
 }
 
-// export exports the database into the spool, and captures the cluster data.
+// export exports the database into the spool, and captures the cluster data. The export compresses
+// its own output, so the stream only encrypts it. logical.Write may start over and ask for a writer
+// again, so the callback first discards any earlier spool and cluster data.
 func (l *logicalBackup) export(ctx context.Context) (logical.Result, error) {
 	var after logical.Point
 	if parent := l.uploads[0].parent; parent != nil {

@@ -26,14 +26,14 @@ type Options struct {
 
 	// DatabaseKey and Keys are set for an encrypted database. Snapshots store DatabaseKey wrapped
 	// with Config.Key. Keys returns the keys that encrypt the database's values in the cluster
-	// state; each result is for a single use.
+	// state. It is called for each use, because its result is not safe for concurrent use.
 	DatabaseKey *secret.Sealed
 	Keys        func() *crypt.ExternalKeys
 
 	FS  vfs.FS // the database's file system
 	Dir string // the database's directory; the Runner keeps its state file below it
 
-	TempFS  vfs.FS // default FS
+	TempFS  vfs.FS // the file system of TempDir; nil means the same as FS
 	TempDir string // for restore drills and spooled logical backups; the default is below Dir
 
 	Now    func() time.Time // default time.Now
@@ -46,8 +46,9 @@ type Options struct {
 	// Pinned returns the backups that restores on any node are reading. Retention calls it before
 	// each removal, and stops if it fails. Nil means that there are none.
 	Pinned func(ctx context.Context) ([]archive.ID, error)
-	// AcquireSlot, if not nil, is called before each backup that Ship starts and each drill that
-	// Watch starts, and may block. The done function that it returns is called afterwards.
+	// AcquireSlot lets the node limit how many backups and drills run at once. If it is not nil, it
+	// is called before each backup that Ship starts and each drill that Watch starts, and blocks
+	// until that work may begin. The done function that it returns is called afterwards.
 	AcquireSlot func(ctx context.Context) (done func(), err error)
 	// OnBackup, if not nil, is called with the outcome of each backup that Ship starts.
 	OnBackup func(Result, error)
@@ -61,8 +62,8 @@ type Config struct {
 	Kind   archive.Kind
 
 	Continuous bool // the log is shipped by Ship; snapshots only
-	// Incremental is set if incremental backups are scheduled. Logical ones need tombstones, which
-	// are then retained until they are backed up.
+	// Incremental is set if incremental backups are scheduled. An incremental logical backup needs
+	// tombstones to record deletions, so a logical task then retains them until they are backed up.
 	Incremental    bool
 	ExcludeIndexes bool // snapshots contain only the definitions of indexes
 	Compression    archive.Compression

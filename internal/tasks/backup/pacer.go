@@ -15,7 +15,8 @@ import (
 // below a millisecond. Pauses are proportional to the measured duration of the work, so the pacer
 // suits slow and fast disks and CPUs alike.
 type pacer struct {
-	env        *storage.Env
+	env *storage.Env
+	// firstRound is set during the first round of a snapshot; see firstRoundPauseFactor.
 	firstRound bool
 	lastTx     storage.TxID
 	hasLastTx  bool
@@ -60,8 +61,9 @@ type yieldingTarget struct {
 	env *storage.Env
 }
 
-// yieldFunc returns the yield function for one file. The function pauses if the last commit was
-// within busyWindow, and reports whether it did.
+// yieldFunc returns the function that is called between the chunks of one file; see
+// objstore.Content.Yield. The function pauses if the last commit was within busyWindow, and reports
+// whether it did.
 func (t yieldingTarget) yieldFunc(ctx context.Context) func() bool {
 	return func() bool {
 		age := time.Since(t.env.LastCommit().Time)

@@ -12,8 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// applyRetention applies the retention rule in a target whose backup succeeded. Errors go into the
-// result and do not fail the backup, so it always returns nil.
+// applyRetention applies the retention rule in a target whose backup succeeded. After a full
+// backup, it also deletes the target's unfinished uploads that are older than sweepAfter. Errors go
+// into the result or the log and do not fail the backup, so it always returns nil.
 func (r *backupRun) applyRetention(ctx context.Context, up *targetUpload) error {
 	if r.config.TaskID == 0 {
 		return nil
@@ -32,7 +33,11 @@ func (r *backupRun) applyRetention(ctx context.Context, up *targetUpload) error 
 
 // removeExpired deletes the files that the retention rule no longer keeps. It spares the base
 // backup, the backup that last passed a drill, an unfinished snapshot, and backups that a restore
-// is reading. It deletes nothing after a failed drill, unless the drill only lacked disk space.
+// is reading, which are called pinned. It deletes nothing after a failed drill, unless the drill
+// only lacked disk space.
+//
+// Finding the pinned backups involves other nodes, so removeExpired first plans without them, and
+// plans again with them only if there is something to delete.
 func (r *backupRun) removeExpired(ctx context.Context, up *targetUpload) error {
 	task := plan.TaskInfo{Owner: r.owner, Timeline: up.timeline.Name()}
 	r.mu.Lock()
@@ -82,8 +87,9 @@ func (r *backupRun) removeExpired(ctx context.Context, up *targetUpload) error {
 	return r.removeAll(ctx, up, expired.Remove, task.Pinned)
 }
 
-// removeAll carries out removals that were planned to spare the pinned backups. That can take a
-// long time, so it stops when a restore pins another backup; the next run of retention continues.
+// removeAll carries out the removals. pinned lists the backups that were pinned when the removals
+// were planned, and which they therefore spare. Removing can take a long time, so removeAll stops
+// when a restore pins any other backup; the next run of retention continues.
 func (r *backupRun) removeAll(ctx context.Context, up *targetUpload, removals []plan.Removal, pinned []archive.ID) error {
 	for i, removal := range removals {
 		if i > 0 {

@@ -49,6 +49,10 @@ func TestRetention_LeavesCopiesAlone(t *testing.T) {
 	}
 }
 
+// After the task's key was changed, the manifests of the earlier backups are unreadable. That must
+// not keep retention from deleting the log that was written with the new key. Nor may retention
+// mistake the earlier files for an unfinished backup, which it would delete after
+// plan.UnfinishedAgeMax.
 func TestRetention_TrimsLogDespiteBackupsWithOlderKey(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 7, 1, func(f *fixture) {

@@ -24,15 +24,19 @@ import (
 // Runner does the work of one backup task on one open database. Its methods are safe for concurrent
 // use; backups and drills run one at a time.
 type Runner struct {
-	opts         Options
-	config       Config
-	env          *storage.Env
+	opts   Options
+	config Config
+	env    *storage.Env
+	// owner identifies this task as the writer of files in a target. It is unrelated to the node
+	// that owns the task.
 	owner        archive.Owner
 	packing      archive.Packing
 	limiter      *objstore.Limiter
 	destinations []*destination
-	created      time.Time
-	tuning       tuning
+	// created is when New was called. A target that has never had a safe point counts as
+	// unprotected since then.
+	created time.Time
+	tuning  tuning
 
 	// runMu is held during a backup or a drill.
 	runMu  ctxMutex
@@ -107,7 +111,8 @@ func (r *Runner) Cleanup() {
 }
 
 // Sweep releases the holds and deletes the state files of all backup tasks of a database, except
-// for the tasks for which keep returns true.
+// for the tasks for which keep returns true. Unlike objstore.Target.Sweep, it does not touch any
+// target.
 func Sweep(ctx context.Context, db *database.DB, fsys vfs.FS, dir string, keep func(task uint64) bool) error {
 	unwanted := func(name string) bool {
 		task, ok := parseTaskID(name)
@@ -116,6 +121,7 @@ func Sweep(ctx context.Context, db *database.DB, fsys vfs.FS, dir string, keep f
 	return errors.Join(releaseLogs(db.Env(), unwanted), logical.Release(ctx, db, unwanted), removeStateFiles(fsys, dir, unwanted))
 }
 
+// releaseLogHolds releases the holds on env's journals for whose names unwanted returns true.
 func releaseLogs(env *storage.Env, unwanted func(hold string) bool) (err error) {
 	for _, hold := range env.LogHolds() {
 		if unwanted(hold) {

@@ -130,7 +130,7 @@ func (r *Runner) backUpForLog(ctx context.Context) (Result, error) {
 	return (&backupRun{Runner: r, forceSnapshot: true}).backUp(ctx, targets)
 }
 
-// acquireRun acquires the node's backup slot and then runMu, in the same order as a scheduled
+// acquireRun calls Options.AcquireSlot and then locks runMu, in the same order as a scheduled
 // backup. done releases both.
 func (r *Runner) acquireRun(ctx context.Context) (done func(), err error) {
 	release := func() {}
@@ -155,8 +155,9 @@ func (r *Runner) isShipping(d *destination, timeline *archive.Timeline) bool {
 }
 
 // advanceSafePoint advances the safe point, which is the newest commit that can be restored from
-// the target. It records that commit p of the timeline can be restored, and that no later commit
-// was made before at. The caller holds Runner.mu.
+// the target. It records that the given commit of the timeline can be restored, and that it was
+// still the last commit at the time safeAt, so that everything written before that time can be
+// restored. It never moves either value back. The caller holds Runner.mu.
 func (d *destination) advanceSafePoint(p storage.LogPoint, at time.Time) {
 	if state := d.state; p.Tx >= state.Safe.Tx {
 		if state.Safe = p; at.After(state.SafeAt) {
@@ -165,6 +166,8 @@ func (d *destination) advanceSafePoint(p storage.LogPoint, at time.Time) {
 	}
 }
 
+// logStatus returns the status of the continuous log in a target. last is the database's last
+// commit. The caller holds Runner.mu.
 func (r *Runner) logStatus(d *destination, last storage.LogPoint, now time.Time) *LogStatus {
 	state := d.state
 	status := &LogStatus{Tx: state.Safe.Tx, Time: state.SafeAt, Gaps: slices.Clone(state.Gaps)}
@@ -196,17 +199,20 @@ func (r *backupRun) logSuffices(ctx context.Context, up *targetUpload) bool {
 	case !healthy || up.log.bytes > r.tuning.replayBytesMax:
 		return false
 	case rule.PointInTimeFor > 0 && r.started.Sub(up.parent.Time) >= min(rule.PointInTimeFor, 24*time.Hour)-lockSlack:
-		// Retention deletes the log after PointInTimeFor but keeps backups for longer. A real
-		// snapshot is therefore needed at least once per day and once per PointInTimeFor, so that
-		// restore points remain when the log is gone.
+		// Retention deletes the log after PointInTimeFor but keeps backups for longer. A snapshot
+		// with its own files is therefore needed at least once per day and once per PointInTimeFor,
+		// so that restore points remain when the log is gone. lockSlack serves only as a margin
+		// here, so that a backup that starts slightly before that interval is over takes the
+		// snapshot.
 		return false
 	}
 	return up.log.bytes < r.tuning.compareLogBytesMin || !r.pagesAreSmaller(ctx, up)
 }
 
 // pagesAreSmaller reports whether the changed pages are smaller than the shipped log, assuming that
-// they compress like the pages of the full backup. After a read error it returns true, so that the
-// snapshot reports the error.
+// they compress like the pages of the full backup. It computes how many pages would be as large as
+// the log, and reads changed pages until it has found that many. After a read error it returns
+// true, so that the snapshot reports the error.
 func (r *backupRun) pagesAreSmaller(ctx context.Context, up *targetUpload) bool {
 	packedBytes, pages := 1.0, 0.0
 	for _, p := range up.chain[0].Documents.Parts {

@@ -43,6 +43,7 @@ func (f *fixture) wantProtected() {
 	f.wantNewest()
 }
 
+// wantBackupCount checks that the target with the given index has want backups, of any task.
 func (f *fixture) wantBackupCount(i, n int) {
 	f.t.Helper()
 	if got := len(f.catalog(f.targets[i]).Backups); got != n {
@@ -50,6 +51,9 @@ func (f *fixture) wantBackupCount(i, n int) {
 	}
 }
 
+// Each seed records up to 50 moments, with occasional backups, restarts and power cuts between
+// them, and then restores each moment: three in four by time, and the others by transaction. Odd
+// seeds encrypt the backups, and every fourth seed also encrypts the database.
 func TestShip_RestoresToRandomPointsInTime(t *testing.T) {
 	points := iterations(t, "ROOKERY_BACKUP_POINTS", 4, 200)
 	for seed := uint64(0); points > 0; seed, points = seed+1, points-50 {
@@ -107,7 +111,7 @@ func TestShip_KeepsUpAndThenUploadsNothing(t *testing.T) {
 			f.wantClusterData(target)
 		}
 		backuptest.Propose(f.t, f.cluster, state.PutRecordFields{Name: dbName, Fields: json.RawMessage(`{"Expiration":{"Disabled":false}}`)})
-		f.wait(shipDeadline) // the database record has changed, but no value has
+		f.wait(shipDeadline) // the database record has changed, but no compare-exchange value or identity has
 		f.wantClusterData(target)
 		target.SetFaults(faultOnPut(".log", 0, targettest.FailBefore, false))
 		f.change(2)
@@ -319,7 +323,9 @@ func TestBackup_WorksOnAFullDisk(t *testing.T) {
 	})
 }
 
-// Shipping must continue during a listing, because weeks of log take minutes to list.
+// Shipping must continue during a listing, because weeks of log take minutes to list. The test
+// blocks the listing of the first audit for over a minute. After so slow a listing,
+// auditPauseFactor postpones the next audit beyond the end of the test.
 func TestShip_ContinuesDuringListing(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 9, 1, func(f *fixture) {

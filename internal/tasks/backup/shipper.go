@@ -30,33 +30,38 @@ type shipper struct {
 	runner *Runner
 	dest   *destination
 
-	shipMu     ctxMutex // guards the fields below, up to auditedTx
-	target     objstore.Target
-	writer     *archive.LogWriter
-	pending    *packedLog // retried unchanged, so that a lost response does not leave a second file
-	cluster    clusterLog
-	changes    *values.Recorder // nil if the runner has no cluster
-	clusterErr error            // the error that kept the current step from storing cluster data
-	afterGap   bool             // the next log file follows a gap: no log file in the target ends at position
+	shipMu ctxMutex // guards the fields below, up to auditedTx
+	target objstore.Target
+	writer *archive.LogWriter
+	// pending is the log file that is packed but not known to be stored, or nil. It is retried
+	// unchanged: an upload whose response was lost may have succeeded, and a file with more records
+	// would get another name and duplicate it.
+	pending *packedLog
+	cluster clusterLog
+	// records changes of compare-exchange values and identities; nil if the runner has no cluster
+	changes    *values.Recorder
+	clusterErr error // the error that kept the current step from storing cluster data
+	afterGap   bool  // the next log file follows a gap: no log file in the target ends at s.position
 	lastStep   time.Time
 	lastAudit  time.Time    // the next audit is due auditEvery after this time
-	auditedTx  storage.TxID // position at the last audit; even a stale listing must show the log up to here
+	auditedTx  storage.TxID // s.position.Tx at the last audit; even a stale listing must show the log up to here
 
 	// The fields below are guarded by Runner.mu. Changing them also requires shipMu, except in
 	// dropHold, when damage is recorded, and when a backup completes.
 	timeline        *archive.Timeline
 	hold            *storage.LogHold // nil until the target has been listed
 	contiguousAfter storage.TxID     // the target has every commit in (contiguousAfter, position]
-	// position is the commit after which shipping continues.
+	// position is the commit after which shipping continues: the last one that was shipped or given
+	// up as part of a gap.
 	position          storage.LogPoint
-	shippedUntil      time.Time // every commit made before this time has been shipped, or lies in a gap
+	shippedUntil      time.Time // every commit made before this time has been shipped, or is in a gap
 	logBytes          int64     // size of the log since the base backup
 	snapshotRequested bool      // a snapshot is needed although the log is restorable
 	failure           *Failure
 
 	clusterIndex        uint64       // Raft log index of the last cluster data that this shipper stored
 	auditRequested      bool         // damage was found, so an audit is due
-	verifiedTx          storage.TxID // position when the last verification began
+	verifiedTx          storage.TxID // s.position.Tx when the last verification began
 	damagedClusterFiles []string     // damaged files of cluster data for which a snapshot was already requested
 }
 
@@ -82,8 +87,8 @@ func (s *shipper) isConnected() bool {
 	return s != nil && s.hold != nil && s.timeline == s.runner.state.Timeline
 }
 
-// isRestorable reports whether position can be restored: no gap lies between the base backup and
-// position.
+// isRestorable reports whether the commit s.position can be restored: there is a base backup, and
+// no gap between it and that commit.
 func (s *shipper) isRestorable() bool {
 	return s.dest.base != nil && s.dest.base.end.Tx >= s.contiguousAfter
 }
@@ -122,8 +127,8 @@ func (s *shipper) run(ctx context.Context) {
 	}
 }
 
-// finish ships the last commits to a healthy target when the task stops. After a compaction or a
-// change of owner, they would otherwise never be shipped.
+// finish ships the last commits to a healthy target when the task stops. If the task stops for a
+// compaction or a change of owner, its next Runner starts a new timeline and would never ship them.
 func (s *shipper) finish(ctx context.Context) {
 	s.runner.mu.Lock()
 	healthy := s.isConnected() && s.failure == nil
@@ -131,7 +136,7 @@ func (s *shipper) finish(ctx context.Context) {
 	if healthy {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalShipTimeout)
 		defer cancel()
-		_ = s.shipNow(ctx) // the hold retains any unshipped journals
+		_ = s.shipNow(ctx) // the error is ignored, because the hold retains any unshipped journals
 	}
 }
 
@@ -176,6 +181,10 @@ func (s *shipper) step(ctx context.Context) error {
 
 // ship performs one cycle of log shipping: it connects if necessary, sends new commits, and audits
 // the target if that is due.
+//
+// If a problem with a file has set s.auditRequested, the audit is due at once, and expects at least
+// the log that the last verification expected. The next file of cluster data is then a full one,
+// because the damaged file may be one on which the deltas build.
 func (s *shipper) ship(ctx context.Context) error {
 	hold, err := s.ensureConnected(ctx)
 	if err != nil {
@@ -276,7 +285,9 @@ func (s *shipper) connect(ctx context.Context, timeline *archive.Timeline) (dive
 }
 
 // holdFirstAvailable holds the journals from the first of points that is still available and not
-// before minTx, or else from the last commit. It returns the hold and the point at which it begins.
+// before minTx, or else from the last commit. If the journals after the last commit are gone before
+// it can hold them, it tries once more with the newest commit. It returns the hold and the point at
+// which it begins.
 func (s *shipper) holdFirstAvailable(points []storage.LogPoint, minTx storage.TxID) (*storage.LogHold, storage.LogPoint, error) {
 	for i := 0; ; i++ {
 		point := s.runner.env.LastCommit()
@@ -291,8 +302,12 @@ func (s *shipper) holdFirstAvailable(points []storage.LogPoint, minTx storage.Tx
 	}
 }
 
-// resumeAt records that shipping continues after resumePoint, and records the gap before that
-// point, if any. end is the last commit in the target's newest intact log file, or zero.
+// resumeAt records that shipping continues after resumePoint. end is the last commit in the
+// target's newest intact log file, or zero.
+//
+// If resumePoint is the end of the target's log, the log continues unbroken. If it is later than
+// the end of that log or, without a log, than the end of the base backup, the commits in between
+// are a gap. resumeAt records that gap, or else the last gap that the listing shows.
 func (s *shipper) resumeAt(listing *targetListing, hold *storage.LogHold, resumePoint, end storage.LogPoint) {
 	s.runner.mu.Lock()
 	defer s.runner.mu.Unlock()
@@ -321,8 +336,10 @@ func (s *shipper) resumeAt(listing *targetListing, hold *storage.LogHold, resume
 	s.updateSafePoint()
 }
 
-// recordGap records a gap in the log. Commits after the gap cannot be restored unless the base
-// backup is later, so the safe point may move back. The caller holds Runner.mu.
+// recordGap records a gap in the log, unless the same gap is already known. If the base backup ends
+// before the gap does, the commits after the gap cannot be restored. The safe point then moves back
+// to the last commit before the gap or to the end of the base backup, whichever is later. The
+// caller holds Runner.mu.
 func (s *shipper) recordGap(g Gap) {
 	state, base := s.dest.state, s.dest.base
 	if !s.isRestorable() && base != nil && state.Safe.Tx > g.AfterTx && state.Safe.Tx > base.end.Tx {
@@ -368,7 +385,7 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
-// shipRecords uploads the pending log file and then all new records, and advances the safe point.
+// sendRecords uploads the pending log file and then all new records, and advances the safe point.
 func (s *shipper) shipRecords(ctx context.Context, hold *storage.LogHold) error {
 	if err := s.sendPending(ctx, hold); err != nil {
 		return err
@@ -378,7 +395,7 @@ func (s *shipper) shipRecords(ctx context.Context, hold *storage.LogHold) error 
 		s.writer = nil // release the buffer while the database is idle
 	} else if err := s.packRecords(ctx, hold); err != nil {
 		if s.pending == nil {
-			s.writer = nil // discard any records that it has buffered
+			s.writer = nil // discard any records that the writer has buffered
 		}
 		return err
 	}
@@ -389,7 +406,7 @@ func (s *shipper) shipRecords(ctx context.Context, hold *storage.LogHold) error 
 	return nil
 }
 
-// packRecords packs the held records into log files, and uploads each file.
+// packAndSendRecords packs the held records into log files, and uploads each file.
 func (s *shipper) packRecords(ctx context.Context, hold *storage.LogHold) error {
 	if s.writer == nil {
 		s.writer = archive.NewLogWriter(s.runner.packing)
@@ -419,15 +436,16 @@ func (s *shipper) packRecords(ctx context.Context, hold *storage.LogHold) error 
 	return flush()
 }
 
-// sendPending uploads the pending log file, if any, and advances the hold past its records. If the
-// target corrupts the file, that becomes a gap.
+// sendPendingLogFile uploads the pending log file, if any, and advances the hold past its records.
+// If the target corrupts the file, its records become a gap.
 func (s *shipper) sendPending(ctx context.Context, hold *storage.LogHold) error {
 	r, pending := s.runner, s.pending
 	if pending == nil {
 		return nil
 	}
 	// Cluster data goes first, so that the target never has the documents of a cluster-wide
-	// transaction without its values. A restore ignores values that are ahead of its point.
+	// transaction without its compare-exchange values. The opposite is harmless, because a restore
+	// ignores values that are newer than the commit that it restores.
 	if s.cluster.coveredTx < pending.Last {
 		if err := s.sendClusterData(ctx); err != nil {
 			return err

@@ -21,7 +21,7 @@ type snapshot struct {
 	*backupRun
 	uploads []*targetUpload
 	parent  *archive.Backup
-	draft   draft // the progress once all uploads in flight have finished
+	draft   draft // the progress as it will be once all uploads in flight have finished
 	pacer   pacer
 
 	inFlight []inFlightFile
@@ -70,6 +70,11 @@ func (r *backupRun) writeSnapshot(ctx context.Context, uploads []*targetUpload, 
 
 // write performs the steps of a snapshot: it copies the indexes and the documents, uploads the
 // cluster data, and stores the manifest last.
+//
+// The endHook makes the cluster data match the last commit of the documents. Before that commit is
+// determined, it holds the cluster-wide transactions, and notes the last one that the database has
+// applied. Afterwards it captures the cluster data, including any later transactions, and releases
+// the hold.
 func (s *snapshot) write(ctx context.Context) error {
 	if err := s.copyIndexes(ctx); err != nil { // indexes first: an index must not be ahead of its documents
 		return err
@@ -115,8 +120,10 @@ func (s *snapshot) write(ctx context.Context) error {
 	return nil
 }
 
-// copyIndexes copies the indexes that the draft does not have yet. It skips an index that cannot be
-// read, which a restore then rebuilds.
+// copyIndexes copies the indexes that the draft does not have yet; these are all environments of
+// the database but the first, which holds the documents. It drops from a resumed draft the copies
+// of indexes that have since been deleted or rebuilt. It skips an index that cannot be read, which
+// a restore then rebuilds.
 func (s *snapshot) copyIndexes(ctx context.Context) error {
 	var indexes []database.Environment
 	if !s.config.ExcludeIndexes {
@@ -129,7 +136,9 @@ func (s *snapshot) copyIndexes(ctx context.Context) error {
 		})
 	})
 	if s.draft.Copy.canResume("", s.env) {
-		return nil // the copy of the documents has already begun
+		// The copy of the documents has already begun. The draft has only one envCopy, so copying
+		// an index now would discard the progress of the documents.
+		return nil
 	}
 	for _, index := range indexes {
 		name := path.Base(index.Dir)
@@ -175,8 +184,9 @@ func (s *snapshot) parentStart(name string, env *storage.Env) storage.LogPoint {
 type endHook func() (afterEnd func() error, err error)
 
 // copyEnvironment copies an environment in rounds. Each round copies the pages that changed during
-// the previous one, until little log remains for a restore to replay. name is the directory of an
-// index, or empty for the documents. beforeEnd may be nil.
+// the previous one, until little log remains for a restore to replay. If the journals of a round
+// are gone before they are copied (*storage.LogGoneError), it also runs another round, up to
+// roundsMax. name is the directory of an index, or empty for the documents. beforeEnd may be nil.
 func (s *snapshot) copyEnvironment(ctx context.Context, name string, env *storage.Env, beforeEnd endHook) (archive.Environment, error) {
 	progress := &s.draft.Copy
 	if !progress.canResume(name, env) {
@@ -262,6 +272,7 @@ func (s *snapshot) copyPages(ctx context.Context, export *storage.Export) error 
 	return s.sendPart(ctx, allPagesSince(export.Start()))
 }
 
+// partWriter returns the writer of the part that is being filled.
 func (s *snapshot) partWriter() *archive.PartWriter {
 	w := &s.writers[s.partCount%len(s.writers)]
 	if *w == nil {
@@ -285,7 +296,8 @@ func (s *snapshot) sendPart(ctx context.Context, remaining []pageRange) error {
 }
 
 // copyTail uploads the log from the start of export up to the last commit, which becomes the end of
-// the copy.
+// the copy. That commit is determined when the iteration over export.Tail begins, so copyTail calls
+// afterEnd at the first record, or after the loop if there is none.
 func (s *snapshot) copyTail(ctx context.Context, export *storage.Export, copied *archive.Environment, beforeEnd endHook) (err error) {
 	afterEnd := func() error { return nil }
 	if beforeEnd != nil {
@@ -345,8 +357,8 @@ func (s *snapshot) send(ctx context.Context, o archive.Object, content io.Reader
 	return nil
 }
 
-// awaitUploads waits for the oldest files in flight until at most remaining are left, and records
-// the progress in each target's draft.
+// awaitUploads waits for the oldest files in flight until at most inFlightMax files are left, and
+// records the progress in each target's draft.
 func (s *snapshot) awaitUploads(remaining int) {
 	for len(s.inFlight) > remaining {
 		f := s.inFlight[0]

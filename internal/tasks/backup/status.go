@@ -21,12 +21,14 @@ const (
 
 // Progress describes the progress of a running backup.
 type Progress struct {
-	Stage      Stage
-	Full       bool
-	Round      int   // round of a snapshot, from 1; later rounds copy pages that changed in the meantime
+	Stage Stage
+	Full  bool
+	// Round counts the passes of a snapshot over a data file, from 1; later rounds copy the pages
+	// that changed in the meantime. It is 0 while no pages are being copied.
+	Round      int
 	ReadBytes  int64 // bytes read from the database in this stage and round
-	TotalBytes int64 // estimated final value of ReadBytes
-	SentBytes  int64 // bytes written and read back, summed over all targets
+	TotalBytes int64 // estimated final value of ReadBytes; 0 if unknown
+	SentBytes  int64 // size of the files that were uploaded and verified, summed over all targets
 }
 
 // Result is the outcome of a backup.
@@ -55,14 +57,20 @@ type TargetResult struct {
 	Summary
 	Error string `json:",omitempty"` // empty if the backup is complete in this target and was read back
 
-	Removed        int      // number of files that retention deleted
-	Refused        []string `json:",omitempty"` // the first refused deletions, each with its reason
-	RefusedCount   int      // number of files that remain because of refused deletions
-	RetentionNotes []string `json:",omitempty"` // explain why files were kept that the rule might have deleted
-	RetentionError string   `json:",omitempty"` // does not fail the backup
+	Removed int // number of files that retention deleted
+	// the first reportedNamesMax deletions that the target refused, each with its reason
+	Refused      []string `json:",omitempty"`
+	RefusedCount int      // number of files that remain because of refused deletions
+	// explain why files were kept that the retention rule might have deleted
+	RetentionNotes []string `json:",omitempty"`
+	RetentionError string   `json:",omitempty"` // why retention failed; this does not fail the backup
 }
 
-// Summary describes one backup in one target.
+// Summary describes one backup in one target. Time is when the database was in the state that the
+// backup contains.
+//
+// MethodLog and MethodUnchanged write no manifest. For them, Folder and File name the existing
+// backup that they build on, and Time is when the run began.
 type Summary struct {
 	Method    Method
 	Folder    string // the folder of the backup's chain
@@ -94,8 +102,9 @@ type TargetStatus struct {
 
 	Log *LogStatus `json:",omitempty"` // nil unless the task is continuous
 
-	LastDrill        *Drill        `json:",omitempty"`
-	LastProven       time.Time     `json:",omitzero"` // when a drill last passed
+	LastDrill *Drill `json:",omitempty"`
+	// when a drill last compared restored data with the database and found it equal
+	LastProven       time.Time     `json:",omitzero"`
 	LastVerification *Verification `json:",omitempty"`
 	Damaged          []string      `json:",omitempty"` // the newest files that were found damaged or missing
 }
@@ -114,7 +123,7 @@ type LogStatus struct {
 
 // Gap is a period for which a target has no restore points.
 type Gap struct {
-	AfterTx storage.TxID // the last transaction before the gap
+	AfterTx storage.TxID // the last transaction before the gap; 0 if the gap is caused by a damaged chain
 	From    time.Time
 	To      time.Time `json:",omitzero"` // zero until a backup closes the gap
 	Reason  string
@@ -139,7 +148,7 @@ type Verification struct {
 	Time     time.Time
 	Files    int
 	Bytes    int64
-	Damaged  []string `json:",omitempty"` // the first damaged files
+	Damaged  []string `json:",omitempty"` // names of damaged or missing files, at most reportedNamesMax per target
 	Warnings []string `json:",omitempty"` // describe what could not be verified
 	Error    string   `json:",omitempty"` // empty if all files that were read are intact
 }

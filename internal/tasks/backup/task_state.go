@@ -30,7 +30,7 @@ type taskState struct {
 	// Kind and KeyID are the task's kind and the ID of its key when Timeline began.
 	Kind    archive.Kind
 	KeyID   string                  `json:",omitempty"`
-	Targets map[string]*targetState // keyed by the name of the target's hold
+	Targets map[string]*targetState // keyed by destination.holdName, which is unique for each target
 
 	// discarded is set by Cleanup, so that the state file is not written again.
 	discarded bool
@@ -46,7 +46,8 @@ type targetState struct {
 	Manifest string `json:",omitempty"`
 	Draft    *draft `json:",omitempty"`
 
-	Safe   storage.LogPoint `json:",omitzero"` // the newest restorable commit of the timeline
+	// the safe point: the newest commit of the timeline that can be restored from the target
+	Safe   storage.LogPoint `json:",omitzero"`
 	SafeAt time.Time        `json:",omitzero"` // all commits before this time can be restored
 	Gaps   []Gap            `json:",omitempty"`
 
@@ -55,14 +56,16 @@ type targetState struct {
 	LastDrill *Drill   `json:",omitempty"`
 	// NoRoom is set if LastDrill failed for lack of disk space, which is no fault of the backup.
 	NoRoom bool `json:",omitempty"`
-	// Drills is the number of drills so far. It is passed to the next drill as its round.
+	// Drills is the number of drills so far. It is passed to the next drill as
+	// verify.DrillOptions.Round, so that successive drills of a large database sample different
+	// data.
 	Drills           int           `json:",omitempty"`
 	Undrilled        bool          `json:",omitempty"` // no drill has finished since the last full backup
 	LastProven       time.Time     `json:",omitzero"`
 	Proven           archive.ID    `json:",omitempty"` // the backup that the drill at LastProven restored
 	LastVerification *Verification `json:",omitempty"`
-	// LogSince is the time before which retention has deleted the log, possibly under an earlier
-	// rule.
+	// LogSince is the time before which retention may have deleted the log. It is stored because
+	// the retention rule may have been changed since then, so the current rule does not imply it.
 	LogSince time.Time `json:",omitzero"`
 	// StoredBytes is the total size of the task's files at the last verification.
 	StoredBytes int64 `json:",omitempty"`
@@ -83,6 +86,9 @@ func (r *Runner) statePath() string {
 	return path.Join(r.opts.Dir, stateDir, strconv.FormatUint(r.config.TaskID, 10)+".json")
 }
 
+// loadState reads the state file, and gives each destination its targetState. It drops the state of
+// targets that the task no longer has. If the file is missing or unreadable, the task starts with
+// an empty state.
 func (r *Runner) loadState() {
 	if r.config.TaskID != 0 {
 		b, err := vfs.ReadFile(r.opts.FS, r.statePath())
@@ -159,8 +165,9 @@ func removeStateFiles(fsys vfs.FS, dir string, unwanted func(name string) bool) 
 	return err
 }
 
-// addDamaged records a damaged file. Beyond damagedMax it keeps only the newest names, since only
-// they can belong to the current chain.
+// addDamaged records a damaged file. Beyond damagedMax names it keeps the last ones in sort order.
+// Names begin with a timestamp, so those are the newest files, and only they can belong to the
+// current chain.
 func (s *targetState) addDamaged(name string) (isNew bool) {
 	i, known := slices.BinarySearch(s.Damaged, name)
 	if !known {

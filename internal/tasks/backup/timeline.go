@@ -9,8 +9,8 @@ import (
 // database's history.
 const reasonRolledBack = "the database went back to an earlier state"
 
-// currentTimeline returns the timeline to write to. It starts a new one if the last no longer
-// matches the database or the task.
+// currentTimeline returns the timeline to write to. It starts a new one if there is none yet, or if
+// the recorded timeline no longer matches the database or the task's configuration.
 func (r *Runner) currentTimeline() *archive.Timeline {
 	r.mu.Lock()
 	tl, kind, keyID := r.state.Timeline, r.state.Kind, r.state.KeyID
@@ -31,6 +31,9 @@ func (r *Runner) currentTimeline() *archive.Timeline {
 // startTimeline starts a timeline that replaces old, and returns it. If another goroutine has
 // already replaced old, it returns that goroutine's timeline. No file name of the old timeline is
 // reused.
+//
+// Each target loses its draft, its safe point and its base backup, so its next backup is a full
+// one. For a continuous task, the time until that backup is recorded as a gap.
 func (r *Runner) startTimeline(old *archive.Timeline, reason string) *archive.Timeline {
 	tl := &archive.Timeline{
 		Owner: r.owner, Database: r.opts.DB.Name(), Node: r.opts.NodeTag, ReplicaID: r.opts.DB.ID(), Identity: r.env.Identity(),

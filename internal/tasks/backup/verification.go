@@ -48,7 +48,7 @@ func (r *Runner) drill(ctx context.Context, d *destination, request plan.Request
 		})
 	}
 	if err != nil && (ctx.Err() != nil || r.checkOpen() != nil) {
-		return err // the error is no fault of the backup
+		return err // canceled, or the database closed or failed: do not record a failed drill
 	}
 	if damage, ok := errors.AsType[*archive.DamagedError](err); ok {
 		r.recordProblem(d, damage.Name, damage.Damage)
@@ -66,7 +66,9 @@ func (r *Runner) drill(ctx context.Context, d *destination, request plan.Request
 	}
 	r.mu.Unlock()
 	if isErrorType[*verify.MismatchError](err) && base != nil && base.id == result.Backup {
-		// No single file is damaged, but an incremental backup on this base would be just as wrong.
+		// The restored copy differs from the database although every file matches its hash. An
+		// incremental backup on this base would be just as wrong, so record the base's manifest as
+		// damaged, which forces a full backup.
 		r.recordDamage(d, base.name)
 	}
 	r.saveState()
@@ -123,8 +125,8 @@ func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) 
 	if readOK && manifest == "" && report.TotalFiles+report.ProblemCount == 0 {
 		return Verification{}, &InvalidError{Reason: "there is no backup of this task to verify"}
 	}
-	// If a newer backup has completed, retention may have deleted the expected files in the
-	// meantime.
+	// If a newer backup has completed in the meantime, retention may have deleted the expected
+	// files, so the problems may be false alarms. Verify again without expecting any files.
 	if readOK && report.ProblemCount > 0 && !r.isNewestManifest(d, manifest) {
 		opts.Expect = verify.Expect{}
 		report, err = verify.Files(ctx, target, r.config.Key, opts)
@@ -154,7 +156,11 @@ func (r *Runner) verify(ctx context.Context, d *destination, budgetBytes int64) 
 }
 
 // expectedFiles describes the files whose loss a listing cannot reveal, because no other file
-// refers to them. The caller holds Runner.mu.
+// refers to them. If it expects the last log file, it also records that position in
+// shipper.verifiedTx for the next audit. The caller holds Runner.mu.
+//
+// The LogSince of the result is at least time.Unix(1, 0), which means that retention has deleted no
+// log. The zero time would instead turn off the check of where the log begins.
 func (r *Runner) expectedFiles(d *destination) verify.Expect {
 	expect := verify.Expect{LogSince: later(time.Unix(1, 0), later(d.state.LogSince, r.logSince()))}
 	if name := d.state.Manifest; name != "" {
@@ -186,8 +192,9 @@ func (r *Runner) isNewestManifest(d *destination, manifest string) bool {
 	return d.state.Manifest == manifest
 }
 
-// recordProblem is like recordDamage, but for a file that may be missing. For a missing file it
-// only requests an audit. Such a file is not recorded as damaged, because every listing reveals its
+// recordProblem is like recordDamage, but for a file that may be missing. If the file is missing or
+// its name is unknown, recordProblem only makes the shipper list the target again (see
+// shipper.audit). A missing file is not recorded as damaged, because every listing reveals its
 // absence, and the file is usable again once it is put back.
 func (r *Runner) recordProblem(d *destination, name string, damage archive.Damage) {
 	if damage != archive.Missing && name != "" {
@@ -270,7 +277,8 @@ func (r *Runner) Watch(ctx context.Context) {
 }
 
 // dueChecks returns how many bytes of a target are due for verification, and whether a drill is
-// due.
+// due. Nothing is due before the first full backup. For a continuous task, no drill is due while
+// the shipper is not connected or its log is waiting for a new base backup.
 func (r *Runner) dueChecks(d *destination) (budgetBytes int64, drill bool) {
 	now := r.opts.Now()
 	r.mu.Lock()
@@ -282,7 +290,9 @@ func (r *Runner) dueChecks(d *destination) (budgetBytes int64, drill bool) {
 	// Use the absolute difference: t is in the future if the clock was ahead when t was recorded.
 	isOlder := func(t time.Time, age time.Duration) bool { return now.Sub(t).Abs() >= age }
 	if v := state.LastVerification; v == nil || isOlder(v.Time, verifyEvery) {
-		// The budget is doubled, because new files are added in the meantime.
+		// To read all files within verifyWithin, each verification must read an equal share of
+		// StoredBytes. Read twice that share, because new files are added in the meantime. The
+		// added byte keeps the budget above 0, which would mean that nothing is due.
 		budgetBytes = 1 + state.StoredBytes/int64(verifyWithin/verifyEvery)*2
 	}
 	switch last := state.LastDrill; {

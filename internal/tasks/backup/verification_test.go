@@ -16,6 +16,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
+// The test writes three chains: the first passes its drill, the second has no drill, and the third
+// fails its drill, because its parts become unreadable once its manifest is stored. Retention must
+// then delete nothing until another drill passes.
 func TestRetention_WaitsForPassingDrill(t *testing.T) {
 	withFixture(t, 1, 1, func(f *fixture) {
 		f.config.Retention, f.config.Drill = plan.Rule{MinimumChains: 1}, true
@@ -25,7 +28,7 @@ func TestRetention_WaitsForPassingDrill(t *testing.T) {
 		if f.backUp(true); f.status(0).LastProven.IsZero() {
 			f.t.Fatalf("LastDrill = %+v, want a passed drill", f.status(0).LastDrill)
 		}
-		f.config.Drill = false // write a chain without a drill, which retention may delete
+		f.config.Drill = false // add a chain that no drill has proven, so that retention has a chain to delete
 		f.restart()
 		f.backUp(true)
 		f.config.Drill = true
@@ -56,6 +59,9 @@ func TestRetention_WaitsForPassingDrill(t *testing.T) {
 	})
 }
 
+// Retention deletes no backup if the node cannot confirm that it owns the task, if the backup
+// failed, or if the target refuses deletions or only pretends to delete. It never deletes the files
+// of another task. The backup counts include the one backup of that other task.
 func TestRetention_RemovesOnlyOwnFilesWhenSafe(t *testing.T) {
 	skipIfShort(t)
 	withFixture(t, 2, 1, func(f *fixture) {
@@ -126,6 +132,10 @@ func TestVerify_DamageForcesFullBackup(t *testing.T) {
 	}
 }
 
+// The test damages the newest part of the snapshot, or the newest log file or file of cluster data
+// in the timeline's folder, whose name ends with "-log". Watch must find the damage, and Ship must
+// then take a second backup, which makes the newest commit restorable again. The case ".log" also
+// checks the daily drill.
 func TestWatch_FindsDamageAndTheLogRecovers(t *testing.T) {
 	skipIfShort(t)
 	for _, suffix := range []string{".part", ".log", ".cluster"} {

@@ -12,9 +12,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// watchdogTarget wraps a target so that its calls always return: when they transfer no byte for
-// stallMax, and soon after their context is done. A call that ignores its context is abandoned, and
-// loses access to the caller's memory. Until it returns, further calls fail immediately.
+// watchdogTarget wraps a target so that no call can hang. A call is canceled when it has
+// transferred no byte for stallMax, or when its context is done. If it has not returned
+// abandonAfter later, it is abandoned: its goroutine keeps running, but loses access to the
+// caller's memory, and the caller gets an error. While an abandoned call is still running, all new
+// calls fail immediately.
 type watchdogTarget struct {
 	objstore.Target
 	// abandoned is the number of abandoned calls that have not returned yet.
@@ -32,8 +34,9 @@ func (t *watchdogTarget) stallError() error {
 	return &objstore.UnavailableError{Location: t.Location(), Err: fmt.Errorf("it has not responded for %v", stallMax)}
 }
 
-// begin returns the context and the watchdog for a call. The caller must call the watchdog's
-// cancel.
+// begin returns the context and the watchdog for a call. The watchdog's timer is stopped; await
+// runs it while it waits for the target. The caller must call watchdog.cancel when the call is
+// over.
 func (t *watchdogTarget) begin(ctx context.Context) (context.Context, *watchdog) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	w := &watchdog{target: t, cancel: cancel, timer: time.AfterFunc(stallMax, func() { cancel(t.stallError()) })}
@@ -101,7 +104,9 @@ func (t *watchdogTarget) Put(ctx context.Context, name string, c objstore.Conten
 // readLease gives a call access to the caller's data until the lease ends. It keeps an abandoned
 // call from reading the content of a Put, or from calling the yield function of a List.
 type readLease struct {
-	mu    sync.RWMutex // guards ended, and is held while the content is read
+	// mu guards the field below. It is read-locked during each access to the caller's data, so that
+	// the end method waits for an access in progress.
+	mu    sync.RWMutex
 	ended bool
 }
 

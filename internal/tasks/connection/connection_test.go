@@ -34,6 +34,8 @@ func kafkaJSON(servers, options string) string {
 	return `{"Type":"Queue","BrokerType":"Kafka","KafkaConnectionSettings":{"BootstrapServers":"` + servers + `","ConnectionOptions":{` + options + `}}}`
 }
 
+// In each case, want is either all pairs, written as name<value>, or a part of the error. An error
+// must never quote the password, hunter2.
 func TestPairs_ParsesQuotesAndReportsPositions(t *testing.T) {
 	check := func(text, want string) {
 		t.Helper()
@@ -57,7 +59,8 @@ func TestPairs_ParsesQuotesAndReportsPositions(t *testing.T) {
 }
 
 // secretCases has connection strings with the secret hunter2 in every position that can hold a
-// secret.
+// secret. Each case has the JSON, the expected driver ("" if there is none), and the expected
+// location ("" if the whole string has to be masked).
 var secretCases = []struct{ text, driver, location string }{
 	{sqlJSON("Npgsql", `Host=db;Database=dw;Password='a;hunter2';SSL Password=hunter2;PWD=hunter2;pwd=hunter2b`), connection.PostgreSQLDriver, "db:5432/dw"},
 	{sqlJSON("MySql.Data.MySqlClient", `Server=::1;Port=3307;Uid=u;Pwd=hunter2`), connection.MySQLDriver, "[::1]:3307"},
@@ -106,6 +109,12 @@ func TestString_RedactsAndRestoresSecrets(t *testing.T) {
 	}
 }
 
+// checkEdit acts as a client that reads the masked JSON of text, replaces from with to, and sends
+// it back. wantKept is whether the stored secret is then restored.
+//
+// Renaming Password to Pwd fails because no secret is stored under the new key. The certificate
+// "ours" is the stored one, and "mine" is another. "u:@other/@es" looks like a new password, but
+// names another host.
 func TestString_KeepsASecretOnlyForTheSameRecipient(t *testing.T) {
 	checkEdit := func(text, from, to string, wantKept bool) {
 		t.Helper()
@@ -182,6 +191,8 @@ func TestString_ListsRequiredPrivileges(t *testing.T) {
 	}
 }
 
+// Each case has a connection string, an error message, and that message after Redact.
+// "dTpodW50ZXIy" is "u:hunter2" in base64.
 func TestString_RedactMasksEncodedSecrets(t *testing.T) {
 	check := func(text, message, want string) {
 		t.Helper()

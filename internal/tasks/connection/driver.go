@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// The names of drivers.
+// The names of drivers. A driver is the code that connects to one kind of system; package
+// etl/drivers lists the implementations.
 const (
 	RookeryDriver       = "Rookery"
 	PostgreSQLDriver    = "PostgreSQL"
@@ -19,6 +20,7 @@ const (
 	RabbitMQDriver      = "RabbitMQ"
 )
 
+// suggestedFactoryNames lists one FactoryName for each SQL driver, for error messages.
 const factoryNames = "Npgsql, MySqlConnector.MySqlConnectorFactory or Microsoft.Data.SqlClient"
 
 // hostKeys are the keys under which SQL connection strings name the server, normalized as by
@@ -47,7 +49,7 @@ func (c String) Driver() (name string, err error) {
 	return "", Invalidf("%q is for a system that this server cannot connect to", c.Name)
 }
 
-// driver returns the name of the driver for FactoryName, or "" if there is none.
+// sqlDriver returns the name of the driver for FactoryName, or "" if there is none.
 func (s SQLSettings) driver() string {
 	switch strings.ToLower(s.FactoryName) {
 	case "npgsql":
@@ -91,6 +93,9 @@ func (c String) Location() string {
 	return strings.Join(locations, ", ")
 }
 
+// sqlLocation returns host:port/database, or a URL without its credentials and query. It adds no
+// port to a host that already has one, or that contains "/" or ",", as do a socket path, a list of
+// hosts, and SQL Server's "host,port".
 func (s SQLSettings) location() string {
 	if isURL(s.ConnectionString) {
 		return splitURL(s.ConnectionString).location()

@@ -13,7 +13,8 @@ import (
 // Node holds the resources and restrictions of the local node for a task that connects to another
 // system.
 type Node struct {
-	// Policy dials every outgoing connection.
+	// Policy restricts the addresses that the node may connect to. Every outgoing connection must
+	// be dialed through it.
 	Policy egress.Policy
 	// RootCAs verifies the certificates of other systems. Nil means the roots of the operating
 	// system.
@@ -21,7 +22,8 @@ type Node struct {
 	// Certificate returns the node's own certificate. The field is nil if the node has none, or if
 	// no operator has approved its use.
 	Certificate func() *tls.Certificate
-	// Files configures the targets that files are written to.
+	// Files configures access to the targets, such as folders and S3 buckets, to which an ETL task
+	// writes Parquet files.
 	Files objstore.Options
 	// RequireTLS refuses connections without TLS. It is set for encrypted databases.
 	RequireTLS bool

@@ -53,6 +53,7 @@ func skipChars(text string, pos int, chars string) int {
 	return len(text) - len(strings.TrimLeft(text[pos:], chars))
 }
 
+// readValue reads the value that starts at p.from in text, and sets p.Value and p.to.
 func (p *Pair) readValue(text string) error {
 	rest := text[p.from:]
 	if rest == "" || rest[0] != '"' && rest[0] != '\'' {

@@ -16,7 +16,8 @@ import (
 // Types lists all types of connection strings.
 var Types = []Type{Raven, SQL, Olap, ElasticSearch, Queue}
 
-// Invalidf returns an error of kind fault.Invalid.
+// Invalidf returns an error of kind fault.Invalid, whose text starts with "invalid connection
+// string: ".
 func Invalidf(format string, args ...any) error {
 	return fault.Errorf(fault.Invalid, "invalid connection string: %s", fmt.Sprintf(format, args...))
 }
@@ -55,6 +56,8 @@ func ParseAs(text []byte, t Type, name string) (String, error) {
 	return c.normalize()
 }
 
+// normalize returns a copy of c that has only the settings of its type, and the canonical spelling
+// of Type and BrokerType.
 func (c String) normalize() (String, error) {
 	result := String{Name: c.Name}
 	switch result.Type, _ = ParseType(string(c.Type)); result.Type {
@@ -107,8 +110,9 @@ func (c String) JSON() json.RawMessage {
 	return text
 }
 
-// Validate rejects a connection string that is not valid enough to be stored. Clients may store
-// connection strings for systems that this server cannot connect to; Driver rejects such strings.
+// Validate returns an error of kind fault.Invalid if c must not be stored, because a required
+// setting is missing or malformed. It accepts a string for an SQL provider that this server cannot
+// connect to, since clients may store such strings; Driver rejects them.
 func (c String) Validate() error {
 	if strings.TrimSpace(c.Name) == "" {
 		return Invalidf("it has no Name")
@@ -154,6 +158,8 @@ func (s RavenSettings) validate() error {
 	return nil
 }
 
+// validate checks the syntax of ConnectionString only if it should be ADO.NET. It does not check
+// the string of an unknown provider, a URL, or a string that Split has masked entirely.
 func (s SQLSettings) validate() error {
 	switch {
 	case strings.TrimSpace(s.ConnectionString) == "":

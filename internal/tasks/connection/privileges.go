@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// Privilege describes a setting of a connection string or backup task that reaches beyond its
-// database, such as a path on the server.
+// Privilege describes a setting of a connection string or backup task that uses a resource of the
+// server itself, such as a path on its disk, and so needs an operator's approval.
 type Privilege struct {
 	Property string // the JSON property that holds the setting
 	Action   string // what the setting allows, as a phrase that follows "to"
@@ -21,7 +21,7 @@ type Privilege struct {
 const readFileAction = "read a file of the server"
 
 // fileKeys are the keys in SQL connection strings and URLs whose values name a file on the
-// connecting machine.
+// connecting machine. They are normalized as by Pair.Name.
 var fileKeys = strings.Fields(`passfile service servicefile rootcertificate sslcertificate sslkey sslcert sslrootcert sslca cacertificatefile certificatefile certificate
 	servercertificate serverrsapublickeyfile cacertfile certfile keyfile`)
 
@@ -37,9 +37,10 @@ func (c String) UsesNodeCertificate() bool {
 // Privileges returns the resources of the node that c uses: folders, files, sockets, programs,
 // secrets or its certificate. c must include its secrets.
 //
-// A Raven string without credentials needs no privilege, because the sink of hub-and-sink
-// replication supplies its own certificate. Such a string gets the node's certificate only if an
-// operator has approved it.
+// The node's certificate is not listed for a string of type Raven without credentials, although
+// UsesNodeCertificate is true for it. Such a string is also useful without that certificate,
+// because the sink of hub-and-sink replication supplies its own. So it may be stored without
+// approval, but gets the node's certificate only if an operator has approved it.
 func (c String) Privileges() (list []Privilege) {
 	if c.UsesNodeCertificate() && c.Type != Raven {
 		list = append(list, Privilege{
@@ -61,7 +62,8 @@ func (c String) Privileges() (list []Privilege) {
 }
 
 // textPrivileges returns the privileges that text needs, which is a connection string in ADO.NET
-// syntax or a URL. A host that contains "/" or "@" names a Unix socket.
+// syntax or a URL. A host that contains "/" or "@" names a Unix socket. A value that starts with
+// "-----BEGIN" is inline PEM rather than the name of a file, and needs no privilege.
 func textPrivileges(property, text string) (list []Privilege) {
 	pairs, _ := Pairs(text) // drivers reject an unparsable string
 	if u, err := url.Parse(text); err == nil && isURL(text) {
@@ -84,13 +86,14 @@ func textPrivileges(property, text string) (list []Privilege) {
 	return list
 }
 
-// EqualIgnoringSecrets reports whether c and other differ at most in individual secrets, in which
-// case an operator's approval of one applies to the other. Both must include their secrets.
+// EqualIgnoringSecrets reports whether c and other differ at most in the values of secrets such as
+// passwords, in which case an operator's approval of one applies to the other. Both must include
+// their secrets.
 func (c String) EqualIgnoringSecrets(other String) bool {
 	a, aSecrets := c.Split()
 	b, bSecrets := other.Split()
-	// Split may mask these two properties entirely, which would hide changes to more than a secret.
-	// Compare their masked text too.
+	// If Split cannot locate the password in one of these two properties, it treats the whole text
+	// as the secret. That text also has the host and other settings, so it must be equal too.
 	for _, property := range []string{"ConnectionString", "RabbitMqConnectionSettings.ConnectionString"} {
 		if aSecrets[property] != bSecrets[property] {
 			return false

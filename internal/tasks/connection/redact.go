@@ -51,7 +51,9 @@ func (c String) RedactText(text string) string {
 }
 
 // secretEncodings returns each secret in all forms in which a library or server may echo it,
-// longest first.
+// longest first. The forms are the secret as written, without its ADO.NET quotes, and URL-decoded;
+// each of these escaped for a URL or a Go string; and the base64 credentials in an Elasticsearch
+// Authorization header.
 func (c String) secretEncodings() (list []string) {
 	_, secrets := c.Split()
 	for _, raw := range secrets {
@@ -77,6 +79,7 @@ func (c String) secretEncodings() (list []string) {
 	return slices.DeleteFunc(slices.Compact(list), func(s string) bool { return s == "" })
 }
 
+// maskWord masks each occurrence of word in text that is not adjacent to a letter or digit.
 func maskWord(text, word string) string {
 	isWordRune := func(r rune, _ int) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
 	var out strings.Builder

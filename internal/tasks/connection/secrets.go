@@ -45,13 +45,15 @@ func (c String) HasMasks() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(secrets)), isMask)
 }
 
+// isMask reports whether value is redact.Mask, with or without the quotes of the ADO.NET syntax.
 func isMask(value string) bool {
 	return value == redact.Mask || value == `"`+redact.Mask+`"` || value == "'"+redact.Mask+"'"
 }
 
-// WithSecretsOf returns c with each redact.Mask replaced by the secret of the stored string old. It
-// is for a string that a client has read, changed and sent back. A secret is restored only for the
-// same server and account, so that a user who may edit a string cannot send its password elsewhere.
+// WithSecretsOf returns c with each redact.Mask replaced by the stored secret. It is for a string
+// that a client has read, changed and sent back. old and secrets are the stored string, as Split
+// returns it. A secret is restored only for the same server and account, so that a user who may
+// edit a string cannot send its password elsewhere.
 func (c String) WithSecretsOf(old String, secrets Secrets) (complete String, err error) {
 	if c.Type == Olap {
 		old = old.mapSecrets(func(property, _ string) string { return secrets[property] })
@@ -108,8 +110,10 @@ func (c String) recipient() string {
 }
 
 // changesRecipientSecrets reports whether c changes an Elasticsearch secret that also determines
-// the recipient: the trusted authorities, or the part of a URL that is parsed as the password but
-// may contain another host.
+// the recipient, a change that the method recipient cannot see because it masks secrets. One such
+// secret is the list of trusted authorities. The other is the password in a node's URL, which may
+// hide another host: in https://u:@other/@es, splitURL takes "@other/" for the password, but
+// net/url connects to "other".
 func (c String) changesRecipientSecrets(stored Secrets) bool {
 	_, sent := c.Split()
 	return slices.ContainsFunc(slices.Concat(slices.Collect(maps.Keys(sent)), slices.Collect(maps.Keys(stored))), func(property string) bool {
@@ -119,13 +123,15 @@ func (c String) changesRecipientSecrets(stored Secrets) bool {
 }
 
 // isSecretName reports whether a key names a secret. It matches substrings, since each provider has
-// its own keys.
+// its own keys. Callers therefore also use it to test whether a longer text contains such a key.
 func isSecretName(key string) bool {
 	return containsAny(key, "password", "pwd", "psw", "passphrase", "secret", "accountkey", "accesskey", "apikey",
 		"key.pem", "jaas", "oauthbearer.config") ||
 		strings.HasSuffix(strings.ToLower(key), "token") || strings.EqualFold(key, "pass") || strings.EqualFold(key, "ssl_key")
 }
 
+// containsAnyFold reports whether text contains any of words, which must be in lower case. It
+// ignores the case of text and the spaces in it.
 func containsAny(text string, words ...string) bool {
 	text = strings.ToLower(strings.ReplaceAll(text, " ", ""))
 	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(text, word) })
@@ -157,6 +163,9 @@ func mapTargets(s objstore.Settings, replace secretMapper) objstore.Settings {
 	return s
 }
 
+// mapSQLSecrets replaces the secrets in an SQL connection string, which may be a URL or in ADO.NET
+// syntax, and leaves all other bytes as they are. The value of a pair is passed to replace with its
+// quotes.
 func mapSQL(text string, replace secretMapper) string {
 	const property = "ConnectionString"
 	if isURL(text) && !strings.Contains(text, ";") {

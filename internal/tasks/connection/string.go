@@ -91,8 +91,9 @@ type QueueSettings struct {
 
 // KafkaSettings specifies a Kafka cluster.
 type KafkaSettings struct {
-	BootstrapServers    string
-	ConnectionOptions   map[string]string // with the option names of librdkafka
+	BootstrapServers  string
+	ConnectionOptions map[string]string // with the option names of librdkafka
+	// UseRavenCertificate makes the node present its own certificate to the brokers.
 	UseRavenCertificate bool
 }
 

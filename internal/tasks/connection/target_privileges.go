@@ -44,8 +44,8 @@ type targetSummary struct {
 	secretName   string
 }
 
-// summarizeTargets returns one summary for each kind of target. It includes disabled targets,
-// because a later request could enable them.
+// summarizeTargets returns one summary for each kind of target, always in the order Local, S3,
+// Azure, SFTP. It includes disabled targets, because a later request could enable them.
 func summarizeTargets(settings objstore.Settings) (all [4]targetSummary) {
 	identity := func(v any) string {
 		text, _ := json.Marshal(v) // Strings, numbers and booleans always encode.

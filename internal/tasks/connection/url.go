@@ -2,8 +2,9 @@ package connection
 
 import "strings"
 
-// urlParts is a URL that is split more leniently than by net/url, so that a password with an
-// unescaped "/" or "#" is still recognized as a password.
+// urlParts is a URL that is split more leniently than by net/url: everything between the scheme and
+// the last "@" is the user and password. So a password with an unescaped "/" or "#" is still
+// recognized as a password.
 type urlParts struct {
 	scheme   string // including "://"; may be empty
 	user     string
@@ -12,6 +13,8 @@ type urlParts struct {
 	query    string // including the leading "?"; may be empty
 }
 
+// isURL reports whether text starts with a scheme and "://". A "://" further on, as in the value of
+// a key=value pair or in a password, does not count.
 func isURL(text string) bool {
 	scheme, _, ok := strings.Cut(text, "://")
 	return ok && !strings.ContainsAny(scheme, "=;:@")
@@ -37,10 +40,13 @@ func splitURL(text string) (u urlParts) {
 
 func (u urlParts) location() string { return u.scheme + strings.TrimPrefix(u.hostPath, "@") }
 
-// mapURL replaces the password of a URL and the secrets in its query with the results of replace.
+// mapURLSecrets replaces the password of a URL and the secrets in its query with the results of
+// replace.
 func mapURL(property, text string, replace secretMapper) string {
 	if head, query, ok := strings.Cut(text, "?"); ok && strings.Contains(query, "@") && isSecretName(query) {
-		return replace(property, head+"?"+query) // the end of the password is ambiguous, so mask everything
+		// In a URL such as postgres://db/dw?password=a@b, the "@" could end the credentials or be
+		// part of the query. The secret cannot be located, so replace the whole URL.
+		return replace(property, head+"?"+query)
 	}
 	u := splitURL(text)
 	if len(u.password) > 1 {

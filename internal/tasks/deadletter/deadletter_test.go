@@ -22,6 +22,8 @@ import (
 
 var noon = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
+// openList returns a new database, and the list of the task with the ID 7. Tests use task 70 as
+// another task whose ID starts with the same digit.
 func openList(t *testing.T) (*databasetest.DB, deadletter.List) {
 	t.Helper()
 	db := databasetest.Open(t, noon)
@@ -70,7 +72,7 @@ func TestRecord_KeepsAnEntryForAnyID(t *testing.T) {
 	want := retryingEntry(strings.Repeat("Ü", docstore.IDBytesMax/2-1) + `"/`)
 	want.OrderingKey, want.Etag = `"customers/1"`, 1
 	recordEntries(db, 7, want)
-	recordEntries(db, 7, want) // writes nothing
+	recordEntries(db, 7, want) // an unchanged entry is not written again, so its Etag stays 1
 	long := deadEntry("long")
 	long.Error = "x" + strings.Repeat("é", 5000)
 	recordEntries(db, 7, long)
@@ -88,6 +90,9 @@ func TestRecord_KeepsAnEntryForAnyID(t *testing.T) {
 	wantPage(t, db, l, "long:Dead:3")
 }
 
+// The document "r" has two entries, one for each of two revisions. checkResult takes the results of
+// Retry or Discard, and returns a function that takes the expected number of changed entries and
+// the expected counts afterwards.
 func TestList_RetriesAndDiscards(t *testing.T) {
 	db, l := openList(t)
 	first, second := deadEntry("r"), deadEntry("r")
@@ -112,6 +117,9 @@ func TestList_RetriesAndDiscards(t *testing.T) {
 	wantPage(t, db, deadletter.List{DB: db.DB, Task: 70}, "a:Dead:3")
 }
 
+// One transaction changes at most 512 entries (writesMax). Sweep must remove the 600 entries of
+// task 7 and the one of task 8, but not the two documents of a user whose IDs only resemble those
+// of entries.
 func TestList_HandlesMoreEntriesThanOneTransaction(t *testing.T) {
 	db, l := openList(t)
 	var entries []deadletter.Entry
@@ -133,6 +141,8 @@ func TestList_HandlesMoreEntriesThanOneTransaction(t *testing.T) {
 	wantPage(t, db, deadletter.List{DB: db.DB, Task: 70}, "kept:Dead:3")
 }
 
+// After Await has returned, Since must yield only the retried entry. "btrue <nil>" is its ID,
+// whether it is due at noon, and the error.
 func TestAwait_WakesForItsTaskOnly(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, l := openList(t)
@@ -186,6 +196,9 @@ func onlyDocument(db *databasetest.DB) (id, text string) {
 	return id, text
 }
 
+// The database is configured to keep all conflicts and revisions. Two other replicas then write the
+// entry concurrently: B changes it, and C deletes it (its write has no Data). The later write must
+// win each time.
 func TestEntries_HaveNoConflictsAndNoRevisions(t *testing.T) {
 	db, l := openList(t)
 	db.Store().Documents().SetKeptConflicts(&docstore.KeptConflicts{All: true})
@@ -209,6 +222,8 @@ func TestEntries_HaveNoConflictsAndNoRevisions(t *testing.T) {
 	})
 }
 
+// A stray document has the ID of an entry, but is in another collection or lacks an entry's
+// properties.
 func TestRecord_ReplacesAStrayDocument(t *testing.T) {
 	db, l := openList(t)
 	recordEntries(db, 7, deadEntry("a"))

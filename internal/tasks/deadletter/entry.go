@@ -20,21 +20,27 @@ const Collection = docstore.FailedDeliveriesCollection
 type Entry struct {
 	ID           string // document ID
 	ChangeVector string // change vector of the version that failed
-	Revision     bool   // the entry is for this specific revision, so a document can have several entries
-	Deleted      bool   // the failed change is a deletion, whose tombstone may be purged before the entry
-	OrderingKey  string // UTF-8; empty if there is none
-	Tries        int    // number of failed deliveries
-	Error        string // error of the last delivery
-	FailedAt     time.Time
-	NextTry      time.Time // zero for a dead letter
-	Dead         bool
+	// the entry is for the revision with ChangeVector, not for the document, so a document can have
+	// several entries
+	Revision bool
+	Deleted  bool // the failed change is a deletion, whose tombstone may be purged before the entry
+	// a subscription delivers documents with the same key in order; UTF-8, empty if there is none
+	OrderingKey string
+	Tries       int    // number of failed deliveries
+	Error       string // error of the last delivery
+	FailedAt    time.Time
+	NextTry     time.Time // zero for a dead letter
+	Dead        bool
 
 	// These fields are for tasks that run scripts.
 	Script string // name of the script that failed; each script has its own entries
 	Step   string // the step that failed, as the task names it
 	Line   int    // line in the script; 0 if the error has no line
 	Input  string // the script's input, in UTF-8; the task limits its size
-	Origin string // other data, in UTF-8, that the task needs for a retry and that no document has
+	// Origin is other data, in UTF-8, that the task needs for a retry and that no document has: ETL
+	// stores the name of the collection, and a queue sink the message. It is unrelated to the
+	// origin of a document version.
+	Origin string
 
 	Etag int64 // etag of the entry itself on this replica; set by reads
 }
@@ -87,8 +93,12 @@ func scriptPrefix(task uint64, script string) string {
 // scriptHashDigits is the number of hex digits of the hash of a script's name in an entry's ID.
 const scriptHashDigits = 16
 
-// storedID returns the ID of the document that holds an entry. It contains a hash of the failed
-// document's ID, which may already have the maximum length.
+// storedID returns the ID of the document that holds an entry:
+//
+//	@failed-deliveries/<task>/[<script name>-]<document ID>[/<revision's change vector>]
+//
+// Each part after the task's ID is a hash in hex, because the failed document's ID alone may
+// already have the maximum length.
 func storedID(task uint64, key Key) string {
 	id := scriptPrefix(task, key.Script) + hexHash(docstore.Folded(key.ID))
 	if key.Revision != "" {
@@ -135,6 +145,8 @@ func (e *Entry) encode() (jsondoc.Doc, error) {
 	return jsondoc.Parse(append(text, `,"@metadata":{"@collection":"`+Collection+`"}}`...))
 }
 
+// appendProperty appends prefix, which is raw JSON up to the colon after a property's name, and
+// then text as a JSON string.
 func appendProperty(dst []byte, prefix, text string) []byte {
 	return jsondoc.AppendString(append(dst, prefix...), strings.ToValidUTF8(text, "\uFFFD"))
 }

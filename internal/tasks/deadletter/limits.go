@@ -7,7 +7,7 @@ const (
 	// writesMax limits the entries that a retry, discard or sweep changes in one transaction, so
 	// that other writers are not starved.
 	writesMax = 512
-	// changesScannedMax limits the writes that a Counter scans to check that its counts are still
-	// valid.
+	// changesScannedMax limits the writes that Counter.Count and List.Await scan to find out
+	// whether a list has changed. If there are more, they assume that it has.
 	changesScannedMax = 4096
 )

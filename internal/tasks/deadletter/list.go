@@ -48,9 +48,10 @@ func (l List) All(tx storage.Tx, state State) iter.Seq2[Entry, error] {
 }
 
 // Since yields the entries that were written after an etag of this replica, oldest first, whether
-// by the owner or by a retry on any node. It does not report removals, so the caller should Get an
-// entry again when it is due. Since has to scan past the writes of other tasks, so the caller
-// should start with All, and continue from the last etag of that snapshot.
+// by the task's owner or by a user's List.Retry on any node. It does not report removals, so the
+// caller should Get an entry again when it is due. Since has to scan past the entries of other
+// tasks, so rather than starting at etag 0, the caller should start with All, and continue from the
+// last etag of that snapshot.
 func (l List) Since(tx storage.Tx, after int64) iter.Seq2[Entry, error] {
 	return l.decodeEntries(l.DB.Store().InCollection(tx, Collection, after), AnyState)
 }
@@ -89,6 +90,8 @@ func (l List) mayHaveChanged(tx storage.Tx, after int64) (bool, error) {
 	return store.ChangeFeed().PrefixChanged(tx, l.prefix(), after, changesScannedMax)
 }
 
+// documents yields all documents with the list's ID prefix, including any that are not valid
+// entries.
 func (l List) documents(tx storage.Tx) iter.Seq2[docstore.Document, error] {
 	return l.DB.Store().ByPrefix(tx, docstore.PrefixQuery{Prefix: l.prefix()})
 }

@@ -90,8 +90,9 @@ func (l List) selectedIDs(tx storage.Tx, s Selection) (ids []string, err error) 
 	return ids, nil
 }
 
-// scriptPrefixes returns the list's own prefix, and the prefix of each script that has entries in
-// the list. It takes one lookup per script.
+// scriptPrefixes returns the list's own prefix. If the list is not restricted to one script, it
+// also returns the prefix of each script that has entries. It takes one lookup per script, and
+// stops at the first entry that belongs to no script.
 func (l List) scriptPrefixes(tx storage.Tx) ([]string, error) {
 	prefixes := []string{l.prefix()}
 	end := len(taskPrefix(l.Task)) + scriptHashDigits
@@ -111,7 +112,9 @@ func (l List) scriptPrefixes(tx storage.Tx) ([]string, error) {
 	return prefixes, nil
 }
 
-// updateCommand is the command that applies a function to the current version of each entry.
+// updateCommand is the command that applies a function to the current version of each entry. ids
+// are the IDs under which the entries are stored. If onlyDead is set, it skips an entry that is no
+// longer a dead letter, as after a concurrent retry.
 type updateCommand struct {
 	task     uint64
 	ids      []string

@@ -37,10 +37,10 @@ func (c *Record) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	return nil
 }
 
-// preparePut returns the write for e. If the same version fails again, the write only updates its
-// entry, and is marked as automatic. An automatic write loses the conflict if a user has
-// concurrently retried or discarded the entry on another replica. The failure of a new version is
-// not marked, because it must not be lost that way.
+// preparePut returns the write for e. If the same version of the document fails again, the write
+// only updates its entry, and is marked with docstore.Put.Automatic. Such a write loses the
+// conflict if a user has concurrently retried or discarded the entry on another replica. The
+// failure of a new version is not marked, because it must not be lost that way.
 func (c *Record) preparePut(tx storage.Tx, store *bundle.Store, e *Entry) (docstore.Put, error) {
 	in, err := newPut(c.Task, e)
 	if err != nil {

@@ -11,16 +11,19 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Renumber reassigns the entries and other bookkeeping documents of a restored database to the
-// recreated tasks; tasks maps old IDs to new ones. It removes the documents of all other tasks. If
-// a new ID is also an old one, it moves all documents through temporary IDs. No task may run during
-// the call, and the call must not be repeated.
+// Renumber reassigns the entries of a restored database, and the records that queue sinks keep of
+// their messages, to the recreated tasks; tasks maps old task IDs to new ones. It removes the
+// documents of all other tasks. If a new ID is also an old one, it moves all documents through
+// temporary IDs.
+//
+// No task may run during the call. The call must not be repeated, because a second call would take
+// the new IDs for old ones, and remove or move their documents.
 func Renumber(ctx context.Context, db *database.DB, tasks map[uint64]uint64) error {
 	if _, err := Sweep(ctx, db, func(task uint64) bool { return tasks[task] == 0 }); err != nil {
 		return err
 	}
-	// task IDs are Raft log indexes, which never get this large, so temporary IDs cannot collide
-	// with them
+	// Task IDs are Raft log indexes, which never get this large, so temporary IDs cannot collide
+	// with them.
 	const tempBase = 1 << 62
 	toTemp, fromTemp, collides := map[uint64]uint64{}, map[uint64]uint64{}, false
 	for old, newID := range tasks {

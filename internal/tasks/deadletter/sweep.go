@@ -45,9 +45,11 @@ func sweepCollection(ctx context.Context, db *database.DB, collection string, is
 		task, err := strconv.ParseUint(number, 10, 64)
 		prefix := collectionTaskPrefix(collection, task)
 		if after = id; err != nil || !strings.HasPrefix(id, prefix) {
-			continue // a user's own document
+			continue // not the ID of a task's document, so a user wrote it
 		}
-		after = max(id, prefix+"g") // skip the task's other entries, whose IDs continue with a hex hash
+		// Skip the task's other entries: their IDs continue with a hex hash, and "g" sorts after
+		// all of those.
+		after = max(id, prefix+"g")
 		if isDeleted(task) {
 			n, err := removeAll(ctx, db, collection, prefix)
 			if count += n; err != nil {
@@ -69,11 +71,14 @@ func nextDocumentID(db *database.DB, prefix, after string) (id string, err error
 }
 
 // Clear removes all entries of the list, in either state, and returns how many there were. It works
-// on a full disk.
+// on a full disk, because it uses only plain delete commands, which the database then still
+// accepts.
 func (l List) Clear(ctx context.Context) (count int, err error) {
 	return removeAll(ctx, l.DB, Collection, l.prefix())
 }
 
+// removeAll deletes the documents of collection whose IDs start with prefix, in batches, and
+// returns their number. It leaves documents of other collections that have the same prefix.
 func removeAll(ctx context.Context, db *database.DB, collection, prefix string) (count int, err error) {
 	for after := ""; ; {
 		var batch database.Batch

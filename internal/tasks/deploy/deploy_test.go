@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deploy"
 )
 
-// newTaskKinds returns one in-memory kind whose Key property is a secret.
+// newTaskKinds returns one in-memory kind whose Key property is a secret. stored stands in for the
+// database, and maps names to definitions.
 func newTaskKinds(stored map[string]string) []*deploy.Kind {
 	maskKey := func(text []byte) []byte {
 		return regexp.MustCompile(`"Key": ?"[^"]*"`).ReplaceAll(text, []byte(`"Key":"***"`))
@@ -44,6 +45,8 @@ func newTaskKinds(stored map[string]string) []*deploy.Kind {
 	}}
 }
 
+// newPlan returns the plan for the files in pathsAndContents, which alternates between a path and
+// that file's contents. summary has the action, file and note of each change.
 func newPlan(t *testing.T, stored map[string]string, prune bool, pathsAndContents ...string) (plan deploy.Plan, summary []string) {
 	t.Helper()
 	var files []deploy.File
@@ -60,6 +63,8 @@ func newPlan(t *testing.T, stored map[string]string, prune bool, pathsAndContent
 	return plan, summary
 }
 
+// The test also checks file names: "a/b" collides with "a_b" and so gets a hash, and "NUL" is a
+// device name on Windows.
 func TestExport_OmitsSecretsAndLocalProperties(t *testing.T) {
 	files, err := deploy.Export(newTaskKinds(map[string]string{
 		"a/b": `{"TaskId":7,"Disabled":true,"Big":12345678901234567890,"Name":"a/b","Off":false,"To":{"Key":"s3cret","Off":false,"Port":null},"List":[]}`,
@@ -110,6 +115,8 @@ func TestPlan_IsIdempotentAndKeepsLocalProperties(t *testing.T) {
 	}
 }
 
+// The last file contains a secret, so its change, plan[5], must have no diff that could show the
+// secret.
 func TestPlan_ReportsEachInvalidFile(t *testing.T) {
 	plan, summary := newPlan(t, nil, false, "task/a.json", `{}`, "tasks/b.json", `[]`, "tasks/c.json", `{}`,
 		"tasks/d.json", `{"Name":"d","Script":"wrong"}`, "tasks/e.json", `{"Name":"D"}`,

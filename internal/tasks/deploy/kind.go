@@ -11,13 +11,14 @@ import (
 )
 
 // Kind gives access to one type of definition in one database. Definitions are JSON objects with a
-// Name, in the form that the kind's own route accepts.
+// Name, in the form that the HTTP API accepts for that type.
 type Kind struct {
-	Name   string // shown to users and programs, such as Index
+	Name string // shown to users and programs, such as Index
+	// Folder is the directory of this kind's files, such as etl.
 	Folder string
-	// Local lists the properties that are specific to an environment. Files omit them, and an
-	// update preserves them. Initial lists the local properties that a file may set when it creates
-	// a definition.
+	// Local lists the properties that are specific to an environment, such as a task's ID. Exported
+	// files omit them, and an update preserves their stored values. Initial lists those properties
+	// in Local that a file may nevertheless set when it creates a definition.
 	Local, Initial []string
 	// OmitZero is set if top-level properties that are false, zero or empty are equivalent to
 	// missing ones.
@@ -36,8 +37,8 @@ type Kind struct {
 	Normalize func(name string, text []byte, old *Stored) ([]byte, error)
 	// Redact, if not nil, removes possible credentials from a definition before it is shown.
 	Redact func(Object)
-	// Prepare rejects a change that cannot be applied. It may also amend the change's text and
-	// note, or mark it as Locked.
+	// Prepare rejects a change that cannot be applied; all holds every change of the plan. Prepare
+	// may also amend c.Wanted and c.Note, or set c.Action to Locked.
 	Prepare func(c *Change, all []*Change) error
 	// Apply applies a prepared change.
 	Apply func(c *Change) error
@@ -76,7 +77,7 @@ func Export(kinds []*Kind) ([]File, error) {
 }
 
 // listSorted returns the definitions sorted by name, and the file path of each. If several names
-// map to the same file name, those that had to be altered get a hash as a suffix.
+// map to the same file name, each name that fileName had to alter gets a hash as a suffix.
 func (k *Kind) listSorted() (list []Stored, paths []string, err error) {
 	if list, err = k.List(); err != nil {
 		return nil, nil, err

@@ -32,8 +32,10 @@ type Change struct {
 	Note             string // why the change is locked or refused, or what remains to be done
 	Diff             string // unified diff from the database to the file
 
-	Old    *Stored `json:"-"`
-	Wanted Object  `json:"-"` // the definition to store, including the local properties and masks of Old
+	// Old is the stored definition, or nil if there is none.
+	Old *Stored `json:"-"`
+	// the definition to store: the file, plus the local properties and the masked secrets of Old
+	Wanted Object `json:"-"`
 	kind   *Kind
 }
 
@@ -96,7 +98,8 @@ func (c *Change) refuseOnError(err error) {
 	}
 }
 
-// compare returns the changes for files, and in extra the definitions that have no file.
+// compareFiles returns a change for each file that is invalid or differs from the database.
+// withoutFile has a change with the action Keep for each stored definition that has no file.
 func (k *Kind) compare(files []File) (changes, extra Plan, err error) {
 	list, paths, err := k.listSorted()
 	if err != nil {
@@ -137,7 +140,13 @@ func (k *Kind) compare(files []File) (changes, extra Plan, err error) {
 	return changes, extra, nil
 }
 
-// compare sets the Action and Diff of c. It leaves Action empty if there is no difference.
+// compareWithStored sets the Action and Diff of c. It leaves Action empty if there is no
+// difference.
+//
+// c.Wanted starts as the contents of the file, and first gets the local properties of the stored
+// definition. The kind then normalizes it, so that different ways to write the same definition
+// compare equal. Only the portable parts are compared. A file that contains a secret or an unknown
+// property is an error.
 func (c *Change) compare() error {
 	k, old := c.kind, Object{}
 	var before Object
@@ -159,7 +168,7 @@ func (c *Change) compare() error {
 	if err != nil {
 		return err
 	}
-	normalized, _ := parse(text) // portablePart reports the error below
+	normalized, _ := parse(text) // if text is invalid, the call of portablePart below returns the error
 	if property := findSecret(c.Wanted, normalized); property != "" {
 		return fmt.Errorf("%s is a secret, which does not belong in a file: remove it, and set it in each environment", property)
 	}
@@ -181,7 +190,8 @@ func (k *Kind) diff(file string, before, after Object) string {
 	return udiff.Unified("database/"+file, "files/"+file, k.format(before, true), k.format(after, true))
 }
 
-// ID returns a hash that distinguishes the plan from any plan with different changes.
+// ID returns a hash that distinguishes the plan from any plan with different changes. With it, a
+// client can ask to apply only the plan that a user has reviewed.
 func (p Plan) ID() string {
 	sum := sha256.New()
 	for _, c := range p {

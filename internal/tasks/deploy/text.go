@@ -26,7 +26,9 @@ func parse(text []byte) (o Object, err error) {
 	return o, nil
 }
 
-// portablePart returns the part of a definition that is the same in all environments.
+// portablePart returns the part of a definition that is the same in all environments, and so
+// belongs in a file. It omits local properties, masked secrets, and values that are equivalent to a
+// missing property.
 func (k *Kind) portablePart(text []byte) (Object, error) {
 	o, err := parse(text)
 	if err != nil {
@@ -66,12 +68,13 @@ func isZero(v any) bool {
 	return v == false || v == "" || v == json.Number("0")
 }
 
-// findSecret returns the path of a property that has a value in given but is masked in normalized,
-// or "" if there is none.
+// findSecret returns the path of a secret that given, the definition from a file, contains, or ""
+// if there is none. normalized is the result of Kind.Normalize, which masks secrets, so a secret is
+// a property that has a value in given but is masked in normalized.
 func findSecret(given, normalized Object) string {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		for other, v := range normalized {
-			if !strings.EqualFold(name, other) { // routes match property names case-insensitively
+			if !strings.EqualFold(name, other) { // the HTTP API matches property names case-insensitively
 				continue
 			}
 			if text, ok := given[name].(string); ok && v == redact.Mask && text != redact.Mask {
@@ -88,8 +91,9 @@ func findSecret(given, normalized Object) string {
 	return ""
 }
 
-// checkKnown rejects a property that the kind would drop. Otherwise the file would appear to be
-// applied, but have no effect.
+// checkKnown rejects a top-level property of given that is missing in normalized, unless its value
+// is zero or empty. The kind would drop such a property, so the file would appear to be applied,
+// but have no effect.
 func checkKnown(given, normalized Object) error {
 	known := slices.Sorted(maps.Keys(normalized))
 	for _, name := range slices.Sorted(maps.Keys(given)) {

@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// batch is a group of documents passed from the reader to the loader. An empty batch signals that
-// the reader has caught up.
+// batch is a group of documents passed from the reader to the loader. The reader also passes empty
+// batches, so that the loader advances the position and learns that the reader has caught up.
 type batch struct {
 	items         []item
 	rendered      load.Rendered // the items to send, rendered; nil if the loader must render them
@@ -19,7 +19,7 @@ type batch struct {
 	done          chan struct{} // closed when the loader has finished with the batch
 
 	// Used only by the loader.
-	windowedItems     int // number of items already added to the failure window
+	windowedItems     int // number of leading items that checkFailures has already added to worker.window
 	hasNewDeadLetters bool
 }
 
@@ -27,13 +27,14 @@ type batch struct {
 type item struct {
 	change load.Change // has the ID and change vector even if there is nothing to send
 	etag   int64       // etag on this replica
-	bytes  int
+	// bytes is the approximate number of bytes to send, including attachments.
+	bytes int
 	// skip is set if the item has nothing to send.
 	skip    bool
 	partial bool // the change is to counters or time series only, not to the document
-	// retryFingerprint is the fingerprint of the dead letter that this item retries. It is empty
-	// for an item that comes from the feed. Only such an item is open in the cursor, until it is
-	// settled.
+	// retryFingerprint identifies the dead letter that this item retries (see fingerprint). It is
+	// empty for an item that comes from the feed. An item from the feed is an open row of the
+	// feed.Cursor until it is settled; a retry is not.
 	retryFingerprint string
 	retryKey         deadletter.Key // key of the retried dead letter
 	failure          *failure
@@ -96,7 +97,8 @@ func newLoadBatch(items []*item) *load.Batch {
 	return &load.Batch{Changes: changes}
 }
 
-// openEtags returns the etags of the items that are open in the cursor, which excludes retries.
+// openEtags returns the etags of the items that came from the feed, and so are open rows of the
+// cursor. It omits retries.
 func openEtags(items []*item) []int64 {
 	etags := make([]int64, 0, len(items))
 	for _, it := range items {
@@ -115,10 +117,11 @@ func (s *session) newBatch() (b *batch, bytesMax int) {
 	return &batch{reservedBytes: reserved, done: make(chan struct{}), stats: BatchStats{Start: s.options.Now().UTC()}}, reserved / 2
 }
 
-// trimReservation returns the memory that a filled batch has not used to the budget, and records
-// the transform time.
+// trimReservation adjusts the reservation of a filled batch to the memory that the batch needs, and
+// records the time since start as its transform time.
 func (s *session) trimReservation(b *batch, start time.Time) {
-	// any excess is an attachment, which is streamed
+	// Double the size, to allow for the rendered form. Anything beyond BatchBytesMax is taken to be
+	// the content of an attachment, which is streamed rather than held in memory.
 	used := 2 * min(b.memoryBytes(), s.options.Settings.BatchBytesMax)
 	s.options.Budget.Add(used - b.reservedBytes)
 	b.reservedBytes, b.stats.Transform = used, time.Since(start)

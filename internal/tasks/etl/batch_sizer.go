@@ -15,7 +15,10 @@ import (
 type batchSizer struct {
 	size    atomic.Int64
 	sizeMax int
-	isFixed bool // set for files, which should be large however long they take to write
+	// isFixed is set for a task that writes files, which should be large however long they take to
+	// write. A slow load that succeeds then does not reduce the size. A failure still can, after
+	// which the size doubles back to sizeMax.
+	isFixed bool
 }
 
 func (s *batchSizer) initAdaptive(sizeMax int) {
@@ -34,7 +37,9 @@ func (s *batchSizer) set(size int) { s.size.Store(int64(min(max(size, 1), s.size
 
 func (s *batchSizer) halve() { s.set(s.get() / 2) }
 
-// observeLoad adjusts the size according to how long a batch took to load.
+// observeLoad adjusts the size according to how long a batch took to load. A slow load halves the
+// size, but not below slowBatchSize. A full batch doubles it if the load was fast, or if failures
+// have pushed the size below slowBatchSize.
 func (s *batchSizer) observeLoad(documents int, took time.Duration) {
 	switch size := s.get(); {
 	case took > slowLoadTime && !s.isFixed:
@@ -44,8 +49,9 @@ func (s *batchSizer) observeLoad(documents int, took time.Duration) {
 	}
 }
 
-// backoff returns the delay after the given number of consecutive failures. It has up to 20%
-// jitter, so that the tasks of one destination do not all retry at once.
+// backoff returns the delay after the given number of consecutive failures, of which err is the
+// last. The delay is at most limit. It has up to 20% jitter, so that the tasks of one destination
+// do not all retry at once, and is extended to the RetryAfter of a *load.BusyError.
 func backoff(failures int, limit time.Duration, err error) time.Duration {
 	wait := retry.Backoff{Min: backoffMin, Max: limit}.Delay(failures)
 	wait = retry.Jitter(wait, rand.Float64()/5)

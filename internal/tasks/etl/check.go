@@ -45,10 +45,13 @@ func (r *Runner) Check(ctx context.Context, task Task) (reports []Report, err er
 	return reports, nil
 }
 
-// Validate checks the scripts of a task, and that their targets are valid for its destination. It
-// does not connect. Problems with the connection string alone are left for the running task to
-// report, because the string can be fixed separately and differs between environments. task.Driver
-// may be nil.
+// Validate checks that the scripts of a task compile, and that the tables, topics or other targets
+// that they name are valid for its destination. It does not connect. task.Driver may be nil, in
+// which case only the scripts are checked.
+//
+// If the driver rejects the connection string even without the definition, Validate returns nil.
+// That problem is left for the running task to report, because the string can be fixed separately
+// and differs between deployments.
 func Validate(scripts *script.Engine, database string, task Task) error {
 	pipelines, err := sourceDB{scripts: scripts, name: database}.newPipelines(&task, "")
 	if err != nil || task.Driver == nil {
@@ -69,6 +72,8 @@ func Validate(scripts *script.Engine, database string, task Task) error {
 	return nil
 }
 
+// newPipelines compiles the transform with the given name, or all transforms of the task if name is
+// empty.
 func (d sourceDB) newPipelines(task *Task, name string) (pipelines []*pipeline, err error) {
 	transforms, err := task.Definition.Select(name)
 	for _, t := range transforms {

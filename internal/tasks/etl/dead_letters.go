@@ -23,9 +23,13 @@ func (s *session) deadLetterKey(it *item) deadletter.Key {
 }
 
 // removeOutdatedDeadLetters removes the dead letters of documents that the feed has delivered
-// again. It runs before the load, because a destination may commit the position together with the
-// rows. After a crash just then, the row would never be read again, and the dead letter would
-// remain. Removing it early is safe: the row is either sent or gets a new dead letter.
+// again, and sets hadDeadLetter on their items. It keeps a dead letter if the item has failed too,
+// has only counters or time series, or is an older version than the one that failed.
+//
+// It runs before the load, because a destination may commit the position together with the batch.
+// After a crash right after that commit, the document would never be read again, and its dead
+// letter would remain. Removing the dead letter early is safe: the document is either sent or gets
+// a new one.
 func (s *session) removeOutdatedDeadLetters(ctx context.Context, b *batch) error {
 	var keys []deadletter.Key
 	var toRetry deadletter.Selection
@@ -97,9 +101,10 @@ func (s *session) recordDeadLetters(ctx context.Context, b *batch, items []*item
 	return nil
 }
 
-// newDeadLetter returns the dead letter for a failed item. It reads the document again, so that
-// batches need not keep a copy of each. If the document has changed since, the dead letter has no
-// input, as the new version is about to replace it.
+// newDeadLetter returns the dead letter for a failed item. It reads the document again for the dead
+// letter's Input, so that batches need not keep a copy of each document. If the document has
+// changed since, Input stays empty; the feed is about to deliver the new version, which removes or
+// replaces the dead letter.
 func (s *session) newDeadLetter(tx storage.Tx, it *item) (deadletter.Entry, error) {
 	c := &it.change
 	letter := deadletter.Entry{
@@ -109,7 +114,8 @@ func (s *session) newDeadLetter(tx storage.Tx, it *item) (deadletter.Entry, erro
 	}
 	row, ok, err := s.cursor.GetVersion(tx, c.ID, c.ChangeVector)
 	if it.partial {
-		letter.ChangeVector = row.ChangeVector // a retry sends the whole document
+		// record the document's current version, because a retry sends the whole document
+		letter.ChangeVector = row.ChangeVector
 	}
 	if ok && !row.Deleted && row.ChangeVector == letter.ChangeVector {
 		if letter.Input = string(row.Data.Root().Raw()); len(letter.Input) > InputBytesMax {
@@ -120,7 +126,8 @@ func (s *session) newDeadLetter(tx storage.Tx, it *item) (deadletter.Entry, erro
 }
 
 // writeToSource runs a command on the source database, after confirming that this node still owns
-// the task.
+// the task. It notes the write in the cursor, if that is open yet, so that the next load waits
+// until another replica has the write.
 func (s *session) writeToSource(ctx context.Context, cmd database.Command) error {
 	if err := s.ownership.Confirm(ctx); err != nil {
 		return err

@@ -10,7 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// startFollower makes the replica follow the task's position, as a server does. The caller must
+// startFollower starts a feed.Follower for the task, as a server does. It retains up to
+// heldTombstonesMax tombstones for the task's position, and records bookmarks. Its channel for
+// changes is already closed, so it always assumes that the position has changed. The caller must
 // close the follower.
 func (n *node) startFollower(heldTombstonesMax int64) *feed.Follower {
 	task, runner := state.OngoingTask{Key: taskKey, Kind: etl.TaskKind(n.def.EtlType), Name: n.def.Name, Definition: state.MustMarshal(n.def)}, etl.New(n.options)
@@ -26,6 +28,9 @@ func (n *node) startFollower(heldTombstonesMax int64) *feed.Follower {
 	})
 }
 
+// restoreSnapshot takes the destination back to its first 5 deliveries, as a failover to a lagging
+// standby would. The count returns to 1100 only if the task sends each lost document again, and
+// only once. The single event reports the loss.
 func TestRun_ResendsBatchesThatTheDestinationLost(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.def.Transforms[0].Script = ""

@@ -1,5 +1,11 @@
-// Package etl runs ETL tasks: it reads the change feed, transforms changes into rows with scripts,
-// and loads the rows into other systems.
+// Package etl runs ETL tasks: it reads the change feed, transforms changes with scripts, and loads
+// the output into other systems.
+//
+// A task has one or more transforms. Each is a script with the collections that it reads, and has
+// its own position in the feed. A feed row (feed.Row) is a change in the source database; the
+// script turns it into any number of output rows (load.Row). Most tasks run continuously. A task
+// that writes Parquet files has a schedule instead, and each scheduled run ends when it has sent
+// all that existed at its start.
 //
 // Start at Runner.Run (runner.go). Each transform has a worker (worker.go), which runs one session
 // at a time (session.go). A session holds a connection and a feed cursor until something fails.

@@ -34,10 +34,13 @@ type DryRunResult struct {
 
 // DryRunDocument is the outcome for one document in a dry run.
 type DryRunDocument struct {
-	ID     string `json:"Id"`
-	Rows   int
+	ID   string `json:"Id"`
+	Rows int
+	// Output has the lines that the script printed.
 	Output []string
-	Error  *transform.Error // a script error or, if it has no line, the reason why the document cannot be sent
+	// a script error; an Error without a line number may instead be the reason why the destination
+	// would refuse the document
+	Error *transform.Error
 }
 
 // DryRun transforms and renders documents as a batch would, but sends nothing. Errors are
@@ -86,6 +89,9 @@ type dryRunner struct {
 	bytes         int
 }
 
+// transform runs the script on the documents of the request. It reads tombstones only if the
+// request names IDs, so that a sample consists of existing documents. It does not read changes to
+// counters and time series as separate feed rows.
 func (d *dryRunner) transform(ctx context.Context, tx *storage.ReadTx) error {
 	source := d.pipe.transformer.Source()
 	source.Deletes, source.Counters, source.TimeSeries = len(d.request.IDs) > 0, false, false
@@ -110,7 +116,8 @@ func (d *dryRunner) transform(ctx context.Context, tx *storage.ReadTx) error {
 	return nil
 }
 
-// rows yields the stored documents of the request that belong to source.
+// rows yields the feed rows of those IDs in the request that belong to source. If the request has
+// neither IDs nor documents, it yields the first dryRunSampleSize rows of the feed instead.
 func (d *dryRunner) rows(tx storage.Tx, source feed.Source) iter.Seq2[*feed.Row, error] {
 	return func(yield func(*feed.Row, error) bool) {
 		if len(d.request.IDs) > 0 {
@@ -144,6 +151,8 @@ func (d *dryRunner) rows(tx storage.Tx, source feed.Source) iter.Seq2[*feed.Row,
 	}
 }
 
+// addResult records the outcome of the script for one document. A script error becomes part of that
+// outcome; any other err is returned.
 func (d *dryRunner) add(id string, result transform.Result, err error) error {
 	scriptErr, failed := errors.AsType[*transform.Error](err)
 	if err != nil && !failed {
@@ -187,7 +196,7 @@ func (d *dryRunner) render(ctx context.Context) error {
 		}
 		if refusedIndex < len(d.changes) {
 			err = refused.Changes[refusedIndex]
-		} else { // find the first change that makes the batch fail
+		} else { // the error names no change, so find the first change that makes the batch fail
 			refusedIndex = sort.Search(len(d.changes)-1, func(i int) bool {
 				_, err := dest.render(ctx, &load.Batch{Changes: d.changes[:i+1]})
 				return err != nil

@@ -10,6 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl"
 )
 
+// In each case, want lists the steps and then the documents that fail. For an error, it is whether
+// the error has the kind fault.NotFound, followed by its text.
 func TestDryRun_ShowsStepsAndSendsNothing(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.putMany(0, 5, func(i int) string { return map[int]string{1: `,"Bad":true`}[i] })

@@ -14,7 +14,9 @@ import (
 // the process. Either could happen, because drivers are built on third-party libraries.
 type guardedDestination struct {
 	destination load.Destination
-	calls       sync.WaitGroup
+	// calls tracks the running calls to destination, including those that guardedCall has stopped
+	// waiting for.
+	calls sync.WaitGroup
 }
 
 func (p *pipeline) openDestination() (*guardedDestination, error) {

@@ -21,6 +21,8 @@ func (e *tooManyFailuresError) Error() string {
 }
 
 // failureWindow is a sliding window of the outcomes of the most recent documents, in feed order.
+// failed is a ring buffer, added counts all documents ever added, and failures counts the true
+// values in failed.
 type failureWindow struct {
 	failed         [windowSize]bool
 	seen, failures int
@@ -50,7 +52,11 @@ func (w *failureWindow) exceeds(share float64, minCount int) bool {
 }
 
 // checkFailures adds the batch's items to the window, up to the first item that is not settled. It
-// returns a *tooManyFailuresError if the task should pause.
+// returns a *tooManyFailuresError if the task should pause, which is in three cases:
+//   - the window is full, and its share of failures exceeds FailedThreshold;
+//   - the batch has new dead letters and reached the end of the feed, and the share exceeds the
+//     threshold in a window of at least windowMin documents;
+//   - the batch has new dead letters, and the transform has reached its limit of them.
 func (s *session) checkFailures(b *batch) error {
 	for ; b.windowedItems < len(b.items) && b.items[b.windowedItems].isSettled; b.windowedItems++ {
 		// Count a document that keeps failing only once: skip retries, and failures of documents

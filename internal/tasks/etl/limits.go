@@ -4,7 +4,8 @@ import "time"
 
 // Batches.
 const (
-	// snapshotTimeMax limits how long one snapshot is read, so that the writer can reuse its pages.
+	// snapshotTimeMax limits how long one snapshot is read, because the database cannot reuse the
+	// pages of an open snapshot.
 	snapshotTimeMax = 5 * time.Millisecond
 	// batchIntervalMin is the minimum time between two batches that are not full. A write after an
 	// idle period is sent immediately; a steady trickle costs ten loads per second.
@@ -40,7 +41,8 @@ const (
 	// that occasionally drops a connection must not fill the event log.
 	outageFailuresMin = 3
 	// beginTimeout, loadTimeout and fileTimeout cancel calls that a driver does not time out
-	// itself. fileTimeout is for Parquet files.
+	// itself. fileTimeout replaces loadTimeout for Parquet files, and also limits the Render of
+	// every destination.
 	beginTimeout = 2 * time.Minute
 	loadTimeout  = 10 * time.Minute
 	fileTimeout  = time.Hour
@@ -70,8 +72,8 @@ const (
 // Limits of the saved progress, which must fit in state.TaskProgressBytesMax with
 // etldef.TransformsMax transforms.
 const (
-	// positionsBytesMax limits the positions of all transforms together, and messageBytesMax each
-	// note and error, encoded as JSON.
+	// positionsBytesMax limits the feed positions of all transforms together. messageBytesMax
+	// limits each note and each error, as encoded in JSON.
 	positionsBytesMax = 30 << 10
 	messageBytesMax   = 512
 )

@@ -88,7 +88,8 @@ func (s *session) settleRefused(ctx context.Context, b *batch, items []*item, re
 	return rest, s.settle(ctx, b, failed)
 }
 
-// markRefused sets the failure of each refused item, and returns those items and the rest.
+// markRefused sets the failure of each refused item, and returns those items and the rest. If items
+// has only one element, that item counts as refused even if the error does not name it.
 func (s *session) markRefused(items []*item, refused *load.RefusedError) (failed, rest []*item) {
 	for i, it := range items {
 		cause := refused.Changes[i]
@@ -105,7 +106,8 @@ func (s *session) markRefused(items []*item, refused *load.RefusedError) (failed
 	return failed, rest
 }
 
-// load calls Destination.Load once, with the checkpoint that applies if the call succeeds.
+// load calls Destination.Load once, with the checkpoint that applies if the call succeeds. If the
+// destination is busy, or fails after a long time, load halves the size of the following batches.
 func (s *session) load(ctx context.Context, items []*item, rendered load.Rendered) (err error) {
 	if rendered == nil {
 		if rendered, err = s.dest.render(ctx, newLoadBatch(items)); err != nil {
@@ -168,7 +170,9 @@ func (s *session) settleLoaded(ctx context.Context, b *batch, items []*item) err
 	return s.settle(ctx, b, items)
 }
 
-// settle stores the outcome of items, and only then moves the position past them.
+// settle stores the outcome of items, and only then moves the position past them. It closes a
+// failed item with Cursor.Drop rather than Done, so that other replicas skip the item only once its
+// dead letter has been replicated. It returns a *tooManyFailuresError if the task should pause.
 func (s *session) settle(ctx context.Context, b *batch, items []*item) error {
 	if len(items) == 0 {
 		return nil

@@ -17,6 +17,8 @@ func (missingContentDestination) Render(*load.Batch) (load.Rendered, error) {
 	return nil, load.ErrChanged
 }
 
+// The task reads the batch again rereadsMax (24) times, each time with a new connection, and must
+// then back off. Without the backoff it would connect hundreds of times in a minute.
 func TestRun_ReportsPermanentlyMissingAttachment(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.putMany(0, 3, validFields)

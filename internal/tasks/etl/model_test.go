@@ -22,10 +22,10 @@ import (
 
 const modelDocuments = 24
 
-// TestModel runs random writes, edits, resets, retries, owner changes and destination faults. In
-// the end, each document must be at the destination in its current version, or be a dead letter. A
-// fenced destination must get no version twice, and no version after a newer one. SEED=… replays
-// one seed.
+// TestModel runs random writes, edits of the definition, resets, retries, owner changes and
+// destination faults. In the end, each document must be at the destination in its current version,
+// or be a dead letter. A fenced destination, which stores positions and rejects former owners, must
+// get no version twice, and no version after a newer one. SEED=… replays one seed.
 func TestModel(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	first, count := uint64(1), uint64(100)
@@ -45,6 +45,8 @@ func TestModel(t *testing.T) {
 	}
 }
 
+// model is the state of TestModel for one seed. Its task has two transforms: "main" runs
+// throwingScript, and "plain" has no script.
 type model struct {
 	*node
 	rand    *rand.Rand
@@ -56,6 +58,9 @@ type model struct {
 	acceptsLong bool // the destination accepts long values; guarded by the store's lock
 }
 
+// run takes 100 random steps, stops all faults, and checks the result. faults and confirmFaults
+// decide which calls to the destination and to Ownership.Confirm fail. They are separate from
+// m.rand because the task's goroutines use them.
 func (m *model) run(faults, confirmFaults *rand.Rand) {
 	m.def.Transforms = append(m.def.Transforms, etldef.Transform{Name: "plain", Collections: []string{"Orders"}})
 	m.store.Configure(func(b *loadtest.Behavior) {
@@ -123,8 +128,8 @@ func (m *model) step() {
 	}
 }
 
-// editDefinition starts another Run in the same term. Any abandoned load has ended by then, as the
-// transaction of a closed connection would have.
+// editDefinition swaps the two transforms, and starts another Run in the same term. It first lets
+// any abandoned load end, as the transaction of a closed connection would have.
 func (m *model) editDefinition() {
 	_ = m.stopRun()
 	advanceClock(loadtest.LateBy)
@@ -132,6 +137,9 @@ func (m *model) editDefinition() {
 	m.start()
 }
 
+// checkState checks that, for each transform, each document either has a dead letter for its
+// current version, or has that version at the destination. It ignores deliveries from before the
+// transform's last reset.
 func (m *model) checkState() {
 	record := m.store.Record()
 	record.Deliveries = slices.DeleteFunc(record.Deliveries, func(d loadtest.Delivery) bool { return d.At.Term < m.resetAt[d.Transform] })

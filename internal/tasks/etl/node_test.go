@@ -33,7 +33,8 @@ const (
 	throwingScript = "const n = this.N;\nif (this.Bad) throw new Error('bad order ' + n);\nloadToOrders({N: n, Long: this.Long});"
 )
 
-// node is a Runner on a real database, in virtual time. The test acts as the cluster.
+// node is a Runner on a real database, with a fake destination, in virtual time. The test acts as
+// the cluster: term and savedPosition are what the cluster state would hold for the task.
 type node struct {
 	t         *testing.T
 	db        *databasetest.DB
@@ -52,7 +53,9 @@ type node struct {
 	events []etl.Event
 }
 
-// withNode runs test with a task that has the transform "main", and is not started yet.
+// withNode runs test with a task that has the transform "main", and is not started yet. The
+// transform's script throws for documents with "Bad":true, and the destination refuses documents
+// with "Long":true.
 func withNode(t *testing.T, s etl.Settings, test func(n *node)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -83,8 +86,8 @@ func withNode(t *testing.T, s etl.Settings, test func(n *node)) {
 	})
 }
 
-// isLong reports whether a change has Long set. By default, the test's destination refuses such
-// changes.
+// isLong reports whether a change has Long set, which stands for a value that is too long for a
+// column. By default, the test's destination refuses such changes.
 func isLong(c *load.Change) bool {
 	return len(c.Rows) > 0 && strings.Contains(string(c.Rows[0].Body.Root().Raw()), `"Long":true`)
 }
@@ -139,7 +142,8 @@ func (n *node) stopRun() (err error) {
 	return err
 }
 
-// reset does what the cluster does for a RESET request.
+// reset does what the server does for a RESET request: it saves a progress in which transform
+// starts over at from, and starts a new term. An empty transform means all transforms.
 func (n *node) reset(transform, from string) {
 	_ = n.stopRun()
 	transforms, _ := n.def.Select(transform)
@@ -161,7 +165,8 @@ func (n *node) put(id, fields string) {
 	n.db.MustPut(id, `{`+fields+`,"@metadata":{"@collection":"Orders"}}`)
 }
 
-// putMany stores the documents orders/i for i in [from, to).
+// putMany stores the documents orders/i for i in [from, to). Each has the property N, followed by
+// the result of fields, which is empty or JSON properties with a leading comma.
 func (n *node) putMany(from, to int, fields func(i int) string) {
 	var batch database.Batch
 	for i := from; i < to; i++ {
@@ -190,6 +195,7 @@ func (n *node) retryAll() {
 	n.must(err)
 }
 
+// status returns the status of the first transform.
 func (n *node) status() etl.Status {
 	n.etag++
 	task := state.OngoingTask{Key: taskKey, Etag: n.etag, Kind: etl.TaskKind(n.def.EtlType), Name: n.def.Name, Definition: state.MustMarshal(n.def)}
@@ -198,7 +204,8 @@ func (n *node) status() etl.Status {
 	return list[0]
 }
 
-// wantCounts waits a moment, and checks the numbers of delivered changes and of dead letters.
+// wantCounts waits a moment, and checks the number of changes delivered since the start of the
+// test, and the current number of dead letters.
 func (n *node) wantCounts(delivered, letters int) {
 	n.t.Helper()
 	advanceClock(3 * time.Second)

@@ -44,7 +44,9 @@ type Settings struct {
 	TransformTimeMax time.Duration // for reading and transforming a batch; default 30 s
 	BackoffMax       time.Duration // default 900 s
 	FailedThreshold  float64       // share of failed documents above which a task pauses; default 0.9
-	DeadLettersMax   int           // default DeadLettersMax
+	// dead letters of one transform at which the task pauses; default is the constant
+	// DeadLettersMax
+	DeadLettersMax int
 }
 
 func (s Settings) withDefaults() Settings {
@@ -71,8 +73,8 @@ type Task struct {
 	Node       connection.Node
 }
 
-// Ownership is this node's ownership of a task. *job.Task implements it. The position is the
-// encoded Status.
+// Ownership is this node's ownership of a task. *job.Task implements it, and documents the methods.
+// The position that Position returns and Advance takes is the encoded Progress of all transforms.
 type Ownership interface {
 	Position() string
 	Advance(position string)
@@ -92,7 +94,8 @@ type pipeline struct {
 	loadOptions load.Options
 }
 
-// sourceDB identifies the database that tasks read, as their destinations see it.
+// sourceDB identifies the database that tasks read, as their destinations see it, and holds the
+// engine that compiles their scripts.
 type sourceDB struct {
 	scripts *script.Engine
 	// The database's name, its ID in the cluster state, and the ID of this replica.
@@ -103,6 +106,8 @@ func (o *Options) sourceDB() sourceDB {
 	return sourceDB{scripts: o.Scripts, name: o.DB.Name(), id: o.DatabaseID, replica: o.DB.ID()}
 }
 
+// newPipeline compiles a transform. It derives load.Options.Task, under which a destination stores
+// its checkpoint, from the database's ID, the task's key and the transform's name.
 func (d sourceDB) newPipeline(task *Task, t etldef.Transform) (*pipeline, error) {
 	transformer, err := transform.Compile(d.scripts, task.Definition, t)
 	if err != nil {

@@ -22,7 +22,9 @@ type Progress []TransformProgress
 type TransformProgress struct {
 	Name string
 	Mark
-	Loaded uint64 `json:",omitempty"` // Sequence of the last checkpoint that the destination confirmed
+	// Loaded is the Sequence of the last checkpoint that the destination confirmed. If the
+	// destination later reports an earlier checkpoint, it has lost batches.
+	Loaded uint64 `json:",omitempty"`
 
 	Guarantee load.Guarantee `json:",omitempty"`
 	Note      string         `json:",omitempty"` // the destination's note about its guarantee
@@ -30,8 +32,10 @@ type TransformProgress struct {
 	NextTry   time.Time      `json:",omitzero"`  // not zero while the transform is backing off after a failure
 	Outage    bool           `json:",omitempty"` // an outage was reported to the event log
 	Paused    bool           `json:",omitempty"` // this transform paused the task, because of LastError
-	Overdue   bool           `json:",omitempty"` // the transform may have missed deletes since its last reset
-	LastError Failure        `json:",omitzero"`
+	// Overdue is set if, since its last reset, the transform has lagged by more deletes than the
+	// database retains tombstones for. It may then have missed deletes.
+	Overdue   bool    `json:",omitempty"`
+	LastError Failure `json:",omitzero"`
 }
 
 // Failure is an error that stopped a transform.
@@ -42,8 +46,9 @@ type Failure struct {
 
 // Mark is the part of a TransformProgress that is also sent to the destination with each batch.
 type Mark struct {
-	// Epoch is a random ID. It is chosen at the first start and at each reset, and saved before the
-	// first load.
+	// Epoch is a random ID for the period between two resets of the transform, so that a checkpoint
+	// from before a reset is ignored. It is unrelated to the epochs of replicas. It is chosen at
+	// the first start and at each reset, and saved before the first load.
 	Epoch     string `json:",omitempty"`
 	Sequence  uint64 `json:",omitempty"` // increases within an epoch each time that items are settled
 	Position  string `json:",omitempty"` // position in the change feed
@@ -53,13 +58,14 @@ type Mark struct {
 // checkpoint is the position that a destination stores, as JSON.
 type checkpoint struct {
 	Mark
-	// Retried has the fingerprints of the dead letters that the batch retried. They are removed
-	// after the commit, or else by the session that resumes from this checkpoint.
+	// Retried has the fingerprints of the dead letters that the batch retried. The sender removes
+	// those dead letters after the destination has committed the batch. If the sender crashes
+	// first, the session that resumes from this checkpoint removes them.
 	Retried []string `json:",omitempty"`
 }
 
 // parseCheckpoint parses the checkpoint that a destination has stored. It returns a zero checkpoint
-// if the stored one is from another epoch.
+// if text is empty or invalid, or is from another epoch.
 func parseCheckpoint(text, epoch string) (c checkpoint) {
 	if json.Unmarshal([]byte(text), &c) != nil || c.Epoch != epoch {
 		return checkpoint{}
@@ -70,8 +76,8 @@ func parseCheckpoint(text, epoch string) (c checkpoint) {
 // supersedes reports whether m, the mark of the destination's checkpoint, is a better place to
 // resume than the mark saved in the cluster. The higher Sequence wins. With equal Sequences the
 // saved mark normally wins, because its position was taken later. The exception is a saved position
-// that fills over half of positionBytesMax: it may have been cut to fit, and so may have omitted
-// versions.
+// that fills over half of positionBytesMax: it may have been shortened to fit, and so may omit
+// versions that were already sent, which would be sent again.
 func (m Mark) supersedes(saved Mark, positionBytesMax int) bool {
 	return m.Sequence > saved.Sequence || m.Sequence == saved.Sequence && m.Sequence > 0 && len(saved.Position) > positionBytesMax/2
 }

@@ -18,11 +18,14 @@ import (
 type reader struct {
 	*session
 	retries
-	readUpTo int64 // all rows up to this etag are in batches, or need none
-	// an item that starts the next batch, because the previous batch already had a change of its
-	// document
-	carry    *item
-	lastDone chan struct{} // closed when the loader has finished all batches sent so far
+	// every feed row up to this etag has been added to a batch, or is of no interest to the
+	// transform
+	readUpTo int64
+	// carriedItem starts the next batch. It is set if the previous batch already had a change of
+	// the same document, since a batch may contain each document only once.
+	carry *item
+	// closed when the loader has finished all batches sent so far; nil before the first batch
+	lastDone chan struct{}
 }
 
 // run sends batches until ctx is done or an error occurs. It returns nil when a scheduled run has
@@ -86,8 +89,9 @@ func (r *reader) nextBatch(ctx context.Context) (*batch, error) {
 	return b, nil
 }
 
-// fillFromFeed reads the feed in short-lived snapshots until the batch is full or the feed has no
-// more rows.
+// fillFromFeed reads the feed in short-lived snapshots until the batch is full, the feed has no
+// more rows, or TransformTimeMax has passed. Apart from its limits on items and bytes, a batch is
+// full when a document occurs a second time, and when it has enough failures to pause the task.
 func (r *reader) fillFromFeed(ctx context.Context, b *batch, bytesMax int) error {
 	start, size, seen := time.Now(), r.sizer.get(), map[string]struct{}{}
 	take := func(it item) {

@@ -21,18 +21,20 @@ import (
 // deferred: the feed is about to send that version, which also removes the dead letter.
 type retries struct {
 	due, deferred  []deadletter.Key
-	recheckAt      time.Time       // when deferred becomes due, by the monotonic clock
+	recheckAt      time.Time       // when the keys in deferred become due again, by the monotonic clock
 	collectedUpTo  int64           // dead letters up to this etag have been collected
 	nextWrite      <-chan struct{} // closed by the first commit to the dead letters after collectedUpTo
 	finalCheckDone bool            // a scheduled run has checked deferred for the last time
 }
 
-// findRetries collects all pending retries, and returns the last etag of the database.
+// collectAllRetries collects all pending retries, and returns the last etag of the database.
 func (r *reader) findRetries() (int64, error) {
 	err := r.collectRetries(func(tx *storage.ReadTx) entrySeq { return r.deadLetters.All(tx, deadletter.Retrying) })
 	return r.collectedUpTo, err
 }
 
+// collectRetries appends to r.due those entries from list that wait for a retry, and updates
+// r.collectedUpTo and r.nextWrite.
 func (r *reader) collectRetries(list func(*storage.ReadTx) entrySeq) error {
 	r.nextWrite = r.options.DB.NextWrite(deadletter.Collection)
 	return r.options.DB.View(func(tx *storage.ReadTx) (err error) {
@@ -49,8 +51,8 @@ func (r *reader) collectRetries(list func(*storage.ReadTx) entrySeq) error {
 	})
 }
 
-// awaitRetries reports whether retries are due. If so, it first waits for the loader to become
-// idle, so that no document is in flight twice.
+// prepareRetries collects new requests for retries, and reports whether any retries are due. If so,
+// it first waits for the loader to become idle, so that no document is in flight twice.
 func (r *reader) awaitRetries(ctx context.Context) (due bool, err error) {
 	select {
 	case <-r.nextWrite:
@@ -72,7 +74,8 @@ func (r *reader) awaitRetries(ctx context.Context) (due bool, err error) {
 }
 
 // hasRetriesForRun reports whether a scheduled run that has finished the feed still has retries to
-// send.
+// send. Its first call makes the deferred retries due once more. A retry that is deferred again
+// waits for the next run.
 func (r *reader) hasRetriesForRun() bool {
 	if !r.finalCheckDone {
 		r.due, r.deferred, r.finalCheckDone = append(r.due, r.deferred...), nil, true
@@ -80,7 +83,7 @@ func (r *reader) hasRetriesForRun() bool {
 	return len(r.due) > 0
 }
 
-// awaitDeadLetters blocks until retries may be due.
+// awaitDueRetries blocks until retries may be due.
 func (r *reader) awaitDeadLetters(ctx context.Context) {
 	if len(r.due) > 0 {
 		return
@@ -96,6 +99,8 @@ func (r *reader) awaitDeadLetters(ctx context.Context) {
 	}
 }
 
+// fillWithRetries moves retries from r.due into b until b is full, and adds each document or
+// revision only once.
 func (r *reader) fillWithRetries(ctx context.Context, b *batch, bytesMax int) error {
 	seen := map[string]bool{}
 	wantsMore := func() bool {
@@ -124,6 +129,9 @@ func (r *reader) fillWithRetries(ctx context.Context, b *batch, bytesMax int) er
 	return nil
 }
 
+// addRetry adds to b the retry of one dead letter, or defers it. It does nothing if the retry is no
+// longer requested. If there is nothing left to send, it adds a skipped item, whose only effect is
+// to remove the dead letter.
 func (r *reader) addRetry(ctx context.Context, tx *storage.ReadTx, b *batch, key deadletter.Key) error {
 	letter, ok, err := r.deadLetters.Get(tx, key)
 	if err != nil || !ok || letter.Dead {
@@ -154,7 +162,7 @@ func (r *reader) addRetry(ctx context.Context, tx *storage.ReadTx, b *batch, key
 }
 
 // removeRetried removes the dead letters that the destination's last batch retried, in case the
-// sender crashed before removing them.
+// session that sent that batch ended before removing them.
 func (s *session) removeRetried(ctx context.Context, fingerprints []string) error {
 	if len(fingerprints) == 0 {
 		return nil
@@ -177,12 +185,16 @@ func (s *session) removeRetried(ctx context.Context, fingerprints []string) erro
 	return s.writeToSource(ctx, &record)
 }
 
-// fingerprint identifies one request to retry a dead letter. It is the same on every replica.
+// fingerprint identifies one request to retry a dead letter. It includes NextTry, the time of the
+// request, so a later request for the same version has another fingerprint. It is the same on every
+// replica.
 func fingerprint(e *deadletter.Entry) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %d", e.ID, e.ChangeVector, e.NextTry.UnixMicro()))
 	return base64.RawURLEncoding.EncodeToString(sum[:9])
 }
 
+// isOlderVersion reports whether change vector a strictly precedes b. It returns false if either is
+// invalid.
 func isOlderVersion(a, b string) bool {
 	x, errA := changevector.Parse(a)
 	y, errB := changevector.Parse(b)

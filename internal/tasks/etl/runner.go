@@ -29,13 +29,17 @@ type transformKey struct {
 
 // transformState is the in-memory state of a transform that outlives a single Run.
 type transformState struct {
-	term, loadNumber uint64 // identify the last load; a changed definition starts another Run within the same term
+	// The term and the load.Checkpoint.Number of the last load. The number must keep increasing
+	// within a term, even if a changed definition starts another Run.
+	term, loadNumber uint64
 	batchSize        int
 	batches          []BatchStats
 	counter          deadletter.Counter
 }
 
-// BatchStats holds the statistics of a finished batch.
+// BatchStats holds the statistics of a finished batch. Rows counts the script's output rows.
+// Transform is the time taken to read, transform and render the batch, and Load the time taken to
+// deliver it.
 type BatchStats struct {
 	Start                          time.Time
 	Documents, Rows, Bytes, Failed int
@@ -48,8 +52,10 @@ func New(o Options) *Runner {
 	return &Runner{options: o, taskInfos: map[uint64]*taskInfo{}, states: map[transformKey]*transformState{}}
 }
 
-// Run runs a task. It returns when ctx is done, when it has paused the task, if the definition is
-// invalid, or if the cluster does not respond. It keeps retrying destinations that fail.
+// Run runs a task until ctx is done, and then returns nil. It keeps retrying destinations that
+// fail. If too many documents fail, it pauses the task, and returns the result of Ownership.Pause.
+// It returns an error at the start if the definition is invalid, or if the cluster does not
+// respond.
 func (r *Runner) Run(ctx context.Context, task Task, ownership Ownership) error {
 	if err := task.Definition.Check(); err != nil { // an import or a restore stores definitions unchecked
 		return err

@@ -31,6 +31,9 @@ func (n *node) injectFault(fault loadtest.Fault, onlyLoads bool) {
 	})
 }
 
+// Each dead letter is compared as its ID, step, line, whether it has the script's error, and the
+// start of its input. A dead letter goes away when its document is fixed, when it is discarded,
+// when a retry succeeds, and when its transform is removed. It stays if a retry fails.
 func TestRun_KeepsFailedDocumentsAsDeadLetters(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.putMany(0, 40, func(i int) string { return map[int]string{3: `,"Bad":true`, 17: `,"Long":true`, 30: `,"Long":true`}[i] })
@@ -80,6 +83,9 @@ func TestRun_DoesNotSendTheWholeBatchForEachRefusal(t *testing.T) {
 	})
 }
 
+// check stores the given number of documents, and expects wantLetters dead letters. wantReason is
+// the start of the reason for the pause, or empty if the task must keep running. After a pause,
+// check fixes the script and restarts the task, which must then deliver all documents.
 func TestRun_PausesWhenMostDocumentsFail(t *testing.T) {
 	check := func(s etl.Settings, documents int, fields func(int) string, wantLetters int, wantReason string) {
 		t.Helper()
@@ -124,6 +130,9 @@ func TestRun_ContinuesWhenFewFailAfterRestart(t *testing.T) {
 	})
 }
 
+// The delays in the loop are in seconds, before a jitter of up to 20%. The reason has "***" because
+// the word "destination" is a secret (see node.task). The last batch has 5 documents because the
+// Busy fault halved the batch of 10.
 func TestRun_BacksOffWithoutHoldingResources(t *testing.T) {
 	withNode(t, etl.Settings{BackoffMax: time.Minute}, func(n *node) {
 		n.putMany(0, 10, validFields)
@@ -177,6 +186,8 @@ func TestRun_SurvivesDriverPanicsAndHangs(t *testing.T) {
 	})
 }
 
+// Slow loads halve the batch size. A batch of 100 KiB documents is full with 5 of them under a
+// limit of 450 KiB, and with 3 if the budget is exhausted, which leaves it batchBytesMin (256 KiB).
 func TestRun_AdaptsBatchSize(t *testing.T) {
 	wantBatchSizes := func(s etl.Settings, prepare func(n *node), want ...int) {
 		t.Helper()
@@ -224,6 +235,8 @@ func TestRun_BatchesATrickleOfWrites(t *testing.T) {
 	})
 }
 
+// Two transforms deliver 5 documents each. The reset of "plain" sends its 5 again. The reset of
+// "main" to LastDocument skips the 3 new documents, so only "plain" delivers them.
 func TestRun_ResetOverridesDestinationCheckpoint(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.store.Configure(func(b *loadtest.Behavior) { b.Fenced = true })
@@ -243,6 +256,8 @@ func TestRun_ResetOverridesDestinationCheckpoint(t *testing.T) {
 	})
 }
 
+// The first run starts at once. New documents and a requested retry then wait for the next
+// scheduled run, even after a takeover.
 func TestRun_FollowsOlapSchedule(t *testing.T) {
 	withNode(t, etl.Settings{FileDocumentsMax: 4}, func(n *node) {
 		n.def.EtlType, n.def.RunFrequency, n.def.Transforms[0].Script = connection.Olap, "30 * * * *", ""
@@ -264,6 +279,9 @@ func TestRun_FollowsOlapSchedule(t *testing.T) {
 	})
 }
 
+// orders/1 changes while its first version is being loaded. The new version makes the script throw,
+// so it is never sent, and the document must remain. The final deletes only find out which
+// documents still exist.
 func TestRun_DeletesOnlyTheVersionThatWasSent(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.def.Queues = []etldef.Queue{{Name: "orders", DeleteProcessedDocuments: true}}
@@ -282,6 +300,8 @@ func TestRun_DeletesOnlyTheVersionThatWasSent(t *testing.T) {
 	})
 }
 
+// The test builds the largest possible progress. Its texts consist of quotes, which grow when JSON
+// is nested in JSON.
 func TestProgress_FitsTheClusterState(t *testing.T) {
 	allQuotes := strings.Repeat(`"`, 4096)
 	var p etl.Progress

@@ -14,6 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load/loadtest"
 )
 
+// The destination refuses the second entry of a time series, so the document gets a dead letter. A
+// later write to the document must not simply remove that dead letter, or the entry would be lost.
 func TestRun_KeepsAFailedChangeOfASeriesWhenItsDocumentChanges(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		n.def.EtlType, n.def.Queues, n.def.Transforms[0].Script = connection.Raven, nil, ""

@@ -10,17 +10,19 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// session is a worker with a connection and a feed cursor. Any failure ends it, and the next
-// session starts from a saved position, so an unavailable destination pins neither batches nor
-// snapshots.
+// session is one attempt of a worker to run its transform, with a connection and a feed cursor. Any
+// failure ends it, and the next session starts from a saved position, so an unavailable destination
+// pins neither batches nor snapshots.
 type session struct {
 	*worker
 	dest   *guardedDestination
 	cursor *feed.Cursor
 
 	// Used only by the loader.
-	sequence        uint64 // see Mark.Sequence
-	confirmed       uint64 // see TransformProgress.Loaded
+	sequence uint64 // the current Mark.Sequence
+	// Sequence of the last checkpoint that the destination confirmed; saved as
+	// TransformProgress.Loaded
+	confirmed       uint64
 	counter         deadletter.Counter
 	deadLettersLeft int // at least this many more dead letters fit below the limit; at 0 they are counted again
 	// lastFailure is the error of the last document that became a dead letter.
@@ -56,8 +58,8 @@ func (w *worker) runSession(ctx context.Context) (err error) {
 	return s.runPipeline(ctx)
 }
 
-// retryAfterPause retries all dead letters if this transform had paused the task. A user who
-// resumes the task is assumed to have fixed their cause.
+// retryAfterPause retries all dead letters if this transform had paused the task. That a user has
+// resumed the task is taken to mean that their cause is fixed.
 func (w *worker) retryAfterPause(ctx context.Context) error {
 	if !w.transformProgress(w.pipe.name).Paused {
 		return nil
@@ -69,10 +71,10 @@ func (w *worker) retryAfterPause(ctx context.Context) error {
 	return nil
 }
 
-// recordMissedDeletes records in the progress that deletes may have been missed. The replica knows
-// this too, but it stores the fact under the transform's bookmark in the feed (see package feed).
-// That bookmark changes after a takeover or a change of collections, and the fact would then be
-// lost.
+// recordMissedDeletes sets TransformProgress.Overdue if the transform may have missed deletes. The
+// replica records that fact too, but only under the transform's bookmark in the feed (see package
+// feed). That bookmark changes after a takeover or a change of collections, and the fact would then
+// be lost.
 func (w *worker) recordMissedDeletes() error {
 	retention, err := feed.ReadRetention(w.options.DB, feed.Task{Source: w.pipe.transformer.Source(), Position: w.transformProgress(w.pipe.name).Position})
 	if retention.MayMissDeletes {
@@ -81,7 +83,9 @@ func (w *worker) recordMissedDeletes() error {
 	return err
 }
 
-// resume connects to the destination, and returns the position from which to continue.
+// resume connects to the destination, and returns the position from which to continue. For an
+// ExactlyOnce destination, it then waits for this replica to receive the versions that the position
+// lists as handled, since a delay is better than a duplicate.
 func (s *session) resume(ctx context.Context) (position string, err error) {
 	resumed, err := s.dest.begin(ctx, s.term)
 	if err != nil {
@@ -100,7 +104,7 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 		progress.Guarantee, progress.Note = resumed.Guarantee, truncateMessage(s.task.Connection.RedactText(resumed.Note))
 		if len(mark.Position) <= s.positionBytesMax() {
 			progress.Mark = mark
-		} else { // too long to save; the cursor's first step yields a position that fits
+		} else { // the destination's position is too long to save; the next call of advance saves one that fits
 			progress.Processed = mark.Processed
 		}
 	})
@@ -111,8 +115,11 @@ func (s *session) resume(ctx context.Context) (position string, err error) {
 }
 
 // chooseMark returns the mark from which to continue: the saved mark, or the mark stored at the
-// destination. If the destination has lost batches, as it may after a failover to a standby, they
-// are sent again.
+// destination. It also sets s.confirmedSequence.
+//
+// If the stored mark is older than the last one that the destination confirmed, the destination has
+// lost batches, as it may after a failover to a standby. They are then sent again. A destination
+// that has no mark of this epoch is assumed to have lost nothing.
 func (s *session) chooseMark(saved TransformProgress, stored Mark) (_ Mark, err error) {
 	s.confirmed = cmp.Or(stored.Sequence, saved.Loaded)
 	switch {
@@ -130,12 +137,13 @@ func (s *session) chooseMark(saved TransformProgress, stored Mark) (_ Mark, err 
 	return saved.Mark, nil
 }
 
+// transformPositionBytesMax returns this transform's share of positionsBytesMax.
 func (s *session) positionBytesMax() int {
 	return positionsBytesMax / len(s.task.Definition.Transforms)
 }
 
-// runPipeline runs the reader in a new goroutine, which prepares each batch while the previous one
-// is loaded.
+// runReaderAndLoader runs the reader in a new goroutine, and the loader in the calling one, so that
+// each batch is prepared while the previous one is loaded. It returns when both have stopped.
 func (s *session) runPipeline(ctx context.Context) (err error) {
 	pipelineCtx, stop := context.WithCancel(ctx)
 	batches := make(chan *batch)

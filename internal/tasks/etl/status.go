@@ -20,17 +20,21 @@ const (
 	Running  State = "Running"
 	Idle     State = "Idle"     // it has nothing to do, or is waiting for its schedule
 	Retrying State = "Retrying" // it is backing off after a failure
-	Paused   State = "Paused"
+	// Paused means that the task is paused or the transform is disabled. TransformProgress.Paused
+	// is narrower: it is set only on a transform whose failures paused the task.
+	Paused State = "Paused"
 )
 
 // Status is the status of a transform, derived from the task's progress and this replica.
 type Status struct {
 	TransformProgress // unlike in the saved progress, NextTry can also be the time of the next scheduled run
 
-	State          State
-	Reason         string // why the transform is not running
-	Lag            feed.Lag
-	DeadLetters    int
+	State  State
+	Reason string // why the transform is not running
+	Lag    feed.Lag
+	// DeadLetters includes the dead letters that wait for a retry.
+	DeadLetters int
+	// HeldTombstones is the number of tombstones that are retained for the transform.
 	HeldTombstones int64
 
 	// Statistics of the batches that this node has sent.
@@ -41,8 +45,8 @@ type Status struct {
 const missedDeletesNote = "The task was more deletes behind than Replication.MaxHeldTombstones, so the " +
 	"destination may keep rows of deleted documents. Empty it, and reset the task."
 
-// Status returns the status of each transform of a task at a position. It reads for a few
-// milliseconds per transform.
+// Status returns the status of each transform of a task, given the task's position, which is an
+// encoded Progress. It reads the database for a few milliseconds per transform.
 func (r *Runner) Status(t state.OngoingTask, position string, paused bool) ([]Status, error) {
 	info, err := r.loadTaskInfo(t)
 	if err != nil {
@@ -67,6 +71,8 @@ func SavedStatus(t state.OngoingTask, position string, paused bool, now time.Tim
 	return baseStatuses(d, ParseProgress(position), paused, now), err
 }
 
+// baseStatuses returns the statuses as far as the definition and the progress determine them,
+// without metrics.
 func baseStatuses(d etldef.Definition, progress Progress, paused bool, now time.Time) []Status {
 	list := make([]Status, len(d.Transforms))
 	for i, tr := range d.Transforms {

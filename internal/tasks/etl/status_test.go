@@ -9,6 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl"
 )
 
+// The follower retains at most 2 tombstones, and 5 documents are deleted while the task is stopped.
 func TestStatus_ReportsMissedDeletesUntilReset(t *testing.T) {
 	withNode(t, etl.Settings{}, func(n *node) {
 		defer n.startFollower(2).Close()

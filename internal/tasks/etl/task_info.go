@@ -14,13 +14,15 @@ import (
 // transforms.
 const ConsumerPrefix = "etl/"
 
+// kindSuffix follows the type of the connection string in the kind of an ETL task, as in SqlEtl.
 const kindSuffix = "Etl"
 
 // IsKind reports whether kind is a kind of ETL task.
 func IsKind(kind string) bool { return strings.HasSuffix(kind, kindSuffix) }
 
-// ParseDefinition returns the definition of a task in the cluster state. It returns the same errors
-// as etldef.Parse.
+// ParseDefinition returns the definition of a task in the cluster state. The task's name, kind and
+// connection string take precedence over those in its JSON. It returns the same errors as
+// etldef.Parse.
 func ParseDefinition(t state.OngoingTask) (etldef.Definition, error) {
 	d, err := etldef.Parse(t.Definition)
 	d.Name, d.EtlType, d.ConnectionStringName = t.Name, connection.Type(strings.TrimSuffix(t.Kind, kindSuffix)), t.ConnectionString.Name

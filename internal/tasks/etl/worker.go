@@ -20,12 +20,17 @@ type worker struct {
 
 	sizer    batchSizer
 	window   failureWindow
-	failures int // consecutive sessions that ended without progress
+	failures int // sessions that have failed since the last recordSuccess
 	rereads  int // consecutive sessions that ended with load.ErrChanged
 }
 
+// errNoContent is reported in place of load.ErrChanged once that has occurred rereadsMax times in a
+// row.
 var errNoContent = errors.New("the content of an attachment is missing on this node: put it again or delete it, or assign the task to another node")
 
+// newWorker returns the worker for a transform. Its failure window starts with the successes of
+// earlier runs, unless this transform paused the task: then the window starts empty, so that old
+// successes do not hide new failures.
 func newWorker(run *taskRun, pipe *pipeline, progress TransformProgress) *worker {
 	w := &worker{taskRun: run, pipe: pipe, deadLetters: deadletter.List{DB: run.options.DB, Task: run.task.Key, Script: pipe.name}}
 	if w.isScheduled() {
@@ -41,7 +46,7 @@ func newWorker(run *taskRun, pipe *pipeline, progress TransformProgress) *worker
 
 func (w *worker) isScheduled() bool { return w.task.Definition.Schedule() != "" }
 
-// run runs sessions until ctx is done or too many documents fail, in which case it returns a
+// run runs sessions until ctx is done or too many documents fail. It returns ctx.Err() or a
 // *tooManyFailuresError.
 func (w *worker) run(ctx context.Context) error {
 	for w.awaitSchedule(ctx) {
@@ -93,7 +98,9 @@ func NextRun(schedule string, s TransformProgress) time.Time {
 	return timetable.Next(s.RanAt, time.UTC)
 }
 
-// recordFailure records and reports an error, and returns how long to back off.
+// recordFailure records an error in the progress, and returns how long to back off. It logs only
+// the first of consecutive failures, and raises an event once there have been outageFailuresMin of
+// them.
 func (w *worker) recordFailure(err error) time.Duration {
 	w.failures++
 	wait, now := backoff(w.failures, w.options.Settings.BackoffMax, err), w.options.Now().UTC()

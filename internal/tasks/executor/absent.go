@@ -12,22 +12,25 @@ import (
 // absentFields tracks, for one query, the fields that no document has, so that they can be left out
 // of its auto-index. See docs/adr/0092-absent-fields.md.
 type absentFields struct {
-	snapshot *storage.ReadTx   // the snapshot that the query reads, or nil for the latest
-	watch    *index.FieldWatch // nil until a field is checked
-	isEmpty  bool              // the collection has no documents
-	paths    []string          // fields that no document has, and that the chosen index lacks
+	snapshot *storage.ReadTx // the snapshot that the query reads, or nil for the latest
+	// reports fields that the indexes encounter after the check; nil until a field is checked
+	watch   *index.FieldWatch
+	isEmpty bool     // the collection has no documents
+	paths   []string // fields that no document has, and that the chosen index lacks
 	// fields that appeared while the query was waiting, and must be indexed on the next attempt
 	present []string
 }
 
-// check determines which fields of need are absent. A field counts as present if its absence cannot
-// be proven within absenceProofTimeout, because indexing a field is always correct.
+// check determines which fields of need are absent, by scanning the documents that earlier queries
+// have not scanned for them. A field counts as present if the scan cannot prove its absence within
+// absenceProofTimeout, because indexing a field is always correct.
 func (a *absentFields) check(ctx context.Context, set *index.Set, need index.Requirements) (err error) {
 	source := schema.Source{Collection: need.Collection, Snapshot: a.snapshot}
 	if a.isEmpty, err = set.Presence().IsEmpty(source); a.isEmpty || err != nil {
 		return err
 	}
-	// Start the watch first, so that every document is seen by either the watch or the proof.
+	// Start the watch before the scan. A document that gains a field is then seen either by the
+	// scan or, when an index processes it, by the watch.
 	a.watch = set.WatchFields(need)
 	proofCtx, cancel := context.WithTimeout(ctx, absenceProofTimeout)
 	defer cancel()

@@ -26,8 +26,9 @@ func (n *node) wantResultCount(text string, want int) {
 
 var provisionalSuffix = regexp.MustCompile(`/Provisional-\w+$`)
 
-// wantIndexes checks the names of this node's indexes; "?" marks a provisional index. All other
-// indexes must be in the database record.
+// wantIndexes checks the names of this node's indexes. want lists them without the prefix
+// "Auto/Shops/", separated by spaces; a trailing "?" marks a provisional index. All other indexes
+// must be in the database record.
 func (n *node) wantIndexes(want string) {
 	n.t.Helper()
 	var names []string
@@ -76,6 +77,9 @@ func TestQuery_DetectsFieldAddedWhileWaiting(t *testing.T) {
 	})
 }
 
+// No document has the field Closed, nor the deliberately misspelled fields city and Sise, so the
+// first three queries get provisional indexes. A provisional index is dropped after 30 minutes
+// without a query.
 func TestQuery_ProvisionalIndexesExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startNode(t)

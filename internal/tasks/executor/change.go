@@ -25,10 +25,12 @@ type Change struct {
 	// OnChanged, if not nil, is called with the result for each document after its batch is
 	// written. Calls are serialized.
 	OnChanged func(ChangeResult)
-	// Hints holds the hints of the query after Run has returned.
+	// Hints is set by Run. It has the query's hints about collections and fields that no document
+	// has.
 	Hints []schema.Hint
 
-	query       *Query
+	query *Query
+	// command returns the command that changes the document with the given ID.
 	command     func(id string) database.Command
 	locateError func(error) error // adds the position in the query text to an error
 }
@@ -87,7 +89,7 @@ func (u *Update) newPatch(id string) *database.Patch {
 
 // DryRunResult describes what an update would do.
 type DryRunResult struct {
-	Total     int64 // number of documents that it would change
+	Total     int64 // number of documents that the query matches
 	IndexName string
 	Stale     bool
 	Hints     []schema.Hint
@@ -128,9 +130,10 @@ func (u *Update) DryRun(ctx context.Context, id string) (dryRun DryRunResult, er
 	return dryRun, nil
 }
 
-// Run changes the documents, and returns their number. It calls report once after the query has
-// run, and then after each transaction. The latter calls come from several goroutines, which end
-// before Run returns. Batches that were written before an error are not rolled back.
+// Run changes the documents, and returns how many it has processed, including documents that were
+// skipped or that the script left unchanged. It calls report once after the query has run, and then
+// after each transaction. The latter calls come from several goroutines, which end before Run
+// returns. Batches that were written before an error are not rolled back.
 //
 // Run returns *StaleError, *MapReduceError, *TooManyMatchesError, *SharedMemoryLimitError, and the
 // errors of Query.Run and of the commands.
@@ -147,7 +150,7 @@ type changeRun struct {
 	matches    idList
 	writeStart time.Time // when writing started
 
-	mu           sync.Mutex // guards changedCount, and is held during calls of OnChanged
+	mu           sync.Mutex // guards processedCount, and is held during calls of OnChanged
 	changedCount int64
 }
 
@@ -217,7 +220,9 @@ func (r *changeRun) collectMatches(ctx context.Context) error {
 	})
 }
 
-// dispatch sends the matches to the writers in batches, within the rate limit.
+// dispatch sends the matches to the worker goroutines in batches, within the rate limit. With a
+// rate limit, a batch has at most the documents for a quarter of a second, so that the writes are
+// spread evenly.
 func (r *changeRun) dispatch(ctx context.Context, batches chan<- []string) error {
 	batchSize := changeBatchSize
 	if r.DocumentsPerSecond > 0 {
@@ -259,7 +264,7 @@ func (r *changeRun) throttle(ctx context.Context, dispatched int) error {
 	}
 }
 
-// write changes a batch of documents in one transaction, and returns the total number changed so
+// write changes a batch of documents in one transaction, and returns the total number processed so
 // far.
 func (r *changeRun) write(ctx context.Context, ids []string) (total int64, err error) {
 	batch := &database.Batch{Commands: make([]database.Command, len(ids))}

@@ -33,11 +33,12 @@ func (f Freshness) waitForIndex(ctx context.Context, idx *index.Index) (fresh bo
 	return err == nil, err
 }
 
-// readIndex chooses the index for the query, opens it with read, and stores the result in snapshot.
-// past is the document snapshot that the query reads, or nil for the latest. An index can be
-// replaced by a wider or a newer index at any time; readIndex then retries with the replacement.
+// readIndex chooses the index for the query, opens it with openSnapshot, and stores the result, or
+// the error, in snapshot. past is the document snapshot that the query reads, or nil for the
+// latest. An index can be replaced at any time by one with more fields or a newer definition;
+// readIndex then retries with the replacement.
 func (q *Query) readIndex(ctx context.Context, snapshot *IndexSnapshot, past *storage.ReadTx, read func(*index.Index) (*index.Snapshot, error)) {
-	const triesMax = 10 // Indexes are not replaced faster than they can be opened, unless something is wrong.
+	const triesMax = 10 // A retry is rarely needed twice in a row, so this many indicate a fault.
 	absent := absentFields{snapshot: past}
 	defer absent.reset()
 	for tries := 0; tries < triesMax; {
@@ -50,8 +51,8 @@ func (q *Query) readIndex(ctx context.Context, snapshot *IndexSnapshot, past *st
 		if snapshot.err == nil {
 			snapshot.snapshot, snapshot.err = read(idx)
 		}
-		// Retry with that field indexed. This happens at most once for each field, so it does not
-		// count as a try.
+		// A field that was absent has appeared in a document. Retry with that field indexed. This
+		// happens at most once for each field, so it does not count as a try.
 		if snapshot.err == nil && !absent.stillAbsent() {
 			snapshot.snapshot.Close()
 			continue
@@ -65,9 +66,9 @@ func (q *Query) readIndex(ctx context.Context, snapshot *IndexSnapshot, past *st
 }
 
 // chooseIndex returns the index that the query names, or an auto-index that covers the query,
-// creating one if necessary. The query waits for an auto-index until its initial build is complete,
+// creating one if necessary. It waits up to WaitDefault for the initial build of an auto-index,
 // because a new index has only a small part of the results. No index is created for an empty
-// collection.
+// collection: chooseIndex then returns nil, and sets absent.isEmpty.
 func (q *Query) chooseIndex(ctx context.Context, absent *absentFields) (idx *index.Index, err error) {
 	set := q.Source.DB.Indexes()
 	if q.Plan.Index() != "" {
@@ -82,8 +83,8 @@ func (q *Query) chooseIndex(ctx context.Context, absent *absentFields) (idx *ind
 			return nil, err
 		}
 	}
-	// Always wait for a temporary index. It stands in for a scan of the collection, and so must not
-	// miss any write.
+	// Always wait for a temporary index (see createAutoIndex). It takes the place of a scan of the
+	// collection, and so must not miss any write.
 	if idx.Built() && !idx.IsTemporary() {
 		return idx, nil
 	}
@@ -93,7 +94,8 @@ func (q *Query) chooseIndex(ctx context.Context, absent *absentFields) (idx *ind
 
 // findOrCreateIndex finds or creates an index for the fields of need that are not absent. If the
 // query groups and has an absent field, or has only absent fields, it prefers a provisional index,
-// which is local and short-lived.
+// which is local and short-lived. If the index that it has created is already gone again, it
+// returns an *index.RemovedError, which makes readIndex retry.
 func (q *Query) findOrCreateIndex(ctx context.Context, need index.Requirements, absent *absentFields) (*index.Index, error) {
 	set := q.Source.DB.Indexes()
 	anyAbsent, grouped := len(absent.paths) > 0, len(need.GroupBy) > 0

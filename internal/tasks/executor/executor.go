@@ -21,6 +21,7 @@ type Node interface {
 	// Cluster returns this node's view of the cluster. The executor only reads from it.
 	Cluster() *cluster.Cluster
 	// Propose commits a command through Raft, and returns when this node has started to act on it.
+	// requestID becomes cluster.Proposal.RequestID, and may be empty.
 	Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error)
 	// ProposeValues is like Propose for compare-exchange and identity commands, which need no
 	// action by any node. It returns when the command is applied on this node.

@@ -6,13 +6,15 @@ import (
 	"sync/atomic"
 )
 
-// idList is a compact list of document IDs and sizes.
+// idList is a compact list of document IDs, each with the size of its document in bytes.
 type idList struct {
-	bytes       []byte // for each document: uvarint size, uvarint length of the ID, and the ID
+	bytes       []byte // for each document: uvarint size of the document, uvarint length of the ID, and the ID
 	count       int64
 	sharedBytes *atomic.Int64 // total size of all lists on the node
 }
 
+// add appends a document. It returns a *TooManyMatchesError if this list is too large, and a
+// *SharedMemoryLimitError if all lists together are. The caller must call release in either case.
 func (l *idList) add(id string, size int) error {
 	if len(l.bytes) > matchBytesMax {
 		return &TooManyMatchesError{Count: l.count}

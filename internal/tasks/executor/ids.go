@@ -43,7 +43,7 @@ func (e *Executor) Separator(db *database.DB) byte {
 type identityPut struct {
 	put           *database.Put
 	identity      string // name of the identity: the ID as the caller gave it
-	unconditional bool   // the caller set no precondition, so a value whose ID exists may be skipped
+	unconditional bool   // the caller set no precondition, so if the generated ID exists, Do may try the next value
 }
 
 // prepareIDs sets the separator on each put of cmd that needs one. It appends the puts whose IDs
@@ -60,6 +60,10 @@ func (e *Executor) prepareIDs(identityPuts []identityPut, db *database.DB, cmd d
 	return identityPuts
 }
 
+// prepareID is prepareIDs for one put. An ID that ends in a letter or a digit cannot ask the server
+// to complete it, so the lookup of the separator is skipped for it. A put for an identity that has
+// no precondition gets the precondition that the document does not exist, so that it cannot
+// overwrite one.
 func (e *Executor) prepareID(identityPuts []identityPut, db *database.DB, put *database.Put) []identityPut {
 	id := put.In.ID
 	if id == "" || isAlphanumeric(id[len(id)-1]) {
@@ -81,7 +85,8 @@ func isAlphanumeric(c byte) bool {
 	return c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'
 }
 
-// assignIdentities reserves the next values of the identities, and sets the IDs of the puts.
+// assignIdentities reserves the next values of the identities, and sets the IDs of the puts. The
+// result of the command has the last reserved value of each identity.
 func (e *Executor) assignIdentities(ctx context.Context, db *database.DB, identityPuts []identityPut) error {
 	if len(identityPuts) == 0 {
 		return nil

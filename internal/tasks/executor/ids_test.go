@@ -10,8 +10,10 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// IDs are completed at any depth of a batch, with identity values from a single Raft command. A
-// value whose ID belongs to an existing document is skipped.
+// IDs are completed at any depth of a batch, with identity values from a single Raft command. The
+// first attempt generates users/1, Users/2 and orders/1, and fails because users/2 exists. Do then
+// repeats the whole batch with the next values, which are the expected ones. The ID "free/" is
+// completed by the database, without an identity.
 func TestDo_CompletesIDs(t *testing.T) {
 	n := startNode(t)
 	n.put("users/2", `{"by":"hand"}`)
@@ -38,7 +40,7 @@ func TestDo_CompletesIDs(t *testing.T) {
 	}
 }
 
-// Import and export use this interface to read and write the cluster-level state of a database.
+// Import and export use ClusterAccess to read and write the cluster-level state of a database.
 func TestClusterAccess_ReadsAndProposes(t *testing.T) {
 	n := startNode(t)
 	c := n.ClusterAccess(n.db)

@@ -31,7 +31,8 @@ func BorrowIndexSnapshot(snapshot *index.Snapshot) *IndexSnapshot {
 	return &IndexSnapshot{snapshot: snapshot, fresh: true}
 }
 
-// openIndex opens the latest snapshot of the index that serves q.
+// openIndex opens the latest snapshot of the index that serves q. An error is stored in the result,
+// whose view method returns it.
 func (q *Query) openIndex(ctx context.Context) *IndexSnapshot {
 	opened := &IndexSnapshot{}
 	q.readIndex(ctx, opened, nil, func(idx *index.Index) (_ *index.Snapshot, err error) {
@@ -52,8 +53,9 @@ func (s *IndexSnapshot) close() {
 	}
 }
 
-// view calls fn with the index snapshot and with a newer snapshot of the documents, which the view
-// argument provides.
+// view calls fn with the index snapshot and with a newer snapshot of the documents, which it
+// obtains from viewDocuments. If the collection had no documents, fn gets an empty index, which is
+// stale if a document has been written since.
 func (s *IndexSnapshot) view(
 	view func(func(*storage.ReadTx) error) error, db query.Database, fn func(*storage.ReadTx, query.Database) error,
 ) error {
@@ -91,6 +93,8 @@ func (s *IndexSnapshot) view(
 // documents. All indexes must be opened before that snapshot is taken. Queries on the same index
 // share one snapshot of it. The zero value is ready to use.
 type IndexSnapshotSet struct {
+	// shared lists the results of Open whose snapshot is the one in newest, and is replaced with
+	// it.
 	shared   []*IndexSnapshot
 	unshared []*IndexSnapshot           // snapshots that omit fields, and cannot be replaced by a newer one
 	newest   map[string]*index.Snapshot // by index name

@@ -16,10 +16,11 @@ const (
 	// changeBatchSize is the number of documents that a Change writes in one transaction.
 	// changeBatchBytes limits their size, which the last document may exceed. A batch is large
 	// enough to amortize the cost of the transaction, and small enough to fit in memory and let
-	// other writers run.
+	// other writes run.
 	//
-	// changeWriters is the number of batches in flight: one being synced, one in the writer, one
-	// waiting for the writer, and one running its scripts.
+	// changeWorkers is the number of goroutines that write the batches of a Change, and so the
+	// number of batches in flight: one being synced, one in the database's write transaction, one
+	// waiting for that transaction, and one running its scripts.
 	changeBatchSize  = 256
 	changeBatchBytes = 2 << 20
 	changeWriters    = 4

@@ -25,7 +25,7 @@ type node struct {
 	t           *testing.T
 	cluster     *cluster.Cluster
 	db          *database.DB
-	partitioned bool // proposals block until their context is done
+	partitioned bool // Propose blocks until its context is done, as if no majority were reachable
 }
 
 func startNode(t *testing.T) *node {
@@ -55,6 +55,8 @@ func startNode(t *testing.T) *node {
 
 func (n *node) Cluster() *cluster.Cluster { return n.cluster }
 
+// Propose commits cmd, and then applies the index definitions of the database record to the
+// database, as a server would. ProposeValues only commits.
 func (n *node) Propose(ctx context.Context, requestID string, cmd state.Command) (cluster.Result, error) {
 	if n.partitioned {
 		<-ctx.Done()
@@ -91,7 +93,8 @@ func (n *node) put(id, text string) {
 	n.must(n.db.Do(n.t.Context(), &database.Put{In: docstore.Put{ID: id, Data: n.parse(text)}}))
 }
 
-// putShops stores a few documents to query.
+// putShops stores three documents in Shops: shops/1 and shops/3 in the city of Ulm, with the sizes
+// 7 and 12, and shops/2 in Bonn, with the size 30.
 func (n *node) putShops() {
 	n.t.Helper()
 	n.put("shops/1", `{"City":"Ulm","Size":7,"@metadata":{"@collection":"Shops"}}`)

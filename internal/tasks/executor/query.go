@@ -95,7 +95,8 @@ func (e *Executor) planEnv(source *Source) query.PlanEnv {
 // View holds the snapshots that a query runs on. It is valid until the callback that received it
 // returns.
 type View struct {
-	Tx      *storage.ReadTx // snapshot of the documents
+	Tx *storage.ReadTx // snapshot of the documents
+	// Running is the query's entry in the registry of running queries.
 	Running *running.Query
 
 	ctx   context.Context //nolint:containedctx // the struct lives for one call
@@ -113,7 +114,8 @@ func (v View) Run() (*query.Result, error) {
 	return result, nil
 }
 
-// run executes the plan, and adds hints about collections and fields that no document has.
+// run executes the plan. Unless the query names its index, run adds hints about collections and
+// fields that no document has.
 func (q *Query) run(ctx context.Context, tx *storage.ReadTx, db query.Database) (*query.Result, error) {
 	result, err := q.Plan.Run(ctx, tx, db, q.Page)
 	if err != nil || q.Plan.Index() != "" {

@@ -65,7 +65,8 @@ func TestQuery_NeedsNoMajority(t *testing.T) {
 	})
 }
 
-// Queries run by tasks are listed among the running queries too, and can be killed.
+// Queries run by tasks are listed among the running queries too, and can be killed. A query leaves
+// the list even if its callback panics.
 func TestQuery_CanBeKilled(t *testing.T) {
 	n := startNode(t)
 	n.putShops()
@@ -113,7 +114,9 @@ func TestIndexSnapshotSet_OpensEachIndexOnce(t *testing.T) {
 	if queries[1].Source.Index != nil {
 		t.Error("a query of a collection has an index")
 	}
-	// The first query finds 4, not 2: it sees the newer index snapshot that the last query opened.
+	// The first query finds 4 shops, not 2: it sees the newer index snapshot that the last query
+	// opened, which has two of the three added shops. The second query reads the documents, and
+	// finds all 6.
 	for i, want := range []int64{4, 6, 1} {
 		n.must(queries[i].View(t.Context(), func(v executor.View) error {
 			result, err := v.Run()

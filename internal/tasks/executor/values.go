@@ -46,13 +46,15 @@ func (v Values) View(fn func(index.CompareExchangeSnapshot) error) error {
 	return v.cluster.ViewValues(v.name, func(view *values.View) error { return fn(valuesSnapshot{view}) })
 }
 
-// LastChange returns the sequence number of the last change to any value of the database.
+// LastChange returns the Raft log index of the last change to any value of the database, or a later
+// index. A snapshot that is opened now may not include that change yet.
 func (v Values) LastChange() uint64 { return v.cluster.ValuesChanged(v.id) }
 
 // valuesSnapshot adapts a values.View to index.CompareExchangeSnapshot.
 type valuesSnapshot struct{ *values.View }
 
-// Get returns the object stored under key and the Raft index of its last change.
+// Get returns the object stored under key and the Raft index of its last change. A value is stored
+// as {"Object": ...}; Get returns the inner JSON, or null if that property is missing.
 func (s valuesSnapshot) Get(key string) (object jsondoc.Doc, index uint64, found bool, err error) {
 	value, found, err := s.View.Get(key)
 	if err != nil || !found {

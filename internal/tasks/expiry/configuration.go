@@ -11,6 +11,7 @@ import (
 
 // Configuration holds a database's settings for either expiration or refresh.
 type Configuration struct {
+	// Interval is the time between two passes. A pass is one call of Apply.
 	Interval time.Duration
 	ItemsMax int64 // documents processed per pass; 0 means no limit
 }
@@ -22,8 +23,9 @@ func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *InvalidError) Error() string { return "configuration of expiration or refresh: " + e.Reason }
 
-// ParseConfiguration parses a configuration in the JSON form that clients send. It returns nil if
-// the configuration is absent or disabled, and an *InvalidError if it is invalid.
+// ParseConfiguration parses the configuration of expiration or of refresh, as schedule selects, in
+// the JSON form that clients send. It returns nil if the configuration is absent or disabled, and
+// an *InvalidError if it is invalid, even if it is also disabled.
 func ParseConfiguration(schedule docstore.Schedule, text []byte) (*Configuration, error) {
 	if len(text) == 0 {
 		return nil, nil

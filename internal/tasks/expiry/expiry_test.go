@@ -37,6 +37,8 @@ func startNode(t rapid.TB) *node {
 	return &node{databasetest.Open(t, baseTime), t}
 }
 
+// put stores a document in Users. metadata is JSON text that is inserted at the end of the
+// @metadata object, so it must be empty or start with a comma.
 func (n *node) put(id, metadata string) {
 	n.t.Helper()
 	n.MustPut(id, `{"@metadata":{"@collection":"Users"`+metadata+`}}`)
@@ -147,7 +149,8 @@ func TestApply_MatchesModel(t *testing.T) {
 	})
 }
 
-// Apply splits its work into several transactions, and respects itemsMax.
+// Apply respects itemsMax, and splits its work into several transactions: 590 documents need three
+// of at most 256.
 func TestApply_UsesBoundedBatches(t *testing.T) {
 	n := startNode(t)
 	defer n.MustClose()
@@ -168,7 +171,8 @@ func TestApply_UsesBoundedBatches(t *testing.T) {
 	}
 }
 
-// Expiration and refresh are ordinary writes.
+// Expiration and refresh are ordinary writes, so the put, the refresh and the deletion each create
+// a revision. A refresh removes @refresh, and keeps the other metadata.
 func TestApply_CreatesTombstonesAndRevisions(t *testing.T) {
 	n := startNode(t)
 	defer n.MustClose()

@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Database is a *database.DB, or a wrapper that runs a check before each write.
+// Database is a *database.DB, or a wrapper that checks before each write that this node still owns
+// the task.
 type Database interface {
 	Store() *bundle.Store
 	View(read func(*storage.ReadTx) error) error

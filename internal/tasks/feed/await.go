@@ -18,6 +18,7 @@ type Replicas interface {
 	// when etag or live may have changed.
 	Replicated() (etag int64, live bool, changed <-chan struct{})
 	// ReplicatedToAll is like Replicated, but returns the etag that every live replica has reached.
+	// It returns math.MaxInt64 if no replica is live.
 	ReplicatedToAll() int64
 }
 
@@ -29,9 +30,12 @@ func (noReplicas) Replicated() (int64, bool, <-chan struct{}) { return math.MaxI
 func (noReplicas) ReplicatedToAll() int64 { return math.MaxInt64 }
 
 // Await blocks until Read may have new rows or Position may have advanced. Writes to other
-// collections do not wake it. If handled versions remain that no cut covers, it also returns once
-// after relayDelay, so that Position scans again when the replica has learned of relayed writes. It
-// returns ctx.Err(), a *database.ClosedError or a storage error.
+// collections do not wake it. It returns ctx.Err(), a *database.ClosedError or a storage error.
+//
+// A cut can cover only versions that the replica's known vector contains. If a write was relayed,
+// that is, received from a replica other than its writer, the known vector may include it only some
+// time later. So if handled versions remain that no cut covers, Await also returns once after
+// relayDelay, and makes the next call of Position scan for a new cut.
 func (c *Cursor) Await(ctx context.Context) error {
 	written := c.db.NextWrite(c.source.watchedCollection())
 	if more, err := c.hasMore(); more || err != nil {

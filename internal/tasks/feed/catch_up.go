@@ -32,8 +32,9 @@ func (p *position) catchUp(db *database.DB) error {
 }
 
 // AwaitHandled waits until the replica has the most recently handled versions of the position in
-// text, or until none of them has arrived for several seconds. A consumer that prefers a delay to a
-// duplicate calls it before Open. It returns ctx.Err() or the errors of Open.
+// text. It gives up, without an error, if none of them has arrived for handledIdleTimeout, or after
+// handledWaitMax in total. A consumer that prefers a delay to a duplicate calls it before Open. It
+// returns ctx.Err() or the errors of Open.
 func AwaitHandled(ctx context.Context, db *database.DB, source Source, text string) error {
 	p, err := decode(text)
 	// takeOverExtensions also lowers the cuts to the versions that the replica has, so wait for the
@@ -111,8 +112,10 @@ func restrictToReplicas(v, replicas vector) vector {
 	return slices.DeleteFunc(slices.Clone(v), func(e changevector.Entry) bool { return replicas.Etag(e.Tag, e.DatabaseID) == 0 })
 }
 
-// trackedWriters returns a vector with an entry for each writer whose progress all replicas track.
-// Other entries, such as the entries of imported versions, are never waited for.
+// trackedWriters returns a vector with an entry for each writer whose progress all replicas track:
+// the replicas in the store's KnownVector, and the cluster-wide transactions that this replica has
+// applied. Change vectors can have other entries too, such as the entries of imported versions.
+// Those are never waited for.
 func trackedWriters(tx storage.Tx, store *bundle.Store) (vector, error) {
 	known, err := store.KnownVector(tx)
 	if err != nil {
@@ -126,7 +129,7 @@ func trackedWriters(tx storage.Tx, store *bundle.Store) (vector, error) {
 // isFinal reports whether a step remains handled no matter which replica takes over, so that a
 // bookmark may advance past it. That is not so for a pending step, nor for a handled version within
 // p.listedBound that no cut covers, which a new owner may retract. closedEtag is this replica's
-// etag in p.closedEtags.
+// etag in p.closedEtags: steps up to it count as handled even if p does not list their versions.
 func (p *position) isFinal(s Source, step *step, vectorParser *parser, closedEtag int64) (bool, error) {
 	v, pending, err := p.isPending(s, step, vectorParser)
 	if err != nil || pending && step.etag > closedEtag {

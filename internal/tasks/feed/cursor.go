@@ -34,13 +34,16 @@ type Cursor struct {
 	readUpTo int64      // rows up to this etag were yielded or skipped
 	readPos  int64      // etag after which Read continues; below readUpTo after Rewind
 	// rewinds counts the calls of Rewind, so that a running Read can detect one.
-	rewinds     int
+	rewinds int
+	// caughtUp is set if the last Read reached the end of its snapshot.
 	caughtUp    bool
 	limiter     limiter
 	rows        []trackedRow // sorted by etag
 	closedCount int          // number of closed entries in rows
-	lastClosed  int64        // highest etag of a closed row
-	vectorArena vector       // backing memory for the vectors in rows
+	// the etag that AwaitReplication waits for: the highest of a closed row, unless NoteWrite has
+	// raised it
+	lastClosed  int64
+	vectorArena vector // backing memory for the vectors in rows
 	extensions  extensionProgress
 	progress
 }
@@ -54,6 +57,7 @@ type trackedRow struct {
 	state       rowState
 }
 
+// rowState records whether a row is still open, or was closed with Done or with Drop.
 type rowState uint8
 
 const (
@@ -169,7 +173,9 @@ func (c *Cursor) read(tx storage.Tx, yield func(*Row, error) bool) error {
 }
 
 // openRow advances to a row that the initial position does not cover, and reports whether Read
-// should yield it.
+// should yield it. A new row is added to c.rows. A row that is read again after Rewind is yielded
+// only if it is still open. rewinds is the value of c.rewinds when the Read began: if Rewind was
+// called since, that Read must not move the read position or yield further rows.
 func (c *Cursor) openRow(etag int64, v version, rewinds int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -198,7 +204,8 @@ func (c *Cursor) openRow(etag int64, v version, rewinds int) bool {
 	return true
 }
 
-// advance moves the read position to etag. No unread pending row may precede it.
+// advance moves the read position to etag. No unread pending row may precede it. isEnd is set if
+// etag is the end of the snapshot, and rewinds is as in openRow.
 func (c *Cursor) advance(etag int64, rewinds int, isEnd bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -283,14 +290,17 @@ func (c *Cursor) closeRow(i int, state rowState) {
 		c.rows[i].state, c.needsScan, c.rescanned = state, true, false
 		c.closedCount, c.lastClosed = c.closedCount+1, max(c.lastClosed, c.rows[i].etag)
 		if c.rows[i].isExtension && state == rowDropped {
-			// discard the checkpoints: the superseding write is in a later snapshot than theirs
+			// Discard the checkpoints. A checkpoint that includes this row would count the row's
+			// writes as handled, but the write that supersedes the row is in a later snapshot, and
+			// may not have been delivered yet.
 			c.extensions.checkpoints = nil
 		}
 	}
 }
 
-// removeClosedRows removes all closed rows from c.rows, and moves the done rows to c.listed as long
-// as they fit.
+// removeClosedRows removes all closed rows from c.rows. It moves the done rows to c.listed while
+// there is room, and merges the vectors of the remaining done rows into c.unlisted. Dropped rows
+// leave no record.
 func (c *Cursor) removeClosedRows() {
 	if c.closedCount == 0 {
 		return
@@ -317,9 +327,10 @@ func (c *Cursor) removeClosedRows() {
 	}
 }
 
-// Get returns the current row of a document, and whether there is one. The row's Etag differs from
-// etag if the document has changed. With Source.Revisions, Get returns the revision with the given
-// etag instead. It does not open the row.
+// Get returns the current row of a document, and whether there is one. etag is the etag of a row of
+// the document that the caller has read before; the result's Etag differs from it if the document
+// has changed since. With Source.Revisions, Get returns the revision with the given etag instead.
+// It does not open the row.
 func (c *Cursor) Get(tx storage.Tx, id string, etag int64) (Row, bool, error) {
 	return c.get(tx, id, etag, "")
 }

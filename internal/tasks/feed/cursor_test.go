@@ -40,6 +40,8 @@ func TestCursor_YieldsRowsOfItsSource(t *testing.T) {
 	a.openCursor(feed.Source{Collection: docstore.FailedDeliveriesCollection}, "").wantIDs("failed")
 }
 
+// Each expected string has a row's document ID, whether the row is a delete, and the index of the
+// row that its Previous refers to, or -1 if Previous is nil.
 func TestCursor_YieldsRevisionsWithPredecessors(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
 	a.Store().SetRevisionPolicies(&docstore.RevisionPolicies{Default: &docstore.RevisionPolicy{}})
@@ -75,6 +77,8 @@ func TestCursor_RewindYieldsOpenRowsAgain(t *testing.T) {
 	a.openCursor(itemsSource, c.position()).wantIDs()
 }
 
+// Documents 1 and 2 are written at baseTime, and 3 and 4 an hour later. Start is called before
+// document 4 exists. Each position must select the same documents on both replicas.
 func TestStart_ResolvesStartingPoints(t *testing.T) {
 	g := newGroup(t, 2)
 	a, b := g.replicas[0], g.replicas[1]
@@ -245,6 +249,9 @@ func startAsync(t *testing.T, f func(context.Context) error) func() bool {
 	}
 }
 
+// The three writes that must wake the cursor are a put, a delete, and a put of the deleted ID into
+// another collection, which the feed of Items reports as a departure. After each, a second Await
+// must return at once, because the row is still unread.
 func TestCursor_AwaitWakesOnlyForItsSource(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newGroup(t, 1).replicas[0]
@@ -267,7 +274,8 @@ func TestCursor_AwaitWakesOnlyForItsSource(t *testing.T) {
 	})
 }
 
-// fakeReplicas is a feed.Replicas whose progress the test controls.
+// fakeReplicas is a feed.Replicas whose progress the test controls. The channel state holds the one
+// current value, and also serves as its lock.
 type fakeReplicas struct {
 	state chan fakeReplicasState
 }

@@ -5,12 +5,23 @@
 // Etags are local to a replica, and replicas receive writes in different orders, so a position
 // describes the handled document versions by their change vectors. The package uses these terms:
 //
-//   - A cut, as in a consistent cut of a distributed history, is a change vector that covers all
-//     versions contained in it, apart from a list of exceptions.
-//   - A listed version is a handled version that no cut covers yet, and that the position therefore
-//     lists individually.
+//   - A row is an entry of a replica's change feed, such as the current version of a document or
+//     its deletion. A step is a row that has not been decoded yet.
+//   - The consumer is the code that a cursor yields rows to. A version is handled once the consumer
+//     has called Done for its row. A row is pending if the task still has to receive it.
 //   - A row is open from the time that a cursor yields it until the consumer closes it with Done or
 //     Drop.
+//   - A vector contains a version if no entry of the version's change vector is higher than its
+//     own.
+//   - A cut, as in a consistent cut of a distributed history, is a change vector with a list of
+//     exceptions. It covers every version that it contains and does not list. A covered version
+//     need not be delivered again.
+//   - A listed version is a handled version that no cut covers yet, and that the position therefore
+//     lists individually.
+//   - A straggler is a pending row whose vector is much older than the vectors of the rows before
+//     it. A cut lists it as an exception, instead of staying below it.
+//   - A departure is the row of a document that has moved to another collection. The consumer sees
+//     it as a delete.
 //   - A bookmark is a local etag up to which a replica knows that the position has no pending rows.
 //   - A replica's known vector contains only writes that the replica has, in that or a later
 //     version.

@@ -27,8 +27,8 @@ import (
 // ExtensionChange describes a change to a document's counters or time series. Consumers use it to
 // set absolute values, so duplicates are harmless.
 type ExtensionChange struct {
-	// Counters holds all counters of the changed group, including deleted ones, whose Parts are not
-	// live.
+	// Counters holds all counters that are stored in the changed extension row. It includes deleted
+	// counters, for which Parts.Live reports false.
 	Counters []counter.Counter
 
 	// Series is the lower-case name of a time series whose entries in [From, To] have changed.
@@ -66,8 +66,8 @@ func (s Source) extensionSteps(tx storage.Tx, store *bundle.Store, after int64) 
 	}
 }
 
-// ownerStep returns the step of the document that an extension row belongs to. Its doc is nil if
-// the document is not in the source.
+// owningDocumentStep returns the step of the document that an extension row belongs to. Its doc is
+// nil if the document is not in the source.
 func (s Source) ownerStep(tx storage.Tx, store *bundle.Store, id string) (step, error) {
 	if found, ok, err := s.latestStep(tx, store, id); err != nil || ok {
 		return found, err
@@ -80,12 +80,13 @@ func (s Source) ownerStep(tx storage.Tx, store *bundle.Store, id string) (step, 
 	return step{}, nil
 }
 
-// decodeExtension adds the extension change to row, which holds the owning document.
+// decodeExtension adds the extension change to row, which holds the owning document. The row of a
+// document in conflict has no body.
 //
-// If the document is deleted, row becomes the delete of the document. This is needed because the
-// document may be recreated before its tombstone is read: a consumer that still held the old
-// document would not request the change that is skipped here. The row of a document in conflict has
-// no body.
+// If the document is deleted, the extension change is skipped, and row becomes the delete of the
+// document. The consumer cannot be left to wait for the tombstone, because the document may be
+// recreated before its tombstone is read. The consumer would then still hold the old document, and
+// would have no reason to request the skipped change.
 func decodeExtension(store *bundle.Store, step *step, row *Row) (err error) {
 	change := &ExtensionChange{BeforeDocument: row.Etag > step.etag, Cleared: step.extension.Kind == bundle.DeletedRanges}
 	if step.doc.Kind == docstore.StepInConflict {
@@ -110,13 +111,18 @@ func decodeExtension(store *bundle.Store, step *step, row *Row) (err error) {
 
 // extensionProgress is the state from which a cursor computes position.extensions.
 type extensionProgress struct {
+	// handled is the current value of position.extensions.
 	handled vector
-	// at most two: the oldest, so that one is promoted even under load, and the newest
+	// checkpoints holds the snapshots that Read has finished, but whose rows may still be open.
+	// There are at most two. A new checkpoint replaces the second but never the first, so that
+	// handled advances even if new rows keep arriving.
 	checkpoints  []extensionCheckpoint
 	yieldedBound vector // upper bound of the extension rows that were yielded
 }
 
-// extensionCheckpoint describes a snapshot whose rows have all been yielded.
+// extensionCheckpoint describes a snapshot whose rows have all been yielded, by the replica's known
+// vector in it and by its last etag. Once no row up to lastEtag is open, all extension writes in
+// known are handled.
 type extensionCheckpoint struct {
 	known    vector
 	lastEtag int64
@@ -135,7 +141,8 @@ func (p *extensionProgress) promote(closedUpTo int64) vector {
 	return p.handled
 }
 
-// checkpointExtensions records that Read has reached the end of the snapshot tx.
+// checkpointExtensions records that Read has reached the end of the snapshot tx, and that the
+// source has no rows in it after the etag last.
 func (c *Cursor) checkpointExtensions(tx storage.Tx, last int64) error {
 	if !c.source.hasExtensions() {
 		return nil
@@ -168,8 +175,9 @@ func (c *Cursor) checkpointExtensionsIfIdle() error {
 	})
 }
 
-// takeOverExtensions adapts a position that another owner saved to this replica. See the comment at
-// the top of the file.
+// takeOverExtensions adapts a position that another owner saved to this replica, as the comment at
+// the top of the file describes. It recognizes such a position by an entry in p.closedEtags that is
+// not for this replica's current ID. Resetting p.epoch invalidates the bookmarks.
 func (p *position) takeOverExtensions(tx storage.Tx, store *bundle.Store, s Source) error {
 	tag, id := store.LastWriter()
 	if !s.hasExtensions() || !slices.ContainsFunc(p.closedEtags, func(e changevector.Entry) bool { return e.Tag != tag || e.DatabaseID != id }) {

@@ -14,6 +14,9 @@ import (
 
 var multiSource = feed.Source{Collections: []string{"items", "Others"}, Deletes: true, Counters: true}
 
+// The source reads Items and Others, but not Third. In the second half, document 2 is deleted,
+// document 0 moves from Items to Others, which is no delete, and document 1 moves from Others to
+// Third, which is one.
 func TestCursor_MergesSeveralCollections(t *testing.T) {
 	a := newGroup(t, 1).replicas[0]
 	c := a.openCursor(multiSource, "")
@@ -106,6 +109,8 @@ func TestCursor_RedeliversCountersAfterOwnerChange(t *testing.T) {
 	second.wantTotals(2)
 }
 
+// Nothing is replicated, so the position has to list the handled rows. They are chosen at uneven
+// intervals, so that the list does not compress into a run and exceeds the limit.
 func TestCursor_RespectsPositionBytes(t *testing.T) {
 	a := newGroup(t, 2).replicas[0]
 	a.fill(0, 3000, "")

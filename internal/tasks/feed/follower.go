@@ -16,7 +16,7 @@ import (
 
 // Task describes a task as it was last saved in the cluster state.
 type Task struct {
-	Name     string // the task's name as a change feed consumer
+	Name     string // also the name of the database.Consumer that retains the task's tombstones
 	Source   Source
 	Position string
 }
@@ -25,8 +25,8 @@ type Task struct {
 type FollowerOptions struct {
 	DB     *database.DB
 	Logger *slog.Logger
-	// Prefixes lists the name prefixes of tasks, such as "subscriptions/". The Follower does not
-	// touch other consumers.
+	// Prefixes lists the name prefixes of tasks, such as "subscriptions/". The Follower never
+	// removes a database.Consumer whose name has none of them.
 	Prefixes []string
 	// Tasks returns all tasks, and a channel that is closed when their positions may have changed.
 	// ok is false if the tasks are currently unknown.
@@ -74,6 +74,10 @@ func (f *Follower) Close() {
 	}
 }
 
+// run makes passes over all tasks until ctx ends. It starts the next pass at once if a task has
+// more handled rows to skip. Otherwise it pauses for followInterval and then, unless the pass
+// failed, waits for a write or a changed position. If there are no tasks, it waits only for Wake.
+// Wake also ends any pause. An error is logged unless it repeats the previous one.
 func (f *Follower) run(ctx context.Context) {
 	lastError := ""
 	for ctx.Err() == nil {
@@ -145,8 +149,9 @@ func (f *Follower) advanceAll(ctx context.Context, tasks []Task) (more bool, err
 	return more, errors.Join(append(errs, f.saveAndCleanUp(ctx, bookmarks))...)
 }
 
-// saveAndCleanUp writes bookmarks, and removes the consumers and bookmarks that no task needs any
-// more, even if the task changed while the database was closed.
+// saveAndCleanUp writes bookmarks, and removes each database.Consumer and bookmark that no task
+// needs any more. It looks for them in the database rather than in f.tasks, so it also cleans up
+// after tasks that changed while the database was closed.
 func (f *Follower) saveAndCleanUp(ctx context.Context, bookmarks setBookmarks) error {
 	var obsolete []string
 	err := f.options.DB.View(func(tx *storage.ReadTx) error {

@@ -13,6 +13,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
+// The Follower runs on replica B, and retains at most 4 tombstones for a task. Only tasks/d reads
+// deletes, so only it gets a database.Consumer.
+//
+// wantRetained gives the Follower time for its passes, and then purges all tombstones that are not
+// retained. It checks the consumers, formatted as "name HeldBack Overdue", and the number of
+// tombstones that remain.
 func TestFollower_RetainsTombstones(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, 2)
@@ -35,7 +41,7 @@ func TestFollower_RetainsTombstones(t *testing.T) {
 		wantRetained := func(consumers string, tombstones int64) {
 			t.Helper()
 			<-time.After(3 * time.Second)
-			list, err := b.Consumers() // before the cleanup, which brings every task below the limit
+			list, err := b.Consumers() // list them before the purge, which brings every task below the limit
 			must(t, err)
 			_, err = b.CleanTombstones(t.Context(), math.MaxInt64)
 			must(t, err)

@@ -9,12 +9,12 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore/docrow"
 )
 
-// An encoded position is the base64 form of the following fields. Numbers are varints. See also
-// docs/format/position.md.
+// An encoded position is the base64 form of the following fields. Numbers are varints, and a tick
+// is 100 ns. See also docs/format/position.md.
 //
 //	version      1 byte: 1, or 2 if extensions is present
 //	epoch        8 bytes
-//	since        ticks + 1, or 0 if unset
+//	since        ticks since 1970 + 1, or 0 if unset
 //	replicas     length and text of a change vector that lists all replicas used below
 //	closedEtags  a set of at most one vector
 //	listedBound  a set of at most one vector
@@ -27,6 +27,7 @@ import (
 // replicas: the number of replicas, the index of each, the number of vectors, and then each
 // vector's etags as signed deltas from the previous vector. Runs are compressed: after the first
 // vector, all-zero deltas are followed by the number of times that the previous deltas repeat.
+// All-zero deltas can have no other meaning, because a set has no duplicates.
 const (
 	formatVersion        = 1
 	formatWithExtensions = 2
@@ -34,11 +35,13 @@ const (
 
 var textEncoding = base64.RawURLEncoding.Strict()
 
-// encode encodes p with the longest prefix of listed that fits. It ignores p.listed.
+// encode encodes p in at most PositionBytesMax bytes. It takes the listed versions from listed,
+// which is in the order in which they were handled, and ignores p.listed.
 func encode(p position, listed []vector) string { return encodeLimited(PositionBytesMax, p, listed) }
 
-// encodeLimited is encode with a size limit. It omits the newest listed versions first, then the
-// oldest cuts. Omitting either can only cause duplicates.
+// encodeLimited is encode with the size limit bytesMax. While the result is too large, it omits the
+// newest third of the listed versions, then the oldest cut, and finally p.closedEtags,
+// p.listedBound and p.extensions. Omitting listed versions or cuts can only cause duplicates.
 func encodeLimited(bytesMax int, p position, listed []vector) string {
 	for {
 		p.listed = newVersionSet(slices.Clone(listed))
@@ -112,6 +115,8 @@ func singletonSet(v vector) versionSet {
 
 func sameReplicas(a, b vector) bool { return slices.EqualFunc(a, b, sameReplica) }
 
+// appendSet appends a set in the format described at the top of the file. replicas is the
+// position's sorted list of replicas, which the groups refer to by index.
 func appendSet(dst []byte, set versionSet, replicas vector) []byte {
 	var groups []versionSet
 	for len(set) > 0 {
@@ -133,6 +138,7 @@ func appendSet(dst []byte, set versionSet, replicas vector) []byte {
 	return dst
 }
 
+// appendGroup appends the etags of a group's vectors as deltas, with runs compressed.
 func appendGroup(dst []byte, group versionSet) []byte {
 	difference := func(i, k int) int64 {
 		if i == 0 {
@@ -211,6 +217,7 @@ type decoder struct {
 	failed      bool
 }
 
+// uvarint reads an unsigned number. Decoding fails if the number exceeds limit.
 func (d *decoder) uvarint(limit int64) int64 {
 	x, n := binary.Uvarint(d.data)
 	if d.failed = d.failed || n <= 0 || limit < 0 || x > uint64(limit); d.failed {
@@ -229,6 +236,7 @@ func (d *decoder) delta() int64 {
 	return x
 }
 
+// vector reads a set of at most one vector, and returns that vector or nil.
 func (d *decoder) vector() vector {
 	set := d.set()
 	if d.failed = d.failed || len(set) > 1; len(set) == 0 {

@@ -15,8 +15,13 @@ type Lag struct {
 }
 
 // MeasureLag returns the lag of the position in text. It works on any replica and takes at most a
-// few milliseconds: it reads only the start of a long backlog, and counts the rest. It returns the
-// same errors as Open.
+// few milliseconds: it examines only the first lagRowsMax pending rows, and then counts all later
+// documents and deletes without checking whether they are handled. It returns the same errors as
+// Open.
+//
+// The result is a lower bound (Lag.AtLeast) if there are too many handled rows to skip, if the
+// count of later rows reaches its limit, or if a long backlog may include extension rows, which
+// that count omits.
 func MeasureLag(db *database.DB, source Source, text string) (lag Lag, err error) {
 	p, err := decode(text)
 	if err != nil {

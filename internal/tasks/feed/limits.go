@@ -55,8 +55,8 @@ const (
 const (
 	// scanRowsMax limits the rows skipped in one snapshot, which takes a few milliseconds.
 	scanRowsMax = 16 << 10
-	// lagRowsMax is the number of pending rows that MeasureLag reads. It counts the rest in the
-	// index, up to lagDocumentsMax.
+	// lagRowsMax is the number of pending rows that MeasureLag reads. It only counts the later
+	// rows, up to about lagDocumentsMax for each collection.
 	lagRowsMax      = 1024
 	lagDocumentsMax = 1_000_000
 	// followInterval is the pause between two passes of a Follower. A new owner has to skip the
@@ -69,6 +69,7 @@ const (
 	// peekRowsMax is the number of unrelated rows that Await skips before it leaves the work to
 	// Read.
 	peekRowsMax = 256
-	// replicasMax limits the replicas that a parser caches.
+	// replicasMax limits the replicas that a parser caches, and the entries that mergeInPlace and a
+	// limiter add to a merged vector.
 	replicasMax = 64
 )

@@ -38,11 +38,15 @@ func TestModel_MirrorEqualsDatabase(t *testing.T) {
 // with "c"), and the timestamps of time series entries (prefixed with "s").
 type mirroredDoc map[string]string
 
+// mirrorModel is a model (see model_test.go) whose consumer maintains mirror, a copy of the
+// source's documents by ID. Documents in the collection Third are outside the source.
 type mirrorModel struct {
 	*model
 	mirror map[string]mirroredDoc
 }
 
+// newMirrorModel returns the model for a seed. Every third seed sets PositionBytes to 1, which
+// selects the smallest size limit for positions.
 func newMirrorModel(t *testing.T, seed uint64) *mirrorModel {
 	t.Helper()
 	m := &model{group: newGroup(t, 3), rand: rand.New(rand.NewPCG(seed, 1)), docs: []int{2, 8}[seed%2]}
@@ -56,6 +60,9 @@ func newMirrorModel(t *testing.T, seed uint64) *mirrorModel {
 	return &mirrorModel{model: m, mirror: map[string]mirroredDoc{}}
 }
 
+// run performs random actions, replicates and delivers everything, and compares the mirror with the
+// owner's documents. Finally it checks that no replica would repeat an extension row from the saved
+// position.
 func (m *mirrorModel) run() {
 	actions := []func(){
 		m.put, m.put, m.delete, m.changeCounter, m.changeCounter, m.changeCounter, m.changeSeries, m.changeSeries,
@@ -134,8 +141,11 @@ func (m *mirrorModel) changeCounter() {
 	m.logf("%s changes %s %+v: %v", r.tag, id, op, r.Do(m.t.Context(), &database.ChangeCounters{ID: id, Ops: []counter.Op{op}}))
 }
 
+// changeSeries appends an entry to the series "s", or deletes a range from it. Entries have one of
+// six timestamps, the multiples of 1<<34 from 0 to 5<<34.
 func (m *mirrorModel) changeSeries() {
-	r, at := m.anyReplica(), timeseries.Instant(m.rand.IntN(6))<<34 // in different segments
+	// so far apart that the entries are in different segments
+	r, at := m.anyReplica(), timeseries.Instant(m.rand.IntN(6))<<34
 	change := bundle.SeriesChange{ID: m.anyID(), Name: "s"}
 	if m.rand.IntN(4) == 0 {
 		change.Deletes = []bundle.SeriesRange{{From: at, To: at + 1<<34}}
@@ -175,7 +185,17 @@ func (m *mirrorModel) deliverSome(limit int) {
 	m.saved = m.cursor.position()
 }
 
-// apply updates the mirror with a row, as an ETL task and its destination would.
+// apply updates the mirror with a row, as an ETL task and its destination would:
+//   - A delete removes the document.
+//   - A document's own row, and an extension row that precedes it, set the body. If the collection
+//     has changed, the copy starts empty.
+//   - Any other extension row is ignored if the mirror lacks its document.
+//   - A document's own row also replaces all counters, and removes the series if the document has
+//     none.
+//   - If the copy has no entries although the series was written before the row, the whole series
+//     is copied, as with load.Series.Missed.
+//   - An extension row then sets its counters, or copies its range of the series. If entries may
+//     have been deleted, that range is cleared first.
 func (m *mirrorModel) apply(tx storage.Tx, row *feed.Row) {
 	doc, extension := m.mirror[row.ID], row.ExtensionChange
 	switch {
@@ -219,6 +239,7 @@ func (m *mirrorModel) apply(tx storage.Tx, row *feed.Row) {
 	}
 }
 
+// copyCounters copies the current counters of a document from the owner's database to doc.
 func (m *mirrorModel) setCounters(tx storage.Tx, id string, doc mirroredDoc) {
 	for c, err := range m.cursor.r.Store().Counters(tx, id) {
 		must(m.t, err)
@@ -226,6 +247,8 @@ func (m *mirrorModel) setCounters(tx storage.Tx, id string, doc mirroredDoc) {
 	}
 }
 
+// copyEntries copies the entries of a document's series in [from, to] from the owner's database to
+// doc.
 func (m *mirrorModel) setEntries(tx storage.Tx, id string, doc mirroredDoc, from, to timeseries.Instant) {
 	view, _, ok, err := m.cursor.r.Store().StoredSeries(tx, id, "s")
 	if must(m.t, err); !ok {

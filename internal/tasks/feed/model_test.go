@@ -42,6 +42,9 @@ func TestModel(t *testing.T) {
 	}
 }
 
+// model is the state of one random run: three replicas, the cursor of the task's current owner, and
+// the history of its consumer. A version is handled once the consumer has called Done for it, and
+// confirmed once a position has been saved after that. Documents are chosen from docCount IDs.
 type model struct {
 	*group
 	rand   *rand.Rand
@@ -54,11 +57,13 @@ type model struct {
 	saved    string
 
 	clusterTxs []*database.ApplyClusterTx
-	degraded   bool // a replica was lost, and the others may not have converged since
+	// a replica was lost, and the others may not have converged since; no further replica is lost
+	// until they have
+	degraded bool
 
 	written   map[string]bool // change vectors of all puts
 	handled   map[docVersion]bool
-	confirmed map[docVersion]*feed.Cursor // the cursor that confirmed each version
+	confirmed map[docVersion]*feed.Cursor // for each confirmed version, the cursor that delivered it
 	readAt    map[int64]int               // by etag, the trace line at which the cursor read the row
 	latest    map[string]delivery         // latest confirmed delivery of each document
 	trace     []string
@@ -70,6 +75,7 @@ type docVersion struct {
 	deleted    bool
 }
 
+// delivery is the change vector of a delivered row, and the line of the trace at which it was read.
 type delivery struct {
 	vector    string
 	traceLine int
@@ -185,6 +191,8 @@ func (m *model) addClusterTx() {
 
 func (m *model) applyClusterTx() { m.applyNextClusterTx(m.anyReplica()) }
 
+// applyNextClusterTx applies to r the first of m.clusterTxs that it lacks, and reports whether
+// there was one.
 func (m *model) applyNextClusterTx(r *replica) bool {
 	last, err := r.LastClusterTx("decisions0000000000000")
 	if must(m.t, err); int(last) < len(m.clusterTxs) {
@@ -194,7 +202,9 @@ func (m *model) applyNextClusterTx(r *replica) bool {
 	return int(last) < len(m.clusterTxs)
 }
 
-// skipEtags advances a replica's etag by thousands, by announcing a predecessor with the same tag.
+// skipEtags advances a replica's etag by 2,000. It makes the replica believe that an earlier
+// replica with the same node tag had reached that etag, and a replica continues after the etags of
+// such a predecessor.
 func (m *model) skipEtags() {
 	r := m.anyReplica()
 	stats, err := r.Stats()
@@ -222,6 +232,8 @@ func (id startEpochCommand) Run(tx *storage.WriteTx, store *bundle.Store) error 
 
 func (startEpochCommand) SizeBytes() int { return 0 }
 
+// chooseConflictPolicy randomly makes a replica either keep all conflicts open or resolve them as
+// they arrive.
 func (m *model) keepConflicts() {
 	r, keeps := m.anyReplica(), m.rand.IntN(2) == 0
 	r.Store().SetKeptConflicts(&docstore.KeptConflicts{All: keeps})
@@ -259,6 +271,8 @@ func (m *model) readSome(limit int) {
 	}
 }
 
+// isDeparture reports whether row is a delete only because its document has moved to another
+// collection.
 func (m *model) hasLeft(row feed.Row) (left bool) {
 	m.cursor.r.view(func(tx *storage.ReadTx) {
 		step, _, err := m.cursor.r.Store().ChangeFeed().DocumentStep(tx, m.source.Collection, row.ID)
@@ -288,6 +302,7 @@ func (m *model) handle() {
 	}
 }
 
+// save saves the cursor's position, which confirms all rows that are done.
 func (m *model) save() {
 	m.saved = m.cursor.position()
 	for _, row := range m.unsaved {
@@ -306,6 +321,7 @@ func (m *model) rewind() {
 	m.logf("rewind")
 }
 
+// follow lets a random replica write a bookmark for the saved position, as its Follower would.
 func (m *model) follow() {
 	r := m.anyReplica()
 	must(m.t, feed.FollowOnce(m.t.Context(), r.DB, feed.Task{Name: "task", Source: m.source, Position: m.saved}))
@@ -342,7 +358,9 @@ func (r *replica) knownVector() (v changevector.Vector) {
 	return v
 }
 
-// finish replicates everything, and compares the owner's documents with the handled versions.
+// finish replicates everything, handles all remaining rows, and compares the owner's documents with
+// the handled versions. It then checks that no replica would deliver a handled version again from
+// the final position.
 func (m *model) finish() {
 	for _, r := range m.replicas {
 		for more := true; more; {
@@ -374,8 +392,9 @@ func (m *model) finish() {
 	}
 }
 
-// sawDelete reports whether every handled version of a document was followed by a handled delete.
-// An exact comparison is impossible, because the vector of a departure changes with the document.
+// handledDeleteAfterEachVersion reports whether every handled version of a document was followed by
+// a handled delete. It is used for departures, which cannot be looked up in m.handled, because the
+// vector of a departure changes with the document.
 func (m *model) sawDelete(id string) bool {
 	for put := range m.handled {
 		followed := put.id != id || put.deleted

@@ -17,7 +17,9 @@ import (
 // version is valid on its own, so omitting one can cause duplicates but never a gap.
 // docs/format/position.md describes the encoding.
 type position struct {
-	epoch uint64    // random, chosen when the task starts or restarts; 0 if it has not started
+	// epoch identifies one start or restart of the task, and is part of the key of its bookmarks.
+	// It is random, or 0 if the task has not started. It is unrelated to the epochs of a replica.
+	epoch uint64
 	since time.Time // versions last modified before this time are skipped; zero skips none
 	// per replica, the local etag up to which its rows are closed; meaningless on other replicas
 	closedEtags vector
@@ -46,12 +48,14 @@ type version struct {
 	vector vector
 	// departure is set if the document has left the collection. vector is then from its new
 	// collection, and may have changed since.
-	departure   bool
-	local       bool // other replicas do not have the row under this vector, so no cut covers it
+	departure bool
+	// other replicas do not have the row under this vector, as for an artificial document, so no
+	// cut covers it
+	local       bool
 	isExtension bool // the row holds counters or time series; implies local
 }
 
-// stepVersion returns the version of a step. The result is valid until p is used again.
+// stepVersion returns the version of a step. The result is valid until vectorParser is used again.
 func stepVersion(step *docstore.Step, p *parser) (version, error) {
 	v, err := p.parse(step.Vector())
 	isEmpty := !slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Etag > 0 })
@@ -62,7 +66,8 @@ func (c *cut) covers(v version) bool {
 	return !v.local && (c.departures || !v.departure) && docstore.Contains(c.bound, v.vector) && (len(c.exceptions) == 0 || !c.exceptions.has(v.vector))
 }
 
-// supersedes reports whether old can be discarded in favor of c with little loss of coverage.
+// supersedes reports whether old can be discarded in favor of c, because c's bound contains old's.
+// At most the exceptions of c lose their coverage, which can only cause duplicates.
 func (c *cut) supersedes(old *cut) bool {
 	return (c.departures || !old.departures) && docstore.Contains(c.bound, old.bound)
 }
@@ -94,8 +99,9 @@ func (p *position) isPending(s Source, step *step, vectorParser *parser) (v vers
 	return v, !isCovered(p.cuts, v) && (len(p.listed) == 0 || !p.listed.has(v.vector)), nil
 }
 
-// resume adapts p to this replica, and returns two local etags up to which no row is pending: the
-// replica's bookmark, and the etag that it reached when it was the owner.
+// resume returns two local etags up to which no row is pending: the replica's bookmark, and the
+// etag that the replica reached when it was the owner. It resets p if this replica's files have
+// been rolled back since p was saved.
 func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (bookmark, closedEtag int64, err error) {
 	last, err := store.LastEtag(tx)
 	if err != nil {
@@ -104,8 +110,8 @@ func (p *position) resume(tx storage.Tx, store *bundle.Store, s Source) (bookmar
 	tag, id := store.LastWriter()
 	isAhead := func(v vector) bool { return v.Etag(tag, id) > last }
 	if isAhead(p.closedEtags) || isAhead(p.listedBound) || isAhead(p.extensions) || slices.ContainsFunc(p.cuts, func(c cut) bool { return isAhead(c.bound) }) {
-		// The position has etags of this replica that it has not reached: older files were
-		// restored, and etags are being reused. Start over.
+		// The position has etags of this replica that are beyond the replica's last etag: older
+		// files were restored, and etags are being reused. Start over.
 		*p = position{since: p.since}
 	}
 	if closedEtag = p.closedEtags.Etag(tag, id); mutation.Is(mutation.ForeignEtag) && len(p.closedEtags) > 0 {
@@ -125,8 +131,9 @@ func newEpoch() uint64 {
 	return binary.BigEndian.Uint64(b[:]) | 1
 }
 
-// Rewind prepares an earlier position of a task to replace a later position. It assigns a new
-// epoch, so that bookmarks written since then do not apply. Any error is a *PositionError.
+// Rewind returns the earlier position of a task in text, prepared for replacing a later position.
+// It assigns a new epoch, so that the bookmarks written for the later position do not apply. It is
+// unrelated to Cursor.Rewind. Any error is a *PositionError.
 func Rewind(text string) (string, error) {
 	p, err := decode(text)
 	if err != nil {

@@ -13,7 +13,9 @@ import (
 type progress struct {
 	cuts          []cut
 	inheritedCuts int // number of leading cuts that came from the initial position
-	// at most two: the oldest, so that one is promoted even under load, and the newest
+	// pendingCuts holds the cuts that wait for replication. There are at most two. A new cut
+	// replaces the second but never the first, so that a cut becomes usable even if scans are
+	// faster than replication.
 	pendingCuts []pendingCut
 	listed      []handledVersion // oldest first
 	unlisted    vector           // upper bound of the handled versions that did not fit into listed
@@ -39,7 +41,8 @@ type pendingCut struct {
 // handledVersion is a row that is done but not yet covered by a cut.
 type handledVersion struct {
 	version
-	etag     int64 // 0 if the version came from the initial position
+	etag int64 // 0 if the version came from the initial position
+	// listedAt is when the version was listed or, if isStray is set, when it was marked stray.
 	listedAt time.Time
 	// isStray is set if no cut will ever cover the version. It stays listed for a while, but is
 	// excluded from position.listedBound so that bookmarks can pass it.
@@ -148,7 +151,8 @@ func (c *Cursor) scanInBackground() {
 		ended, err := c.scan()
 		c.mu.Lock()
 		if more = !ended && err == nil && !c.isClosed; !more {
-			// after an error, the next call of Position scans again and returns it
+			// After an error, leave needsScan set, so that the next call of Position repeats the
+			// scan and can return the error.
 			c.scanning, c.needsScan = false, c.needsScan || !ended
 			c.notify()
 		}
@@ -192,7 +196,9 @@ func (p *progress) promoteCuts(replicated int64) {
 			}
 		}
 		if len(p.cuts) == cutsMax && p.inheritedCuts < cutsMax-1 {
-			p.removeCut(p.inheritedCuts) // this cursor's oldest cut adds the least to the others
+			// Make room by removing the oldest cut that this cursor computed. It overlaps most with
+			// the later cuts, whereas an inherited cut may cover versions that no other does.
+			p.removeCut(p.inheritedCuts)
 		} else if len(p.cuts) == cutsMax {
 			p.removeCut(0)
 		}
@@ -206,9 +212,10 @@ func (p *progress) removeCut(i int) {
 	}
 }
 
-// prune removes from p.listed the versions that a cut or closedUpTo already covers. A version that
-// the replica's known vector still lacks after strayAfter is marked stray, and is removed after
-// another strayAfter.
+// prune removes from p.listed the versions that a cut already covers, and the local versions (see
+// version.local) with etags up to closedUpTo. A version that the replica's known vector still lacks
+// after strayAfter is marked stray, and is removed after another strayAfter. prune also clears
+// p.unlisted once a cut covers it.
 func (p *progress) prune(closedUpTo int64) {
 	now := time.Now()
 	kept := p.listed[:0]

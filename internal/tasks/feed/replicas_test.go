@@ -38,6 +38,7 @@ type group struct {
 
 func (g *group) now() time.Time { return baseTime.Add(time.Duration(g.elapsed.Load())) }
 
+// replica is one database of a group. It also serves as the feed.Replicas of its own cursors.
 type replica struct {
 	*database.DB
 	g    *group
@@ -45,7 +46,8 @@ type replica struct {
 	disk *memfs.FS
 	// for each other replica, the local etag up to which it has this replica's writes
 	replicatedTo map[*replica]int64
-	changed      chan struct{}
+	// changed is closed, and replaced, after each call of send.
+	changed chan struct{}
 }
 
 func newGroup(t testing.TB, size int) *group {
@@ -83,6 +85,8 @@ func (r *replica) Replicated() (etag int64, live bool, changed <-chan struct{}) 
 	return etag, true, r.changed
 }
 
+// ReplicatedToAll reports no progress. Only AwaitReplication uses it, and that is tested with
+// fakeReplicas.
 func (r *replica) ReplicatedToAll() int64 { return 0 }
 
 func (r *replica) mustDo(cmd database.Command) {
@@ -129,8 +133,10 @@ func (r *replica) fill(from, to int, value string) {
 	}
 }
 
-// send replicates up to limit changes to another replica: r's own writes and, if relay is set,
-// writes from other replicas. It reports whether any change was new to the receiver.
+// send replicates up to limit changes to another replica, in one batch. It first collects r's own
+// writes that the receiver lacks. If all of them fit and relay is set, it adds the writes that r
+// has received from other replicas. The receiver's known vector advances only over a kind of writes
+// that was sent completely. send reports whether any change was new to the receiver.
 func (r *replica) send(to *replica, limit int, relay bool) bool {
 	t, store := r.g.t, r.Store()
 	cmd := &database.ReplicationBatch{Source: r.ID()}
@@ -251,6 +257,7 @@ func (c cursor) consume(limit int) (ids []string) {
 // noLimit is a limit on rows or changes that no test reaches.
 const noLimit = 1 << 30
 
+// wantIDs consumes all pending rows, and checks their IDs, in the form that consume returns.
 func (c cursor) wantIDs(ids ...string) {
 	c.r.g.t.Helper()
 	if got := c.consume(noLimit); !slices.Equal(got, ids) {

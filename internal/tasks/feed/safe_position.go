@@ -33,21 +33,25 @@ type lookahead struct {
 	lastDeparture int64 // etag of the last row whose document left the collection
 }
 
-// watermarks holds the limits that unread rows put on one replica's entry in a cut. The limits are
-// ascending, so the first remaining one is the minimum, as in a sliding-window minimum queue.
+// replicaWatermarks holds the limits that unread rows put on one replica's entry in a cut. The
+// limits are ascending, so the first remaining one is the minimum, as in a sliding-window minimum
+// queue.
 type watermarks struct {
 	replica changevector.Entry
 	marks   []watermark
 }
 
-// watermark is a limit that applies until the row with the etag until has been read.
+// watermark is the lowest limit among rowCount unread rows. It applies until the cursor has read
+// the row with untilEtag.
 type watermark struct {
 	limit, until int64
 	rows         int
 }
 
-// add records the limit of a row. To save memory, later rows share a watermark, which keeps the cut
-// slightly lower than necessary: n rows need about √n watermarks.
+// add records the limit of the row with the given etag. The new limit outlasts all earlier ones, so
+// it replaces every watermark that is not lower. Otherwise, to save memory, the row may share the
+// last watermark, which keeps the cut slightly lower than necessary. The n-th watermark takes up to
+// n/4 rows, so the number of watermarks grows with the square root of the number of rows.
 func (w *watermarks) add(limit, etag int64) {
 	n := len(w.marks)
 	for n > 0 && w.marks[n-1].limit >= limit {
@@ -61,6 +65,9 @@ func (w *watermarks) add(limit, etag int64) {
 	w.marks = append(w.marks[:n], watermark{limit: limit, until: etag, rows: 1})
 }
 
+// add records what the unread pending row with the given etag requires of a cut: an exception if it
+// is a straggler, and otherwise a limit. A local version needs neither, because no cut covers it. A
+// departure only clears cut.departures.
 func (l *lookahead) add(etag int64, v version) {
 	if v.departure {
 		l.lastDeparture = etag
@@ -109,7 +116,8 @@ func (c *cutConstraints) addLimit(e changevector.Entry) {
 }
 
 // openRowConstraints returns the constraints from the open rows, and the etag after which rows are
-// unread.
+// unread. It begins a scan: it clears c.needsScan, and passes the vectors that Read has seen on to
+// the lookahead's limiter. The caller must hold c.scanMu.
 func (c *Cursor) openRowConstraints() (constraints cutConstraints, upTo int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -129,13 +137,13 @@ func (c *Cursor) openRowConstraints() (constraints cutConstraints, upTo int64) {
 	return constraints, c.readUpTo
 }
 
-// scan visits a bounded number of unread rows. If it reaches the last one, it adds a pending cut
-// and returns true.
+// scan visits a bounded number of unread rows. If it reaches the last one, it returns true and adds
+// a pending cut, unless there are too many conflicts (see excludeConflicts).
 func (c *Cursor) scan() (ended bool, err error) {
 	c.scanMu.Lock()
 	defer c.scanMu.Unlock()
-	// This call must precede the snapshot, so that the snapshot has the write that superseded any
-	// dropped row.
+	// Collect the open rows before taking the snapshot, so that the snapshot has the write that
+	// superseded any row that was dropped before.
 	constraints, upTo := c.openRowConstraints()
 	c.lookahead.discardUpTo(upTo)
 	err = c.db.View(func(tx *storage.ReadTx) error {
@@ -162,9 +170,10 @@ func (c *Cursor) scan() (ended bool, err error) {
 	return ended, err
 }
 
-// scanUnread adds the constraints from the rows after upTo to constraints. It returns false if it
-// stopped after scanRowsMax rows. If this replica is the only writer, the change vectors follow the
-// local etags, so a limit of upTo suffices and no row is read.
+// scanUnread adds the constraints from the rows after readUpTo to constraints. last is the last
+// etag of the snapshot. It returns false if it stopped after scanRowsMax rows. If this replica is
+// the only writer, the change vectors of documents follow the local etags, so a limit of readUpTo
+// suffices and no row is read. That shortcut is not used for revisions.
 func (c *Cursor) scanUnread(tx storage.Tx, constraints *cutConstraints, upTo, last int64) (bool, error) {
 	ahead, store := &c.lookahead, c.db.Store()
 	if singleWriter, err := isSingleWriter(tx, store); err != nil || singleWriter && !c.source.Revisions {

@@ -35,7 +35,7 @@ type Row struct {
 	// Etag is local to this replica and identifies the row. Data and Extensions are valid until the
 	// transaction ends.
 	docstore.Document
-	Deleted  bool               // if set, Data is nil
+	Deleted  bool               // the document was deleted or has left the source's collections; Data is nil
 	Previous *docstore.Document // the preceding revision; nil for the first revision and after a delete
 	// ExtensionChange is set if the change is to the document's counters or time series. Etag is
 	// then the etag of that change, and no other row of the document supersedes it.
@@ -75,8 +75,9 @@ func (s Source) watchedCollection() string {
 	return ""
 }
 
-// needsWakeFilter reports whether watchedCollection also matches writes that must not wake the
-// task. Those writes may be the task's own.
+// needsWakeFilter reports whether watchedCollection also matches writes outside the source, which
+// Await must then filter out. Such writes may be the task's own, and the task would otherwise wake
+// itself.
 func (s Source) needsWakeFilter() bool { return len(s.Collections) > 1 || s.isAll() && s.NoSystem }
 
 func (s Source) positionBytes() int {
@@ -93,12 +94,15 @@ func (s Source) includes(step *step) bool {
 	case doc == nil, s.isAll() && (isInternal(doc) || s.NoSystem && doc.InSystemCollection()):
 		return false
 	case doc.Kind == docstore.StepLeft && len(s.Collections) > 1 && s.isInCollections(doc):
-		// the step in the other collection supersedes this one
+		// The document moved to another of the source's collections, and its step there supersedes
+		// this one.
 		return false
 	}
 	return s.Deletes || doc.Kind == docstore.StepWritten || doc.Kind == docstore.StepInConflict
 }
 
+// isInternal reports whether a step belongs to a collection that a source for all collections
+// always omits.
 func isInternal(doc *docstore.Step) bool {
 	return doc.InCollection(docstore.HiLoCollection) || doc.IsBookkeeping()
 }

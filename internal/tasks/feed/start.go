@@ -48,6 +48,7 @@ func Start(db *database.DB, from string) (text string, err error) {
 	return encode(p, nil), nil
 }
 
+// startAtEnd sets p to cover every version that this replica has.
 func (p *position) startAtEnd(tx storage.Tx, store *bundle.Store) error {
 	known, err := knownVector(tx, store)
 	if err != nil {
@@ -56,8 +57,9 @@ func (p *position) startAtEnd(tx storage.Tx, store *bundle.Store) error {
 	p.cuts = []cut{{bound: known, departures: true}}
 	tag, id := store.LastWriter()
 	for _, e := range known {
-		// For another replica, use the etag up to which it has sent everything here. That saves it
-		// a scan if it takes over.
+		// For another replica, the closed etag is the etag up to which that replica has sent all
+		// its rows here. If that replica becomes the owner, it can start there instead of scanning
+		// its whole feed.
 		if e.Tag != tag || e.DatabaseID != id {
 			sent, err := store.ReplicaPosition(tx, e.DatabaseID)
 			if err != nil {
@@ -71,6 +73,10 @@ func (p *position) startAtEnd(tx storage.Tx, store *bundle.Store) error {
 	return nil
 }
 
+// startAfter sets p to cover the versions that the change vector from contains. This replica's
+// entry is capped at its last etag, so that p covers none of its future writes. If from cannot be
+// parsed, the *StartError includes the parse error only if from starts like a change vector, with a
+// tag and a colon.
 func (p *position) startAfter(tx storage.Tx, store *bundle.Store, from string) error {
 	bound, err := changevector.Parse(from)
 	bound = bound.Local()

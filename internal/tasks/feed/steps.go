@@ -13,7 +13,8 @@ type step struct {
 	etag       int64
 	doc        *docstore.Step // for an extension row, the step of its document, or nil if there is none
 	collection string         // the collection whose feed contains the step
-	extension  *bundle.Change
+	// extension is set if the step is an extension row (see extensions.go).
+	extension *bundle.Change
 }
 
 // steps yields the steps after an etag, including steps that Source.includes rejects. The step is
@@ -59,7 +60,8 @@ func (s Source) collectionSteps(tx storage.Tx, store *bundle.Store, collection s
 }
 
 // merge yields the steps of all inputs in etag order. A write that moves a document between
-// collections is a step in both, and is yielded only once.
+// collections is a step in both, with the same etag. Only one of the two is yielded, preferably one
+// that the source includes.
 func (s Source) merge(inputs []*mergeInput, yield func(*step, error) bool) error {
 	for last := int64(-1); ; {
 		var first *mergeInput
@@ -100,6 +102,8 @@ type bufferedStep struct {
 
 func (in *mergeInput) etag() int64 { return in.buffer[in.pos].etag }
 
+// head returns the current step. It points the step at its own copies only now, because the copies
+// move whenever the buffer grows.
 func (in *mergeInput) head() *step {
 	buffered := &in.buffer[in.pos]
 	if buffered.doc != nil {
@@ -111,6 +115,7 @@ func (in *mergeInput) head() *step {
 	return &buffered.step
 }
 
+// fill reads the next chunk of steps, if the buffer is used up and the input has not ended.
 func (in *mergeInput) fill() error {
 	if in.pos < len(in.buffer) || in.ended {
 		return nil
@@ -136,7 +141,9 @@ func (in *mergeInput) fill() error {
 	return nil
 }
 
-// hasRowsAfter reports whether Read may find a row after an etag.
+// hasRowsAfter reports whether Read may find a row after an etag. It may return true although Read
+// will skip all remaining steps: for a simple source any step counts, and for others it stops
+// looking after peekRowsMax steps.
 func (s Source) hasRowsAfter(tx storage.Tx, store *bundle.Store, after int64) (bool, error) {
 	visited := 0
 	for next, err := range s.steps(tx, store, after) {

@@ -30,7 +30,8 @@ func (t *taskTracker) wantsTombstones() bool {
 	return (t.task.Source.Deletes || t.task.Source.hasExtensions()) && !t.task.Source.Revisions
 }
 
-// update switches the tracker to the task's current source and position.
+// update switches the tracker to the task's current source and position, and opens or closes the
+// database.Consumer that retains the task's tombstones.
 func (t *taskTracker) update(ctx context.Context, task Task) (err error) {
 	if task.Position != t.task.Position {
 		t.position, err = decode(task.Position)
@@ -56,8 +57,9 @@ func (t *taskTracker) release() {
 	}
 }
 
-// advance skips handled rows, and adds a bookmark to bookmarks once it has skipped enough rows.
-// more reports that it stopped before the end of the handled rows.
+// advance skips handled rows, and adds a bookmark to bookmarks once it has skipped enough rows. For
+// a task whose tombstones are retained, retainTombstones writes the bookmark instead. more reports
+// that advance stopped before the end of the handled rows.
 func (t *taskTracker) advance(ctx context.Context, bookmarks setBookmarks) (more bool, err error) {
 	if t.undecodable {
 		return false, nil
@@ -114,8 +116,10 @@ func (t *taskTracker) scan(tx storage.Tx) (more bool, err error) {
 	return false, err
 }
 
-// retainTombstones retains the tombstones after the task's position, unless they exceed
-// HeldTombstonesMax.
+// retainTombstones moves the task's database.Consumer to t.etag, so that only the later tombstones
+// are retained, and writes the bookmark with it. To save writes, it does so only if tombstones are
+// retained or a bookmark is due. If more than HeldTombstonesMax tombstones remain, it marks the
+// consumer as overdue, which allows them to be purged, and records that under overdueKey.
 func (t *taskTracker) retainTombstones(ctx context.Context) error {
 	if t.etag < t.consumer.Position() { // the task was restarted, and a consumer cannot move backward
 		t.release()

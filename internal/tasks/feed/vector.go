@@ -14,8 +14,11 @@ type vector = changevector.Vector
 // parser parses the change vectors of rows. It caches replica names, and does not allocate once it
 // has seen all of them.
 type parser struct {
+	// replicas is the cache: it has an entry for each replica seen so far, whose strings are
+	// reused.
 	replicas vector
-	parsed   vector
+	// parsed is the buffer for the result of parseCached.
+	parsed vector
 }
 
 // parse returns a vector that is valid until the next call. It omits the entries of other database
@@ -111,8 +114,9 @@ type limiter struct {
 	merged vector // merge of the vectors seen so far
 }
 
-// limit returns the highest entry that a cut may have without containing v. gap is the number of
-// etags by which v's entry trails earlier rows.
+// limit returns the highest entry that a cut may have without containing v, and merges v into
+// l.merged. It chooses the entry of v that is least behind the same entry in the earlier rows. gap
+// is the number of etags by which that entry is behind; it is negative if the entry is ahead.
 func (l *limiter) limit(v vector) (limit changevector.Entry, gap int64) {
 	for _, e := range v {
 		i := slices.IndexFunc(l.merged, func(t changevector.Entry) bool { return sameReplica(t, e) })

@@ -120,7 +120,7 @@ func (m *machine) wantState(want map[string]docState) {
 
 var contents = []string{"one", "two", "three"}
 
-// attachmentContent returns the entry of contents that has the attachment's hash.
+// attachmentContent returns the entry of attachmentContents that has the attachment's hash.
 func attachmentContent(a bundle.Attachment) string {
 	for _, c := range contents {
 		if a.Hash == sha256.Sum256([]byte(c)) {
@@ -131,7 +131,9 @@ func attachmentContent(a bundle.Attachment) string {
 }
 
 // After any sequence of operations, including other reverts, a revert restores the state that the
-// model recorded for that time.
+// model recorded for that time. An existing document cannot change its collection, so "put" reads
+// the collection from the end of the document's text. "attach" with empty content deletes the
+// attachment.
 func TestRevertTo_MatchesModel(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	rapid.Check(t, func(t *rapid.T) {
@@ -298,8 +300,13 @@ func (m *machine) revisionCount(id string) (n int64) {
 	return n
 }
 
-// Enforce removes the revisions that the configuration does not keep. In collections without a
-// configuration, it keeps only explicitly created revisions.
+// Enforce removes the revisions that the configuration does not keep, even if the policy is
+// disabled. In collections without a configuration, it keeps only explicitly created revisions.
+//
+// users/1 starts with 1,500 revisions, of which its policy keeps 2. orders/1 has no policy, and
+// starts with 5 ordinary revisions and 1 explicitly created one. Each call of checkEnforce gives
+// the number of revisions to be removed, and then the numbers that remain of users/1 and of
+// orders/1. The first call names no existing collection.
 func TestEnforce_RemovesRevisionsOutsideConfiguration(t *testing.T) {
 	m := newMachine(t)
 	defer m.MustClose()

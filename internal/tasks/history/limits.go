@@ -5,6 +5,7 @@ const (
 	scanBatchMax = 4096
 	// revertBatchMax limits the documents written in one transaction.
 	revertBatchMax = 64
-	// removeBatchMax limits the revisions removed in one transaction.
+	// removeBatchMax limits the revisions removed in one transaction, and the documents that
+	// Enforce examines in one.
 	removeBatchMax = 1024
 )

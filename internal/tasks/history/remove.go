@@ -11,10 +11,11 @@ import (
 // RemoveProgress counts the documents processed and the revisions removed so far.
 type RemoveProgress struct{ Documents, Revisions int64 }
 
-// Enforce removes all revisions that the configuration does not keep, even of documents that are no
-// longer written. It also removes the revisions of collections that have no configuration, except
-// for explicitly created revisions, which are removed only if options asks for it. Enforce ignores
-// the limit in options.
+// Enforce removes all revisions that the configuration does not keep. Otherwise that happens only
+// when a document is written, so documents that no longer change would keep theirs. Enforce also
+// removes the revisions of collections that have no configuration, except for explicitly created
+// revisions, which are removed only if options.IncludeForced is set. It ignores options.Limit, and
+// calls report after each batch of documents.
 func Enforce(ctx context.Context, db *database.DB, options docstore.EnforceOptions, report func(RemoveProgress)) (RemoveProgress, error) {
 	var progress RemoveProgress
 	for last := ""; ; {
@@ -49,7 +50,8 @@ func nextIDsWithRevisions(db *database.DB, after string) (ids []string, err erro
 	return ids, err
 }
 
-// Delete removes the revisions of the given documents that match filter, and returns their number.
+// Delete removes the revisions that match filter from the documents with the given IDs, and returns
+// the number of revisions removed.
 func Delete(ctx context.Context, db *database.DB, ids []string, filter docstore.RevisionFilter) (int64, error) {
 	return removeAll(ctx, db, database.RemoveRevisions{IDs: ids, Filter: filter, Limit: removeBatchMax})
 }

@@ -49,14 +49,18 @@ func RevertTo(ctx context.Context, db *database.DB, options RevertOptions, repor
 // revertScan iterates over revisions, newest first.
 type revertScan struct {
 	RevertOptions
-	db                   *database.DB
-	newestEtag, nextEtag int64 // etags of the newest revision to consider, and of the next one to visit
+	db *database.DB
+	// newestEtag is the database's last etag when the revert began; the scan ignores later
+	// revisions, including the ones that the revert itself creates. nextEtag is the etag at which
+	// the scan continues.
+	newestEtag, nextEtag int64
 	ended                bool
 	progress             RevertProgress
 }
 
 // nextIDs returns the next batch of documents that have changed since s.To. Each document is
-// returned once, when the scan reaches its newest revision.
+// returned once, when the scan reaches its newest revision. A batch may be empty although more
+// follow; s.ended is set after the last one.
 func (s *revertScan) nextIDs() (ids []string, err error) {
 	err = s.db.View(func(tx *storage.ReadTx) error {
 		scanned := 0

@@ -17,10 +17,11 @@ const adoptionRetryDelay = 5 * time.Second
 
 // autoIndexCleanup proposes the removal of auto-indexes that the database no longer needs. Each
 // node decides from the queries that it has served; if two nodes agree, the second command has no
-// effect.
+// effect. Each pass also drops this node's idle provisional indexes, which needs no proposal.
 //
-// Before that, the job asks the cluster to adopt the temporary indexes that this node built while
-// it was partitioned. That proposal waits for a leader.
+// Before it removes auto-indexes, the job asks the cluster to adopt the temporary indexes that this
+// node built while it was partitioned, which makes them ordinary auto-indexes. That proposal waits
+// for a leader.
 var autoIndexCleanup = Job{
 	Name: "AutoIndexCleanup", Placement: EachNode,
 	FailureMessage: "failed to delete unused auto-indexes",

@@ -14,9 +14,10 @@ import (
 // while items are queued, so that a caller that gives up does not cancel the other items.
 type batcher[T any] struct {
 	cluster Cluster
+	// timeout limits each proposal.
 	timeout time.Duration
 	command func([]T) state.Command // builds a command whose result has one outcome per item
-	// confirmed is updated after each successful proposal.
+	// confirmed records the start of each proposal that succeeds.
 	confirmed *confirmation
 	wg        sync.WaitGroup
 
@@ -99,6 +100,7 @@ func (b *batcher[T]) dequeue() []*request[T] {
 	return next
 }
 
+// send proposes the requests as one Raft entry, and completes each with the outcome of its item.
 func (b *batcher[T]) send(ctx context.Context, requests []*request[T]) {
 	items := make([]T, len(requests))
 	for i, r := range requests {
@@ -149,6 +151,7 @@ func (c *confirmation) record(start time.Time) {
 	}
 }
 
+// age returns the time since the latest confirmation, which is very long if there has been none.
 func (c *confirmation) age() time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -11,13 +11,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
-// conflictResolution resolves open conflicts according to the database's configuration. Conflicts
-// that are not kept for this job are resolved as soon as the second version arrives.
+// conflictResolution resolves open conflicts according to the database's configuration. The store
+// keeps a conflict open only if that configuration asks for it (see docstore.KeptConflicts). It
+// resolves all other conflicts itself, as soon as the second version arrives.
 //
 // The task's position identifies the last conflicting version that it examined, as in
 // B:123/1a2b3c4d: the node tag, the etag on that node, and a checksum of the replica ID and the
 // configuration. On another replica or with another configuration, the task examines all conflicts
-// that are still open. An operator may omit the checksum.
+// that are still open. An operator who restarts the task from a position may omit the checksum.
 var conflictResolution = Job{
 	Name: "ConflictResolution", Placement: OneNode,
 	InvalidConfigMessage: "failed to apply the configuration of conflict resolution",

@@ -10,9 +10,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// Subscription IDs are Raft indexes. The ID before the only subscription counts as deleted, so its
-// entries are removed. The ID after it may belong to a subscription that the node does not know
-// yet, because replication may be ahead of the Raft log, so its entries are kept.
+// Subscription IDs are Raft indexes. The test stores a dead letter for the only subscription, and
+// for the IDs just below and above it. The node has applied the lower index and has no such
+// subscription, so that one counts as deleted, and its entries are removed. The higher ID may
+// belong to a subscription that the node does not know yet, because replication may be ahead of the
+// Raft log, so its entries are kept.
 func TestDeadLetterCleanup_RemovesEntriesOfDeletedSubscriptions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster(t, state.SubscriptionsVersion, "A")

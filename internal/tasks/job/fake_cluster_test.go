@@ -69,6 +69,8 @@ func newFakeCluster(t *testing.T, version int, tags ...string) *fakeCluster {
 	return c
 }
 
+// apply applies cmd as the next Raft entry, and publishes the new State to the nodes that are not
+// partitioned.
 func (c *fakeCluster) apply(cmd state.Command) state.Result {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -155,8 +157,9 @@ func (n *fakeNode) status() job.TaskStatus {
 	return n.WithLag(list[0])
 }
 
-// setConnectivity partitions the node or lets it catch up. A partitioned node that still believes
-// it has a leader behaves like a frozen process.
+// setConnectivity partitions the node if connected is false, and otherwise lets it catch up.
+// hasLeader is what the node believes, and what its HasLeader reports. setConnectivity(false, true)
+// thus simulates a frozen process, which is cut off but has not noticed it.
 func (n *fakeNode) setConnectivity(connected, hasLeader bool) {
 	n.cluster.mu.Lock()
 	if n.partitioned, n.noLeader = !connected, !hasLeader; connected {
@@ -189,6 +192,7 @@ func (n *fakeNode) HasLeader() (bool, <-chan struct{}) {
 	return !n.noLeader, n.leaderChanged
 }
 
+// Barrier blocks while the node is partitioned. So does Propose, which calls it.
 func (n *fakeNode) Barrier(ctx context.Context) error {
 	for ctx.Err() == nil {
 		n.cluster.mu.Lock()

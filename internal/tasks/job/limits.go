@@ -26,9 +26,9 @@ const (
 	handOverTimeouts = 10
 	// proposeTimeouts is the number of election timeouts after which a claim or a save is retried.
 	proposeTimeouts = 10
-	// promptRefreshSleepMin is the minimum time between two checks for due documents in prompt
-	// refresh mode. It limits both the cost in a busy database and how late a document is
-	// refreshed.
+	// promptRefreshSleepMin is the minimum time between two checks for due documents while the
+	// refresh job is in prompt mode (see refresh.go). It limits both the cost in a busy database
+	// and how late a document is refreshed.
 	promptRefreshSleepMin = 25 * time.Millisecond
 	// promptRefreshSleepMax is the maximum time between two checks, in case the clock is changed.
 	// promptRefreshRetryDelay is the pause after a failure.

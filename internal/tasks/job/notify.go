@@ -8,7 +8,8 @@ import (
 
 // notifyTasks wakes the tasks that are affected by each change of the cluster state, until ctx is
 // canceled. Tasks do not watch the state themselves, because every subscription acknowledgement
-// changes it.
+// changes it. If owners may have changed, or contact with the leader, it wakes all tasks. It
+// detects the latter by HasLeader returning a different channel.
 //
 // A task may have seen an intermediate State that this goroutine skipped, so it may need waking
 // even if the contents are the same as before. Changes are therefore detected by pointer identity
@@ -59,6 +60,8 @@ func (s *Set) wakeChanged(previous, current []*state.Task) {
 	}
 }
 
+// wake closes the channel that nextChange has returned, so that the task's goroutines check its
+// state in the cluster again. It does nothing for a job that is not a task.
 func (r *runner) wake() {
 	t := r.options.Task
 	if t == nil {

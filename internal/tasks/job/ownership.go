@@ -32,10 +32,12 @@ func currentOwnershipMode(s *state.State) ownershipMode {
 
 // ownershipView is a snapshot of a task's ownership in the cluster state.
 type ownershipView struct {
-	mode           ownershipMode
-	self           string // this node's tag
-	task           state.Task
-	shouldRun      bool // this node is the owner, and the task is not paused
+	mode ownershipMode
+	self string // this node's tag
+	task state.Task
+	// shouldRun is set if this node is the owner, the task is not paused, and outdated is false. In
+	// modeFirstLive every node counts as the owner, and runner.runsElsewhere decides for each pass.
+	shouldRun      bool
 	hasLeader      bool
 	heldByLiveNode bool // another node holds the task and is able to release it
 	outdated       bool // the definition was changed or deleted, and the Set has not reconciled yet
@@ -63,6 +65,8 @@ func (t *Task) currentView() ownershipView {
 	return v
 }
 
+// definitionEtag returns the etag of the task's current definition in d. Only backups, ongoing
+// tasks and subscriptions have one.
 func definitionEtag(d *state.Database, name state.TaskName) uint64 {
 	if name.Kind == state.BackupKind {
 		def, _ := d.Backup(name.Name)
@@ -150,7 +154,9 @@ func (t *Task) acquire(ctx context.Context) bool {
 			err = t.claim(ctx, v.task.Term)
 		}
 		if _, fenced := errors.AsType[*FencedError](err); err != nil && !fenced && ctx.Err() == nil {
-			v.changed = nil // back off fully: the failed command may itself have changed the state
+			// Wait for the whole timeout even if the cluster state changes, because the failed
+			// command may itself have changed it.
+			v.changed = nil
 			t.options.Logger.Debug("failed to claim or release task", "db", t.options.DB.Name(), "task", t.name.Name, "err", err)
 			v.wait(ctx, time.After(t.options.ElectionTimeout))
 		}
@@ -164,7 +170,7 @@ func (t *Task) claim(ctx context.Context, previousTerm uint64) error {
 	if err != nil {
 		return err
 	}
-	v := t.currentView() // includes the previous holder's last save
+	v := t.currentView() // a view taken after the claim includes the previous holder's last save
 	if term == 0 || v.task.Term != term {
 		return &FencedError{Task: t.name.Name}
 	}
@@ -200,8 +206,10 @@ func (t *Task) release(ctx context.Context, term uint64) error {
 	return nil
 }
 
-// adopt replaces the in-memory progress with the saved progress, unless it already continues from
-// saved.Term. claimed is saved.Term if this process has claimed that term, and 0 otherwise.
+// adoptSavedProgress replaces the in-memory progress with the saved progress, unless the in-memory
+// progress already continues from saved.Term. claimedTerm is saved.Term if this process has just
+// claimed that term, and 0 otherwise. It becomes t.term, except that 0 does not erase an earlier
+// claim while that term is still current and held.
 func (t *Task) adopt(saved state.Task, claimed uint64) {
 	progress, err := t.options.decode(saved)
 	t.mu.Lock()

@@ -51,8 +51,8 @@ func (p *printer) wantPages(t *testing.T, want string) {
 	}
 }
 
-// startPrinting starts a task whose position is the last page printed. Node A owns it, if the
-// cluster version supports assignments.
+// startPrinting starts a task that prints a page at once, and then one every second. Its position
+// is the last page printed. Node A owns it, if the cluster version supports assignments.
 func startPrinting(cluster *fakeCluster) *printer {
 	p := &printer{}
 	if cluster.state().ClusterVersion() >= state.ObserverVersion {
@@ -75,6 +75,8 @@ func startPrinting(cluster *fakeCluster) *printer {
 	return p
 }
 
+// wantStatus checks the task's status as node reports it, in the form "state on owner (reason for
+// that owner) at position".
 func wantStatus(t *testing.T, node *fakeNode, want string) {
 	t.Helper()
 	s := node.status()
@@ -117,7 +119,8 @@ func TestTask_FailsOverWhenOwnerIsLost(t *testing.T) {
 		cluster.sleep(7500 * time.Millisecond)
 		p.wantPages(t, "A1 A2 A3 A4 A5 A6 A7 A8")
 		saved, _ := strconv.Atoi(cluster.nodes["B"].status().Progress.Position)
-		if saved < 5 || saved > 6 { // the save and a pass were due at the same time
+		// the last automatic save, after 5 seconds, raced with the pass that printed page 6
+		if saved < 5 || saved > 6 {
 			t.Fatalf("saved position = %d, want 5 or 6", saved)
 		}
 		cluster.nodes["A"].setConnectivity(false, false)
@@ -188,6 +191,8 @@ func TestTask_StaysOnPinnedNode(t *testing.T) {
 	})
 }
 
+// Each case is a starting point, and the pages that are printed in the second after the restart.
+// With two nodes, the restart is requested on the node that does not own the task.
 func TestTask_RestartsFromStartingPoint(t *testing.T) {
 	for _, tags := range [][]string{{"A"}, {"A", "B"}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -209,7 +214,8 @@ func TestTask_RestartsFromStartingPoint(t *testing.T) {
 }
 
 // A single node needs no Raft command to run a task, and at the first cluster version no command is
-// proposed.
+// proposed. Each case is a cluster version, the error with which all proposals fail, if any, and
+// the nodes. In all cases node A has no leader.
 func TestTask_RunsWithoutRaftLog(t *testing.T) {
 	check := func(version int, proposeErr error, tags ...string) {
 		t.Helper()
@@ -248,7 +254,8 @@ func TestTask_IsClaimedAfterAnUpgrade(t *testing.T) {
 	})
 }
 
-// Work covered by a successful Save is never repeated, and terms increase.
+// Work covered by a successful Save is never repeated, a new owner gets a higher term, and a Save
+// by the old owner is rejected.
 func TestTask_SavesOnRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster(t, state.ObserverVersion, "A", "B")
@@ -316,7 +323,7 @@ func TestTerm_CanBeCanceledWhileAnotherClaimIsPending(t *testing.T) {
 }
 
 // Expiration runs on one node, every node reports its lag, and it adds no Raft entries while it is
-// idle.
+// idle. An owner that is cut off from the leader deletes nothing.
 func TestExpiration_RunsAsTaskOnOneNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster(t, state.ObserverVersion, "A", "B")
@@ -382,7 +389,8 @@ func TestTasks_SpreadOverTheNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cluster := newFakeCluster(t, state.ObserverVersion, "A", "B", "C")
 		var mu sync.Mutex
-		running := map[string]string{} // node tags by task name
+		// for each task name, the tags of all nodes that are running the task, concatenated
+		running := map[string]string{}
 		names := strings.Split("abcdefghijklmnopqrstuvwxyz", "")
 		plan := func(o job.Options, name string) job.Plan {
 			return job.Plan{Pass: func(ctx context.Context) (int64, error) {

@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// FeedPoint translates the shorthands that operators use into starting points for feed.Start. It
-// returns other values unchanged.
+// FeedPoint translates the shorthands that operators use, "beginning", "now" and "last", into
+// starting points for feed.Start. It returns other values unchanged.
 func FeedPoint(from string) string {
 	switch strings.ToLower(from) {
 	case Beginning:
@@ -21,7 +21,9 @@ func FeedPoint(from string) string {
 	return from
 }
 
-// DisplayPosition returns the position in the form that operators see and can restart from.
+// DisplayPosition returns the position in the form that operators see: a change vector for a
+// subscription, which can also serve as a starting point, the time of the last backup for a backup
+// task, and otherwise the position itself.
 func (t *TaskStatus) DisplayPosition() string {
 	switch t.Task.Kind {
 	case state.SubscriptionKind:
@@ -42,8 +44,8 @@ func lastBackupTime(position string) string {
 	return status.LastBackup.Format(time.RFC3339)
 }
 
-// WithPosition returns the encoded progress of t with another position, for use as
-// state.ChangeTask.Restart.
+// ProgressWithPosition returns the encoded progress of t with another position, and no longer
+// marked as failing, for use as state.ChangeTask.Restart.
 func (s *Set) WithPosition(t TaskStatus, position string) (progress []byte, err error) {
 	t.Progress.Position, t.Progress.Failing = position, false
 	return s.options.encode(t.Task.TaskName, t.Progress)

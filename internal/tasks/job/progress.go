@@ -32,8 +32,9 @@ type Failure struct {
 	Message string
 }
 
-// withRun returns p updated with the result of a pass on the node tag. A pass that did nothing, or
-// that failed in the same way as the previous one, leaves p unchanged and so costs no Raft entry.
+// withRun returns p updated with the result of a pass on the node that nodeTag names. If the pass
+// processed nothing, and ended as the previous one did, without an error or with the same error, p
+// is unchanged and so costs no Raft entry.
 func (p Progress) withRun(run Run, tag string) Progress {
 	if run.Done > 0 {
 		p.Processed, p.At = p.Processed+run.Done, run.Start.UTC()
@@ -49,8 +50,8 @@ func (p Progress) withRun(run Run, tag string) Progress {
 	return p
 }
 
-// encode returns p in the form that the cluster state stores. For an encrypted database the result
-// is encrypted, because positions and errors may contain document IDs.
+// encodeProgress returns p in the form that the cluster state stores. For an encrypted database the
+// result is encrypted, because positions and errors may contain document IDs.
 func (o *Options) encode(name state.TaskName, p Progress) ([]byte, error) {
 	text, err := json.Marshal(p)
 	if err != nil || o.Keys == nil {
@@ -67,7 +68,7 @@ func (o *Options) encode(name state.TaskName, p Progress) ([]byte, error) {
 
 var errKeyMismatch = errors.New("the replicas of this encrypted database have different keys: store the same key on all nodes")
 
-// decode returns the saved progress of t.
+// decodeProgress returns the saved progress of t.
 func (o *Options) decode(t state.Task) (p Progress, err error) {
 	text := t.Progress
 	if len(text) == 0 {

@@ -14,18 +14,19 @@ import (
 // refresh rewrites the documents whose @refresh time has passed, so that consumers of the change
 // feed see them again.
 //
-// Delayed subscriptions rely on this to deliver their documents. While one exists, the job runs in
-// prompt mode regardless of its configuration: it refreshes each document as soon as it is due. One
-// task serves all such subscriptions, because two owners that refreshed a document at the same time
-// would create a conflict.
+// A delayed subscription holds back each document until its @refresh time, and relies on this job
+// to see it again then. While such a subscription exists, the job runs in prompt mode regardless of
+// its configuration: it refreshes each document as soon as it is due. One task serves all such
+// subscriptions, because two owners that refreshed a document at the same time would create a
+// conflict.
 var refresh = Job{
 	Name: "Refresh", Placement: OneNode, Tasks: refreshTasks,
 	InvalidConfigMessage: "failed to apply the refresh configuration",
 	FailureMessage:       "failed to refresh documents",
 }
 
-// refreshTasks ignores the configuration in the record while the database has a Delayed
-// subscription.
+// refreshDefinitions yields the job's one definition. It ignores the configuration in the record
+// while the database has a delayed subscription.
 func refreshTasks(d *state.Database) iter.Seq[Definition] {
 	if !slices.ContainsFunc(d.Subscriptions, func(s state.Subscription) bool { return s.Delayed }) {
 		return FromRecord("Refresh", planDueDocuments(docstore.Refresh))(d)
@@ -35,8 +36,10 @@ func refreshTasks(d *state.Database) iter.Seq[Definition] {
 	return slices.Values([]Definition{{Config: []byte("on time"), Plan: planPromptRefresh}})
 }
 
+// planPromptRefresh returns the plan for prompt mode. Its pass runs until it fails or is canceled,
+// so the plan's Interval only spaces the retries.
 func planPromptRefresh(o Options) (Plan, error) {
-	plan, err := planDueDocuments(docstore.Refresh)(o, []byte("{}")) // only for plan.Lag
+	plan, err := planDueDocuments(docstore.Refresh)(o, []byte("{}")) // the default plan, of which only Lag is kept
 	plan.Interval = promptRefreshRetryDelay
 	plan.Pass = func(ctx context.Context) (int64, error) {
 		for {

@@ -14,6 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
+// A refresh removes a document's @refresh date, which is how the test detects it. The document
+// "early" is written while the job is already sleeping, and must still be refreshed within 50 ms of
+// its date.
 func TestRefresh_RunsOnTimeForDelayedSubscriptionEvenIfDisabled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := &fixture{t: t, db: databasetest.Open(t, time.Now())}

@@ -97,6 +97,7 @@ func (r *runner) stop() {
 	r.updateState(func(s *State) { s.Enabled, s.Next = false, time.Time{} })
 }
 
+// isDone reports whether the runner has no goroutine: all have exited, or none was started.
 func (r *runner) isDone() bool {
 	select {
 	case <-r.done:

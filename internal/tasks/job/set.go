@@ -11,7 +11,9 @@ import (
 
 // Set runs all jobs of one open database. It is safe for concurrent use.
 type Set struct {
-	options   Options
+	options Options
+	// table lists the kinds of jobs: the built-in ones, and then the ones passed to New. Results
+	// that are in "table order" follow this list.
 	table     []Job
 	claims    *batcher[state.TaskClaim]
 	saves     *batcher[state.TaskSave]
@@ -106,6 +108,9 @@ func (s *Set) Reconcile(d *state.Database) {
 	}
 }
 
+// reconfigure switches r to def. The first pass waits for any removed runner of the same task that
+// has not exited yet, as after a rename. reconfigure also starts the notifier goroutine with the
+// first task.
 func (s *Set) reconfigure(r *runner, def definition) {
 	var predecessors []<-chan struct{}
 	for _, old := range s.stopping {

@@ -19,7 +19,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// record is a database record, as a map of its fields.
+// record is a database record, as a map from the name of each property to its JSON text.
 type record map[string]string
 
 // database returns a database whose record has the properties of r.
@@ -91,8 +91,8 @@ func (f *fixture) wantState(want job.State) {
 	}
 }
 
-// countingJob returns a job that runs pass at an interval, given in seconds by the record field
-// Count.
+// countingJob returns a task named Counting that runs pass at an interval. The record property
+// Count gives the interval in seconds; if it is missing or 0, the task is disabled.
 func countingJob(pass func(ctx context.Context) (int64, error)) job.Job {
 	return job.Job{
 		Name: "Counting", Placement: job.OneNode, InvalidConfigMessage: "count not configured", FailureMessage: "not counted",
@@ -157,7 +157,8 @@ func TestSet_AppliesConfigurationChanges(t *testing.T) {
 	})
 }
 
-// A canceled pass is waited for, and does not count as failed.
+// A pass is canceled when the Set closes, and when a new configuration disables its job. It is
+// waited for, and does not count as failed.
 func TestSet_CancelsRunningPass(t *testing.T) {
 	for name, cancelPass := range map[string]func(*fixture){
 		"close":     func(f *fixture) { f.Close() },
@@ -234,7 +235,8 @@ func TestSet_RunsTasksOnlyOnFirstLiveNode(t *testing.T) {
 	})
 }
 
-// A job can choose the delay until its next pass, and can be woken early.
+// A job can choose the delay until its next pass, and can be woken early. This job waits n minutes
+// after its n-th pass. It is woken for the third pass at 70 seconds, so the fourth follows at 250.
 func TestSet_WakesJobs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var passes []time.Duration

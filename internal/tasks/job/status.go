@@ -37,7 +37,7 @@ const (
 
 // Lag describes the work that a task has yet to do.
 type Lag struct {
-	Items int64     // at most lagItemsMax
+	Items int64     // the built-in jobs count at most lagItemsMax
 	More  bool      // counting stopped early, so Items is a lower bound
 	Since time.Time // when the oldest item became due; zero if unknown
 }
@@ -99,9 +99,9 @@ func (s *Set) Tasks(clusterState *state.State, d *state.Database) []TaskStatus {
 	return list
 }
 
-// Status returns the status of one task without its lag, even if the set has not started it yet. s
-// is nil on a node without an open replica, which cannot read the progress of an encrypted
-// database.
+// Status returns the status of one task without its lag, even if the Set has not started it yet. A
+// node without an open replica calls Status on a nil *Set; the progress of an encrypted database is
+// then empty.
 func (s *Set) Status(clusterState *state.State, d *state.Database, name state.TaskName) TaskStatus {
 	j := &Job{Name: name.Kind}
 	if s == nil {
@@ -162,6 +162,8 @@ func (s *Set) latestProgress(clusterState *state.State, saved state.Task) Progre
 	return progress
 }
 
+// status returns the status of j's task with the given name, from the cluster state and the
+// progress p.
 func (j *Job) status(s *state.State, d *state.Database, name state.TaskName, p Progress) TaskStatus {
 	t, mode := d.Task(name), currentOwnershipMode(s)
 	status := TaskStatus{Task: t, Owner: s.TaskOwner(d, t), State: Active, Progress: p, Seekable: j.Seek != nil}
@@ -204,8 +206,12 @@ func Find(list []TaskStatus, name string) (TaskStatus, error) {
 	return TaskStatus{}, taskNotFound(name, others)
 }
 
-// Restart returns the encoded progress that restarts a task from a starting point, for use in a
-// state.ChangeTask. It returns a *StartingPointError or an error of kind fault.NotFound.
+// ProgressForRestart returns the encoded progress that restarts a task from a starting point, for
+// use in a state.ChangeTask. It returns a *StartingPointError or an error of kind fault.NotFound.
+//
+// If the task's plan has a Seek function, that function computes the new position. Otherwise a
+// backup task cannot restart at all, and for other tasks Beginning means the empty position.
+// Job.Seek handles all other starting points, and every starting point of a subscription.
 func (s *Set) Restart(t TaskStatus, from string) (progress []byte, err error) {
 	r, p := s.find(t.Task.TaskName), t.Progress
 	if r == nil {

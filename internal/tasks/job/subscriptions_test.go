@@ -23,8 +23,10 @@ type subscriptionFixture struct {
 	nodeA  *fakeNode
 	linger time.Duration // how long a canceled pass takes to return
 
-	mu     sync.Mutex // guards the fields below
-	tasks  map[string]*job.Task
+	mu sync.Mutex // guards the fields below
+	// tasks has the handle of each subscription by name, or nil once its pass has ended.
+	tasks map[string]*job.Task
+	// events has "name query begins at position" and "name query ends" for each pass.
 	events []string
 }
 
@@ -96,6 +98,8 @@ func (s *subscriptionFixture) wantEvents(want ...string) {
 	s.events = nil
 }
 
+// acknowledge does what a subscription does when a worker acknowledges a batch: it counts an item,
+// advances to position, and waits for the save.
 func (s *subscriptionFixture) acknowledge(ctx context.Context, name, position string) error {
 	s.tasks[name].Count(1)
 	s.tasks[name].Advance(position)
@@ -133,7 +137,12 @@ func TestSubscriptions_RestartWhenDefinitionChanges(t *testing.T) {
 	})
 }
 
-// An acknowledgement costs one Raft entry, and wakes no other task.
+// An acknowledgement costs one Raft entry, even if Save is called again, and wakes no other task.
+// Neither does a change to a task of another kind, which the test makes up by appending "x" to the
+// kind. The test detects wake-ups by counting the node's reads of the cluster state.
+//
+// A position that is advanced without a call of Save ("unasked") is saved automatically, and
+// pausing one subscription ends only its pass.
 func TestSubscriptions_SaveWithoutWakingOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const acks = 12
@@ -184,6 +193,8 @@ func TestSubscriptions_ReportErrorsOnAllNodes(t *testing.T) {
 	})
 }
 
+// The saves of three subscriptions share a batcher, and are held up by a partition. The callers for
+// a and b give up, which must not cancel the save for c.
 func TestSubscriptions_SaveSurvivesCanceledCallers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := startSubscriptions(t, "a", "b", "c")

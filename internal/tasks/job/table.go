@@ -33,11 +33,11 @@ var builtin = []Job{
 
 // Job describes one kind of background job. It is a row of the jobs table.
 type Job struct {
-	Name      string // shown in status output
+	Name      string // shown in status output; also the Kind in the names of the job's tasks
 	Placement Placement
-	// Tasks yields the definitions that a database has for this job, in the order in which they are
-	// listed. Most jobs yield exactly one (see FromRecord); a kind such as backups yields any
-	// number.
+	// Definitions yields the definitions that a database has for this job, in the order in which
+	// status output lists them. Most jobs yield exactly one (see FromRecord); a kind such as
+	// backups yields any number.
 	Tasks func(d *state.Database) iter.Seq[Definition]
 	// Seek returns the position for a starting point given by an operator, or a
 	// *StartingPointError. If Seek is nil, the task can restart only from the beginning.
@@ -68,9 +68,10 @@ type Definition struct {
 	Plan func(o Options) (Plan, error)
 }
 
-// FromRecord returns Job.Tasks for a job that runs once for each database, and that a property of
-// the database record configures. plan receives the JSON of the property; empty and null mean that
-// the job is not configured. An empty property name means that the job has no configuration.
+// FromRecord returns Job.Definitions for a job that runs once for each database, and that a
+// property of the database record configures. plan receives the JSON of the property; empty and
+// null mean that the job is not configured. An empty property name means that the job has no
+// configuration.
 func FromRecord(
 	property string, plan func(o Options, config []byte) (Plan, error),
 ) func(*state.Database) iter.Seq[Definition] {
@@ -92,7 +93,7 @@ func SortedByName(list []Definition) iter.Seq[Definition] {
 	return slices.Values(list)
 }
 
-// definition is a Definition with the full name of its task.
+// namedDefinition is a Definition with the full name of its task, which includes the kind of job.
 type definition struct {
 	Definition
 	name state.TaskName
@@ -112,7 +113,7 @@ func (def definition) detached() definition {
 	return def
 }
 
-// definitions yields the definitions that d has for j.
+// namedDefinitions yields the definitions that d has for j, with their full names.
 func (j *Job) definitions(d *state.Database) iter.Seq[definition] {
 	return func(yield func(definition) bool) {
 		for def := range j.Tasks(d) {
@@ -129,7 +130,7 @@ type Placement string
 
 // The placements of a job.
 const (
-	EachNode Placement = "EachNode" // every node maintains its own replica
+	EachNode Placement = "EachNode" // every node runs the job on its own replica
 	OneNode  Placement = "OneNode"  // one node writes on behalf of all replicas; the job is a task
 )
 
@@ -169,8 +170,11 @@ type Options struct {
 	Keys   func() *crypt.ExternalKeys
 	Random io.Reader
 
-	ElectionTimeout          time.Duration // the Raft election timeout
-	TombstoneCleanupInterval time.Duration // must be longer than the time for which a read snapshot is held
+	ElectionTimeout time.Duration // the Raft election timeout
+	// TombstoneCleanupInterval is the time between the passes that purge tombstones. It must be
+	// longer than any reader holds a snapshot, because a pass may purge every tombstone that
+	// existed at the previous pass (see package tombstone).
+	TombstoneCleanupInterval time.Duration
 
 	// Task is set by the Set for jobs whose placement is OneNode.
 	Task *Task
@@ -186,7 +190,8 @@ type Cluster interface {
 }
 
 // LongPass returns the plan of a task that stays in one pass until it fails. run reports its own
-// progress with Task.Count. The pause before the next pass doubles while the task keeps failing.
+// progress with Task.Count. The pause before the next pass doubles while the task keeps failing,
+// and returns to its minimum after a pass that lasted longer than RestartPauseMax.
 func LongPass(run func(ctx context.Context) error) Plan {
 	var pause time.Duration // before the next pass
 	pass := func(ctx context.Context) (int64, error) {

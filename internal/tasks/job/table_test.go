@@ -33,6 +33,10 @@ func (f *fixture) processedByJob() map[string]int64 {
 }
 
 // Each job is enabled by its record field, or always if it has none, and runs on schedule.
+//
+// Three documents expire, and two are due for a refresh, after 90 seconds. Expiration and the time
+// series policies have their second pass after 100 seconds, and refresh after 110. The test checks
+// just before and after those times.
 func TestJobs_RunOnSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(t, nil)

@@ -25,9 +25,9 @@ type Task struct {
 	confirmed *confirmation
 	etag      atomic.Uint64 // etag of the definition that the passes execute; 0 if it has none
 
-	// claiming is a semaphore that Term holds during a claim, so that passes and saves get the same
-	// term. It is not a mutex because a claim can take seconds, and a waiter must be able to give
-	// up.
+	// claiming is a semaphore that the method Term holds during a claim, so that passes and saves
+	// get the same term. It is not a mutex because a claim can take seconds, and a waiter must be
+	// able to give up.
 	claiming chan struct{}
 
 	mu            sync.Mutex // guards the fields below
@@ -76,7 +76,8 @@ func (t *Task) Count(n int64) {
 }
 
 // SetDetails stores a short, kind-specific string that all nodes report in the task's status. It is
-// saved with the position, and counts toward the same size limit.
+// saved with the position, and counts toward the limit on the encoded progress,
+// state.TaskProgressBytesMax.
 func (t *Task) SetDetails(details string) {
 	t.update(func(p Progress) Progress {
 		p.Details = details
@@ -106,6 +107,8 @@ func (t *Task) Report(err error) {
 	t.update(func(p Progress) Progress { return p.withRun(run, tag) })
 }
 
+// update replaces the in-memory progress with the result of fn. If that changes it, the progress
+// counts as unsaved, and autoSave is woken.
 func (t *Task) update(fn func(Progress) Progress) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -226,7 +229,9 @@ func (t *Task) save(ctx context.Context, term uint64, release bool) error {
 }
 
 // beginSave returns a request that saves the progress, which may already be in flight. It returns
-// nil if there is nothing to save.
+// nil if there is nothing to save. If this process has not claimed term, the request carries no
+// progress. A release always gets a new request, and proceeds without the progress if that cannot
+// be encoded or is too large.
 func (t *Task) beginSave(term uint64, release bool) (r *request[state.TaskSave], err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

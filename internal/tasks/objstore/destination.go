@@ -22,15 +22,15 @@ const (
 	SFTP  Kind = "Sftp"
 )
 
-// Destination is one target of a backup definition. Exactly one of its settings fields is set. It
-// prints as its Location.
+// Destination holds the settings for one target of a backup definition. Exactly one of its settings
+// fields is set. It prints as its Location.
 type Destination struct {
 	Local *LocalSettings `json:"LocalSettings,omitempty"`
 	S3    *S3Settings    `json:"S3Settings,omitempty"`
 	Azure *AzureSettings `json:"AzureSettings,omitempty"`
 	SFTP  *SFTPSettings  `json:"SftpSettings,omitempty"`
-	// Subfolder is relative to the folder in the settings. It is separate because a script may
-	// supply that folder later.
+	// Subfolder is relative to the folder in the settings. It is separate because the destination's
+	// Script may supply that folder when the target is opened.
 	Subfolder string `json:",omitempty"`
 }
 
@@ -61,8 +61,9 @@ func (d Destination) Kind() Kind {
 // CanLock reports whether the target supports object locks, that is, whether Put honors keepUntil.
 func (d Destination) CanLock() bool { return d.S3 != nil || d.Azure != nil }
 
-// Location returns the location that the opened target will have, unless a script supplies another.
-// It contains no secrets.
+// Location returns the location that the opened target will have, unless the destination's Script
+// supplies another. It contains no secrets. A remote location has one of the forms that ParseURL
+// accepts.
 func (d Destination) Location() string {
 	location := ""
 	switch {
@@ -101,10 +102,13 @@ func Prefix(folder string) string {
 	return folder + "/"
 }
 
-// ParseURL parses a location as users type it: a path, s3://BUCKET/FOLDER,
+// ParseURL parses a location as users type it: a path, file:///PATH, s3://BUCKET/FOLDER,
 // azure://ACCOUNT/CONTAINER/FOLDER or sftp://USER@HOST:PORT/FOLDER, where "/~/" is the user's home
-// directory. The folder is taken literally, without unescaping. The caller adds the credentials,
-// which do not belong on a command line.
+// directory. The folder is taken literally, without unescaping.
+//
+// The caller adds the credentials, which do not belong on a command line. ParseURL therefore
+// rejects an SFTP URL with a password, a bucket or account name that contains "@", ":" or "?", and
+// an Azure folder that contains the "sig=" of a shared access signature.
 func ParseURL(text string) (Destination, error) {
 	const forms = "use a path, s3://BUCKET/FOLDER, azure://ACCOUNT/CONTAINER/FOLDER or sftp://USER@HOST/FOLDER"
 	scheme, rest, isURL := strings.Cut(text, "://")

@@ -2,10 +2,12 @@
 // targets: a local folder, an S3 bucket, an Azure container or an SFTP server.
 //
 // Start at Target (target.go) and Options.Open (open.go). Settings (settings.go) holds the target
-// settings of a backup definition.
+// settings of a backup definition. A Destination holds the settings for one target, and opening it
+// yields the Target. The settings may name a Script, an external program that prints further
+// settings, such as credentials.
 //
 // Files are only created and deleted, never modified or renamed, so write-once storage and
 // credentials without delete permission are sufficient. The package knows nothing about the
 // contents of files. The client libraries for remote targets are large, so they live in
-// subpackages, and the program passes remote.Connect in through Options.
+// subpackages, and the main package passes remote.Connect in through Options.
 package objstore

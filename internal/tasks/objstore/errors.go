@@ -25,7 +25,7 @@ func (e *ExistsError) Error() string {
 }
 
 // RefusedError reports a request that a target understood but refused, because of the credentials,
-// their permissions, or a lock.
+// their permissions, or an object lock that protects a file from deletion.
 type RefusedError struct {
 	Location string
 	Action   string // "write", "read", "list", "delete", "sign in"
@@ -33,8 +33,8 @@ type RefusedError struct {
 	Reason   string // includes advice on what to do
 }
 
-// Kind returns Invalid rather than Forbidden, because the target refused the request and not this
-// server.
+// Kind returns Invalid. Forbidden would mean that this server has refused its own client, whereas
+// here the target has refused this server.
 func (e *RefusedError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *RefusedError) Error() string {
@@ -56,8 +56,9 @@ func (e *InvalidError) Kind() fault.Kind { return fault.Invalid }
 
 func (e *InvalidError) Error() string { return e.Message }
 
-// UnavailableError reports a target that is failing now but may work later. Retry does not retry
-// it: the call has been retried already, or the error comes from a local disk.
+// UnavailableError reports a target that is failing now but may work later. A target that is
+// wrapped with Retry passes it on without another attempt: the call has been retried already, or
+// the error comes from a local disk.
 type UnavailableError struct {
 	Location string
 	Attempts int // 0 if the call was not retried

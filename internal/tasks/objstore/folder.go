@@ -38,7 +38,8 @@ func NewFolder(fsys vfs.FS, dir string) *Folder {
 	return &Folder{fs: fsys, location: dir, root: strings.TrimSuffix(dir, "/") + "/"}
 }
 
-// Put stores a file durably. A folder cannot lock files, so Put ignores the retention time.
+// Put stores a file durably. A folder cannot lock files, so Put ignores the last argument,
+// keepUntil.
 func (f *Folder) Put(ctx context.Context, name string, c Content, _ time.Time) error {
 	if err := errors.Join(CheckName(name), ctx.Err()); err != nil {
 		return err
@@ -62,6 +63,7 @@ func (f *Folder) Put(ctx context.Context, name string, c Content, _ time.Time) e
 	return f.convertError(ctx, "write", name, err)
 }
 
+// parentDir returns the full path of the directory that holds the file with the given name.
 func (f *Folder) parentDir(name string) string {
 	if dir := path.Dir(name); dir != "." {
 		return f.root + dir
@@ -69,6 +71,7 @@ func (f *Folder) parentDir(name string) string {
 	return f.location
 }
 
+// write writes c to a temporary file in the directory of name, syncs it, and renames it to name.
 func (f *Folder) write(ctx context.Context, name string, c Content) error {
 	temp := f.root + path.Join(path.Dir(name), TemporaryName(time.Now()))
 	file, err := f.create(f.parentDir(name), temp)
@@ -84,6 +87,8 @@ func (f *Folder) write(ctx context.Context, name string, c Content) error {
 	return err
 }
 
+// create creates the directory dir if necessary, and a new file in it. Both arguments are full
+// paths.
 func (f *Folder) create(dir, name string) (vfs.File, error) {
 	f.namesMu.Lock()
 	defer f.namesMu.Unlock()
@@ -105,6 +110,8 @@ func (f *Folder) create(dir, name string) (vfs.File, error) {
 	}
 }
 
+// writeContent copies c to file in chunks, and syncs the file. Between chunks it pauses for the
+// database, as Content.Yield describes.
 func writeContent(ctx context.Context, file vfs.File, c Content) error {
 	buf := make([]byte, min(c.Size, copyBytes))
 	for off := int64(0); off < c.Size; off += copyBytes {
@@ -127,7 +134,7 @@ func writeContent(ctx context.Context, file vfs.File, c Content) error {
 	return file.Sync()
 }
 
-// publish renames temp to name. It returns fs.ErrExist if name already exists.
+// publish renames tempPath to finalPath. It returns fs.ErrExist if finalPath already exists.
 func (f *Folder) publish(temp, name string) error {
 	f.namesMu.Lock()
 	defer f.namesMu.Unlock()
@@ -177,6 +184,8 @@ func (f *Folder) List(ctx context.Context, prefix string) iter.Seq2[Object, erro
 	return SkipTemporary(f.walk(ctx, prefix))
 }
 
+// walk yields the files under prefix, including temporary ones. It finds the path of each directory
+// as the parent of a made-up file "x" in it, which also works for the root.
 func (f *Folder) walk(ctx context.Context, prefix string) iter.Seq2[Object, error] {
 	return Walk(ctx, prefix, func(dir string) ([]Entry, error) {
 		names, err := f.fs.List(f.parentDir(dir + "x"))
@@ -208,8 +217,8 @@ func (f *Folder) remove(name string) error {
 	if info, err := f.fs.Stat(f.root + name); errors.Is(err, fs.ErrNotExist) || info.IsDir {
 		return nil
 	}
-	// Make the deletion durable now: retention deletes a manifest before its files, and a power cut
-	// must not bring back the manifest alone.
+	// Make the deletion durable now. When an old backup is deleted, its manifest goes before its
+	// other files, and a power cut must not bring back the manifest alone.
 	err := f.fs.Remove(f.root + name)
 	if err == nil {
 		err = f.fs.SyncDir(f.parentDir(name))
@@ -245,6 +254,9 @@ func (f *Folder) Location() string { return f.location }
 
 func (*Folder) Close() error { return nil }
 
+// convertError converts a file system error to an error of a Target: a *RefusedError for a missing
+// permission, and otherwise an *UnavailableError. If ctx has ended, it returns ctx.Err() instead.
+// action and name describe the failed operation.
 func (f *Folder) convertError(ctx context.Context, action, name string, err error) error {
 	switch {
 	case err == nil:

@@ -39,7 +39,9 @@ func runWorkload(t *testing.T, disk vfs.FS) (int, error) {
 }
 
 // wantWorkload checks that all files are complete, and that the steps of runWorkload that succeeded
-// are durable. confirmed is the number of those steps.
+// are durable. confirmed is the number of those steps. Every file whose Put succeeded must exist,
+// except for the first, which the last step removes: it must be gone if that step succeeded, and
+// may or may not exist if that step failed.
 func wantWorkload(t *testing.T, disk vfs.FS, confirmed int) {
 	t.Helper()
 	folder := objstore.NewFolder(disk, "/backups")
@@ -59,6 +61,8 @@ func wantWorkload(t *testing.T, disk vfs.FS, confirmed int) {
 	}
 }
 
+// TestFolder_SurvivesPowerCut cuts the power at each file system operation of the workload in turn,
+// until a run completes before the cut.
 func TestFolder_SurvivesPowerCut(t *testing.T) {
 	for op := 0; ; op++ {
 		disk := memfs.New(memfs.DieAtOp(op))
@@ -67,7 +71,9 @@ func TestFolder_SurvivesPowerCut(t *testing.T) {
 			after := disk.AfterCrash(mode, uint64(op))
 			wantWorkload(t, after, confirmed)
 
-			// The same uploads succeed afterwards, and a sweep leaves no other files.
+			// The same uploads succeed afterwards, and a sweep leaves no other files. The map gives
+			// the number of entries that each directory should have: chain and readme; pages and
+			// manifest; 2.
 			if _, err := runWorkload(t, after); err != nil {
 				t.Fatalf("power cut at op %d, mode %v: rerunning the workload failed: %v", op, mode, err)
 			}
@@ -106,6 +112,8 @@ func TestFolder_IsDurableWhenAFailedPutIsRetried(t *testing.T) {
 	}
 }
 
+// TestFolder_SweepsOnlyItsOwnOldFiles checks that Sweep keeps the temporary file of another
+// program, a file that has only the prefix of a temporary name, and a recent temporary file.
 func TestFolder_SweepsOnlyItsOwnOldFiles(t *testing.T) {
 	disk, now := memfs.New(), time.Now()
 	must(t, disk.MkdirAll("/b"))

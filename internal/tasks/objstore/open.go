@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
-// Connector opens a remote target. Programs use remote.Connect.
+// Connector opens a remote target. Outside of tests it is remote.Connect.
 type Connector func(ctx context.Context, session *Session) (Target, error)
 
 // Options holds a node's restrictions and resources for targets. The zero value opens any local
@@ -21,8 +21,8 @@ type Connector func(ctx context.Context, session *Session) (Target, error)
 type Options struct {
 	FS           vfs.FS         // for local folders; nil means the operating system's
 	LocalRoot    string         // if set, folders must be inside it, and relative paths start there
-	Programs     []string       // allowed values of GetBackupConfigurationScript.Exec
-	Secrets      redact.Source  // resolves SecretName; may be nil
+	Programs     []string       // the executables that a destination's Script may name in Exec
+	Secrets      redact.Source  // looks up the SecretName in a destination's settings; may be nil
 	Connect      Connector      // if nil, only local folders can be opened
 	Policy       egress.Policy  // applies to all connections
 	RootCAs      *x509.CertPool // nil means the system's
@@ -67,8 +67,10 @@ func (o Options) resolveLocalFolder(dir string) (string, error) {
 	return dir, nil
 }
 
-// Open opens a destination, and can be used as an Opener. It runs the destination's script, but
-// connects only when the target is used. Remote targets retry failed calls by themselves.
+// Open opens a destination, and can be used as an Opener. It runs the destination's Script, if
+// there is one, but connects only when the target is used. Unlike Check, it accepts an SFTP
+// destination without a host key fingerprint, so that connecting can report the server's key.
+// Remote targets retry failed calls by themselves.
 func (o Options) Open(ctx context.Context, d Destination) (Target, error) {
 	if err := cmp.Or(d.validate(), o.checkAllowed(d)); err != nil {
 		return nil, err

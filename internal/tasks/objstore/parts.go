@@ -33,8 +33,9 @@ func (p Part) Reader() *io.SectionReader {
 	return io.NewSectionReader(p.content.ReaderAt, p.offset, p.Size)
 }
 
-// MD5 returns the checksum with which S3 and Azure detect corruption in transit. S3 requires it to
-// lock an object.
+// MD5 returns the part's MD5 checksum, with which S3 and Azure detect corruption in transit. S3
+// also requires this checksum for uploads that use Object Lock. Reading the part for the checksum
+// does not count against rate limits.
 func (p Part) MD5() ([]byte, error) {
 	p.content = p.content.Unthrottled()
 	hash := md5.New()
@@ -44,14 +45,16 @@ func (p Part) MD5() ([]byte, error) {
 	return hash.Sum(nil), nil
 }
 
-// ContentError returns the error for content that cannot be read for an upload. Retry does not
-// retry it.
+// ContentError returns the error to report when reading the content of an upload failed with err.
+// It is an *UnavailableError, so Retry does not repeat the upload. It keeps only the text of err,
+// so that an io.EOF from the content is not mistaken for a lost connection.
 func ContentError(err error) error {
 	return &UnavailableError{Location: "the file to upload", Err: fmt.Errorf("%v", err)} //nolint:errorlint // the result must not match io.EOF
 }
 
-// SendParts calls send for each part, several at a time, and retries parts that fail. It stops at
-// the first part that fails permanently.
+// SendParts calls send with each part and its MD5 checksum, for up to concurrentParts parts at a
+// time. It retries a failed part with Backoff.Extended. When a part fails and is not retried any
+// more, SendParts cancels the other parts and returns that part's error.
 func (sess *Session) SendParts(ctx context.Context, parts []Part, send func(ctx context.Context, p Part, md5 []byte) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -16,12 +16,14 @@ import (
 // Backoff specifies how a failed call is retried. The zero value makes 6 attempts within about 15
 // seconds. Longer outages are left to the task, which reports them and tries again later.
 type Backoff struct {
-	Attempts   int           // total number of attempts
-	FirstDelay time.Duration // upper bound of the first delay; doubles with each attempt, up to 64 times its value
+	Attempts int // total number of attempts
+	// FirstDelay is the upper bound of the first delay; 0 means 500 ms. The bound doubles with each
+	// attempt, up to 64 times FirstDelay. Each delay is shortened at random by up to a quarter.
+	FirstDelay time.Duration
 }
 
-// Do calls fn until it succeeds, fails permanently, or ctx is done. After the last attempt it
-// returns an *UnavailableError.
+// Do calls fn until it succeeds, fails with an error that a retry cannot fix (see isTransient), or
+// ctx is done. If the last attempt fails too, Do returns an *UnavailableError that names location.
 func (b Backoff) Do(ctx context.Context, location string, fn func() error) error {
 	for attempt := 1; ; attempt++ {
 		if err := b.afterAttempt(ctx, location, attempt, fn()); !errors.Is(err, errRetry) {
@@ -37,6 +39,7 @@ func (b Backoff) Extended() Backoff {
 	return b
 }
 
+// errRetry is afterAttempt's signal to Do to make another attempt. Do never returns it.
 var errRetry = errors.New("try again")
 
 // afterAttempt handles an attempt that returned err. If the call should be retried, it sleeps and
@@ -56,15 +59,17 @@ func (b Backoff) afterAttempt(ctx context.Context, location string, attempt int,
 	return cmp.Or(retry.Sleep(ctx, delayMax-rand.N(delayMax/4+1)), errRetry)
 }
 
-// isTransient reports whether a retry may succeed after err.
+// isTransient reports whether a retry may succeed after err. Errors without a kind, such as network
+// errors, count as fault.Internal and are therefore retried. An *UnavailableError is final: it
+// means that the call has used up its attempts already, or that a local disk failed.
 func isTransient(err error) bool {
 	_, retried := errors.AsType[*UnavailableError](err)
 	kind := fault.Of(err)
 	return !retried && (kind == fault.Internal || kind == fault.Timeout || kind == fault.Unavailable)
 }
 
-// Retry returns a target that retries the failed calls of t. An interrupted download or listing
-// resumes where it stopped.
+// Retry returns a target that retries the failed calls of t. An interrupted download resumes where
+// it stopped. An interrupted listing starts over, but does not yield any name twice.
 func Retry(t Target, b Backoff) Target { return retrying{Target: t, backoff: b} }
 
 type retrying struct {
@@ -102,6 +107,8 @@ func (t retrying) List(ctx context.Context, prefix string) iter.Seq2[Object, err
 	}
 }
 
+// Get returns a reader that reopens the file after a read error. from and length always describe
+// the part of the range that has not been read yet, so the new request continues there.
 func (t retrying) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
 	var body io.ReadCloser // nil after a read error
 	open := func() (err error) {

@@ -60,6 +60,8 @@ func TestRetry_ResumesDownload(t *testing.T) {
 	})
 }
 
+// TestThrottle_SharesOneRate transfers 10,000 bytes on each of two targets at once. They share a
+// limit of 1,000 bytes per second, so the uploads take 20 seconds, and so do the downloads.
 func TestThrottle_SharesOneRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		limiter, c := objstore.NewLimiter(1000), objstore.Bytes(make([]byte, 10000))

@@ -32,15 +32,17 @@ type Session struct {
 	configured Destination
 	secrets    redact.Source
 
-	// sem guards the fields below. It is not a mutex, so that a waiter can give up while a
-	// credentials program runs.
+	// sem guards the fields below. It is not a mutex, so that a waiter can give up while another
+	// call runs the destination's Script to renew the credentials.
 	sem         chan struct{}
 	current     credentials
-	lastRefusal time.Time // when a refusal last caused a renewal
+	lastRefusal time.Time // when a *RefusedError last caused a renewal
 }
 
-// credentials is a Destination with its secret and its script's output filled in. serial increases
-// with each renewal. expires is zero if the expiration time is unknown.
+// credentials is a Destination whose settings have been completed with the secret that SecretName
+// names and with the output of its Script. serial increases with each renewal. renewAt is the time
+// at which the credentials are due for renewal. expires is the time at which they become invalid,
+// or zero if that is unknown.
 type credentials struct {
 	Destination
 	serial           int
@@ -77,7 +79,12 @@ func (sess *Session) Do(ctx context.Context, request func(Destination) error) er
 }
 
 // credentials returns the current credentials. It renews them first if they are due for renewal, or
-// if their serial number is refusedSerial; pass -1 if none were refused.
+// if the target has refused them and no refusal has caused a renewal within the last
+// renewalIntervalMin. Credentials that come from neither a secret nor a script are never renewed.
+//
+// refusedSerial is the serial number of the credentials that the target refused, or -1 if there was
+// no refusal. If it is not the current serial number, another call has already replaced the refused
+// credentials.
 func (sess *Session) credentials(ctx context.Context, refusedSerial int) (credentials, error) {
 	if sess.configured.script() == nil && sess.configured.secretName() == "" {
 		return sess.current, ctx.Err()
@@ -97,7 +104,8 @@ func (sess *Session) credentials(ctx context.Context, refusedSerial int) (creden
 	fresh, err := sess.fetch(ctx)
 	switch {
 	case err != nil && refusedSerial < 0 && now.Before(sess.current.expires):
-		// the old credentials are still valid, and the program may recover before they expire
+		// The old credentials are still valid, so keep using them. The script or the secret store
+		// may recover before they expire.
 		sess.current.renewAt = now.Add(renewalIntervalMin)
 	case err != nil:
 		return credentials{}, err
@@ -112,7 +120,8 @@ func (sess *Session) credentials(ctx context.Context, refusedSerial int) (creden
 }
 
 // fetch builds credentials from the configured settings, their secret and the output of their
-// script.
+// script. The result is due for renewal halfway to its expiration, but after one second at the
+// earliest and after credentialsAgeMax at the latest.
 func (sess *Session) fetch(ctx context.Context) (credentials, error) {
 	d := sess.configured
 	c := credentials{Destination: Destination{Local: clone(d.Local), S3: clone(d.S3), Azure: clone(d.Azure), SFTP: clone(d.SFTP)}}
@@ -137,6 +146,10 @@ func (sess *Session) fetch(ctx context.Context) (credentials, error) {
 	return c, nil
 }
 
+// addSecret looks up the secret that SecretName names, if any, and copies it into the settings. A
+// JSON object may set any property. Other text is a single credential, and its form decides which
+// one: for Azure, a query string with a signature is a SAS token and anything else an account key;
+// for SFTP, a PEM private key is used as such and anything else is a password.
 func (c *credentials) addSecret(secrets redact.Source) error {
 	name := c.secretName()
 	if name == "" {
@@ -191,7 +204,9 @@ func (c *credentials) addJSON(text []byte) (ok bool) {
 		AccessKeyID, SecretAccessKey, SessionToken string
 		Expiration                                 time.Time
 	}
-	c.resolve() // clear Script first, so that text cannot modify the definition's Script through the pointer
+	// The settings are a shallow copy, and share their Script with the backup definition. resolve
+	// clears that pointer, so that decoding text cannot modify the definition.
+	c.resolve()
 	settings := map[Kind]any{Local: c.Local, S3: c.S3, Azure: c.Azure, SFTP: c.SFTP}[c.Kind()]
 	if json.Unmarshal(text, &aws) != nil || json.Unmarshal(text, settings) != nil {
 		return false
@@ -221,6 +236,8 @@ func (c *credentials) resolve() {
 	}
 }
 
+// appendSubfolder appends dir to the RemoteFolderName of a remote target. It leaves a local folder
+// unchanged, because Options.Open appends the subfolder after it has resolved the path.
 func (c *credentials) appendSubfolder(dir string) {
 	join := func(folder *string) {
 		if *folder == "" {

@@ -16,6 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
+// openSession opens the remote destination d without connecting to anything, and returns the
+// Session that Open passes to Options.Connect.
 func openSession(t *testing.T, o objstore.Options, d objstore.Destination) (session *objstore.Session, err error) {
 	t.Helper()
 	o.Connect = func(_ context.Context, s *objstore.Session) (objstore.Target, error) {
@@ -26,7 +28,8 @@ func openSession(t *testing.T, o objstore.Options, d objstore.Destination) (sess
 	return session, err
 }
 
-// issuer issues numbered credentials that are valid for ten minutes.
+// issuer is a secret store that returns new S3 credentials on each lookup. Their access keys are
+// "1", "2" and so on, and they are valid for ten minutes. Lookups fail while down is set.
 type issuer struct {
 	count int
 	down  bool
@@ -41,6 +44,10 @@ func (i *issuer) Secret(string) (redact.Value, error) {
 		time.Now().Add(10*time.Minute).Format(time.RFC3339))), nil
 }
 
+// In TestSession_RenewsCredentials, each wantKeysUsed waits for a duration and then calls
+// Session.Do with a request that returns requestErr. want concatenates the access keys of all
+// attempts: "23" means that the request was made with key 2 and repeated with key 3, and "" that no
+// request was made.
 func TestSession_RenewsCredentials(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source := &issuer{}
@@ -76,6 +83,7 @@ func TestSession_RenewsCredentials(t *testing.T) {
 	})
 }
 
+// This test uses echo as the script, so Script.Arguments is also the script's output.
 func TestOpen_RunsOnlyAllowedPrograms(t *testing.T) {
 	if _, err := exec.LookPath("echo"); err != nil {
 		t.Skip(err)

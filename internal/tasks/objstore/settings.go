@@ -18,7 +18,8 @@ type Settings struct {
 	Azure *AzureSettings `json:"AzureSettings"`
 	SFTP  *SFTPSettings  `json:"SftpSettings,omitempty"`
 
-	// These kinds of targets are stored, but Validate rejects them unless they are disabled.
+	// This server cannot write to these kinds of targets. Their settings are kept in the
+	// definition, but Validate rejects them unless they are disabled.
 	GoogleCloud Unsupported `json:"GoogleCloudSettings"`
 	FTP         Unsupported `json:"FtpSettings"`
 	Glacier     Unsupported `json:"GlacierSettings"`
@@ -45,14 +46,14 @@ type S3Settings struct {
 	Script           *Script `json:"GetBackupConfigurationScript"`
 	BucketName       string
 	RemoteFolderName string
-	AwsRegionName    string // if empty, the region is requested from the server
+	AwsRegionName    string // if empty, the client asks the S3 service for the bucket's region
 	CustomServerURL  string `json:"CustomServerUrl"`
 	ForcePathStyle   bool
 	AwsAccessKey     string
 	AwsSecretKey     string
 	AwsSessionToken  string
-	// SecretName names a server secret that holds AwsSecretKey, or JSON in the format that a Script
-	// prints.
+	// SecretName names a secret in this server's secret store. The secret holds AwsSecretKey, or
+	// JSON in the format that a Script prints.
 	SecretName     string `json:",omitempty"`
 	ObjectLockMode string `json:",omitempty"` // "Compliance", the default, or "Governance"
 }
@@ -66,7 +67,7 @@ type AzureSettings struct {
 	AccountName      string
 	AccountKey       string
 	SasToken         string
-	SecretName       string `json:",omitempty"` // a server secret that holds AccountKey or SasToken
+	SecretName       string `json:",omitempty"` // like S3Settings.SecretName, but for AccountKey or SasToken
 	// CustomServerURL is the account's URL, if that is not https://ACCOUNT.blob.core.windows.net.
 	CustomServerURL string `json:"CustomServerUrl,omitempty"`
 }
@@ -83,7 +84,7 @@ type SFTPSettings struct {
 	Password             string
 	PrivateKey           string // PEM
 	PrivateKeyPassphrase string
-	SecretName           string `json:",omitempty"` // a server secret that holds Password or PrivateKey
+	SecretName           string `json:",omitempty"` // like S3Settings.SecretName, but for Password or PrivateKey
 }
 
 // Unsupported holds the properties of a kind of target that this server cannot write to.
@@ -136,10 +137,11 @@ func (s Settings) Redacted() Settings {
 	return s
 }
 
-// WithSecretsOf returns s with each redacted secret replaced by the secret in old. It is for
-// settings that a client has read, changed and sent back. A secret is restored only for the same
-// server and account, so that permission to edit a definition is not enough to send its password to
-// another server.
+// WithSecretsOf returns s with each redacted secret replaced by the corresponding secret in old. It
+// is for settings that a client has read, changed and sent back. A secret is restored only if the
+// target's address (and for Azure its account) is unchanged, so that permission to edit a
+// definition is not enough to send the stored password to another host. A redacted secret that
+// cannot be restored causes an *InvalidError.
 func (s Settings) WithSecretsOf(old Settings) (Settings, error) {
 	if s.S3 != nil && old.S3 != nil && s.S3.CustomServerURL != old.S3.CustomServerURL {
 		old.S3 = nil
@@ -210,6 +212,7 @@ func (s Settings) MapSecrets(f func(property, value string) (string, error)) (Se
 	return s, firstErr
 }
 
+// clone returns a shallow copy of *p, or nil if p is nil.
 func clone[T any](p *T) *T {
 	if p == nil {
 		return nil

@@ -18,6 +18,9 @@ func parseSettings(t *testing.T, text string) (s objstore.Settings) {
 }
 
 const (
+	// These fragments leave their JSON object open, so that a test can append properties before it
+	// closes the object. A repeated property overrides the earlier one. Every secret is "hunter2";
+	// see wantError.
 	s3JSON         = `"S3Settings":{"BucketName":"bucket","AwsAccessKey":"a","AwsSecretKey":"hunter2"`
 	azureJSON      = `"AzureSettings":{"AccountName":"account","StorageContainer":"box"`
 	sftpJSON       = `"SftpSettings":{"Host":"h","UserName":"u","Password":"hunter2"`
@@ -88,6 +91,7 @@ func TestSettings_RedactsSecrets(t *testing.T) {
 	}
 }
 
+// locations are valid locations, in the form that Destination.Location returns.
 var locations = []string{
 	"/var/backups", "s3://bucket", "s3://bucket/100% é", "azure://account/box/a/b", "sftp://ada@host/srv", "sftp://ada@[::1]:2222/~/a", "sftp://ada@host/~",
 }

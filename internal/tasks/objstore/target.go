@@ -19,8 +19,8 @@ import (
 type Target interface {
 	// Put stores a file atomically and durably. It never overwrites: if the name exists, it returns
 	// nil if the content is the same, and otherwise an *ExistsError. After any other error the file
-	// may or may not exist. If keepUntil is not zero, S3 and Azure lock a new file until then; the
-	// other targets cannot.
+	// may or may not exist. If keepUntil is not zero, S3 and Azure put an object lock on a new
+	// file, which prevents its deletion until then. The other targets ignore keepUntil.
 	Put(ctx context.Context, name string, c Content, keepUntil time.Time) error
 	// Get opens length bytes at offset from, or the rest of the file if length is -1. If the file
 	// ends earlier, so does the reader, without an error. Get returns a *MissingError if the file
@@ -29,8 +29,8 @@ type Target interface {
 	// List yields the files whose names start with prefix, at any depth, in no particular order. It
 	// stops at the first error.
 	List(ctx context.Context, prefix string) iter.Seq2[Object, error]
-	// Remove deletes a file. A missing file is not an error; a lock or a missing permission causes
-	// a *RefusedError.
+	// Remove deletes a file. A missing file is not an error. An object lock (see Put) or a missing
+	// permission causes a *RefusedError.
 	Remove(ctx context.Context, name string) error
 	// Sweep deletes the remains of uploads that began before the given time and never finished, for
 	// example because of a crash. List does not show these.
@@ -41,7 +41,7 @@ type Target interface {
 	Close() error
 }
 
-// Opener opens a destination. Programs use Options.Open.
+// Opener opens a destination. Outside of tests, it is Options.Open.
 type Opener func(ctx context.Context, d Destination) (Target, error)
 
 // Object is a file in a target.
@@ -79,8 +79,9 @@ func ReadAll(ctx context.Context, t Target, name string) ([]byte, error) {
 	return io.ReadAll(r)
 }
 
-// CompareExisting finishes a Put that found its name in use. It returns nil if the file holds c,
-// and otherwise an *ExistsError or the read error.
+// CompareExisting finishes a Put that found its name in use. It returns nil if the existing file
+// holds c, and otherwise an *ExistsError or the read error. It reads one byte more than c.Size, so
+// that a longer file that starts with c does not match.
 func CompareExisting(ctx context.Context, t Target, name string, c Content) error {
 	r, err := t.Get(ctx, name, 0, c.Size+1)
 	// the file has disappeared again; a plain error makes Retry repeat the Put
@@ -123,7 +124,8 @@ func CheckName(name string) error {
 	return nil
 }
 
-// CheckPrefix rejects a prefix with which no valid name can start.
+// CheckPrefix rejects a prefix with which no valid name can start. A prefix may be empty or end in
+// "/", which a name may not, so CheckPrefix tests the prefix with a letter appended.
 func CheckPrefix(prefix string) error {
 	if CheckName(prefix+"x") != nil {
 		return CheckName(prefix)
@@ -131,7 +133,7 @@ func CheckPrefix(prefix string) error {
 	return nil
 }
 
-// CheckRange validates the arguments of Get.
+// CheckRange validates the arguments of Get. It also rejects a range whose end overflows an int64.
 func CheckRange(name string, from, length int64) error {
 	if from < 0 || length < -1 || length > 0 && from+length < 0 {
 		return Invalidf("cannot read %d bytes at offset %d of backup file %q", length, from, name)

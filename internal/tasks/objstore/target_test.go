@@ -52,6 +52,8 @@ func wantError[E error](t *testing.T, err error, parts ...string) {
 	}
 }
 
+// In TestParts_CoverTheContent, the last case is about 5 TiB, for which the parts must grow to stay
+// within S3's limit of 10,000 parts.
 func TestParts_CoverTheContent(t *testing.T) {
 	wantParts := func(size int64, want int) {
 		t.Helper()

@@ -32,6 +32,8 @@ type rateLimiter struct {
 	busyUntil time.Time // when all bytes so far would have been transferred at the configured rate
 }
 
+// wait counts n more bytes as transferred, and sleeps until the transfer is at most burst ahead of
+// the rate. Idle time earns no credit for later transfers.
 func (l *rateLimiter) wait(ctx context.Context, n int) error {
 	l.mu.Lock()
 	now := time.Now()
@@ -101,8 +103,10 @@ func (c Content) Unthrottled() Content {
 	}
 }
 
-// Wrap returns the content with its underlying reader wrapped by wrap. Rate limits stay outside the
-// wrapper, so it never sees their waits.
+// Wrap returns the content with its underlying reader wrapped by wrap. If Throttle has added rate
+// limits to the content, the wrapper goes beneath them: a read first waits for the limiters, and
+// only then calls the wrapper. A wrapper that holds a lock during each read therefore does not hold
+// it during those waits.
 func (c Content) Wrap(wrap func(io.ReaderAt) io.ReaderAt) Content {
 	if throttledReader, ok := c.ReaderAt.(throttledContent); ok {
 		throttledReader.source = Content{ReaderAt: throttledReader.source}.Wrap(wrap).ReaderAt

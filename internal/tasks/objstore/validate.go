@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// secretPrefix is the required prefix of the secrets that targets may use. A password is sent to
-// whichever server the definition names, so other secrets must be out of reach.
+// secretPrefix is the prefix that every SecretName of a target must have. A password is sent to
+// whichever host the backup definition names, so the author of a definition could otherwise obtain
+// any secret in the secret store.
 const secretPrefix = "backup/"
 
 // Validate rejects invalid settings. Settings that a script may supply are checked when the target
@@ -23,8 +24,10 @@ func (d Destination) Validate() error {
 	return err
 }
 
-// validate is like Validate, but accepts a missing host key, so that connecting can report the
-// server's key.
+// validate is like Validate, but accepts SFTP settings without HostKeyFingerprint, so that an
+// attempt to connect can show the user the server's fingerprint. If the destination has a script,
+// validate skips the checks that are specific to the kind of target, because the script may supply
+// any of those settings.
 func (d Destination) validate() error {
 	var problem string
 	switch script, secret := d.script(), d.secretName(); {
@@ -86,14 +89,16 @@ func (d Destination) secretName() string {
 
 const lowerAndDigits = "abcdefghijklmnopqrstuvwxyz0123456789"
 
-// isValidName reports whether text has between minLen and maxLen bytes, all in allowed. The check
-// matters for names that become part of a host name.
+// isValidName reports whether text has between minLen and maxLen bytes, all in allowed. Bucket,
+// region and account names become part of a host name, where a character such as "/" could direct
+// requests to another host.
 func isValidName(text, allowed string, minLen, maxLen int) bool {
 	return len(text) >= minLen && len(text) <= maxLen && strings.Trim(text, allowed) == ""
 }
 
 // problem describes the first invalid setting, or returns "" if all are valid. The text starts with
-// a property name, to which validate adds the name of the settings.
+// a property name, because validate prefixes it with "S3Settings.". The other problem functions in
+// this file follow the same convention.
 func (s *S3Settings) problem() string {
 	switch {
 	case !isValidName(strings.ToLower(s.BucketName), lowerAndDigits+".-_", 3, 63):
@@ -155,7 +160,8 @@ func (s *SFTPSettings) problem() string {
 	return folderProblem(s.RemoteFolderName)
 }
 
-// Fingerprints returns the fingerprints of the accepted host keys.
+// Fingerprints returns the fingerprints of the accepted host keys. It treats "=" as a separator,
+// which removes any Base64 padding: SSH fingerprints have none.
 func (s *SFTPSettings) Fingerprints() []string {
 	return strings.FieldsFunc(s.HostKeyFingerprint, func(r rune) bool { return strings.ContainsRune(", \r\n=", r) })
 }
@@ -169,6 +175,8 @@ func urlProblem(text string) string {
 	return ""
 }
 
+// folderProblem checks a RemoteFolderName. The folder, a slash and the longest file name must
+// together fit in the 1,024 bytes that S3 and Azure allow for the name of an object.
 func folderProblem(folder string) string {
 	if folder = strings.Trim(folder, "/"); folder != "" && (CheckName(folder) != nil || len(folder) >= 1024-NameBytesMax) {
 		return `RemoteFolderName must be a path such as backups/shop of at most 255 bytes, without "." or ".." parts or backslashes`

@@ -2,8 +2,9 @@ package objstore
 
 import "context"
 
-// Wait counts n bytes as downloaded, and blocks until the rate allows them. It throttles work on
-// downloaded data, such as a restore drill.
+// Wait counts n bytes against the download rate, and blocks until the rate allows them. It is for
+// I/O that does not go through a target: a restore drill uses it to throttle the reads and writes
+// of its temporary database.
 func (l *Limiter) Wait(ctx context.Context, n int) error {
 	if l == nil {
 		return ctx.Err()

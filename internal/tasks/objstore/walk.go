@@ -15,8 +15,9 @@ type Entry struct {
 	IsDir bool
 }
 
-// Walk lists the files under prefix for a target that has directories. Unlike Target.List, it
-// includes temporary files. readDir receives "" for the root, or a directory name that ends in "/".
+// Walk lists the files whose names start with prefix, for a target that has directories. Unlike
+// Target.List, it includes temporary files. It skips directories that are nested deeper than
+// depthMax. readDir receives "" for the root, or a directory name that ends in "/".
 func Walk(ctx context.Context, prefix string, readDir func(dir string) ([]Entry, error)) iter.Seq2[Object, error] {
 	if err := CheckPrefix(prefix); err != nil {
 		return FailedListing(err)
@@ -29,7 +30,8 @@ func Walk(ctx context.Context, prefix string, readDir func(dir string) ([]Entry,
 			if ctx.Err() != nil {
 				err = ctx.Err()
 			}
-			// retention may have deleted the directory in the meantime
+			// A missing directory counts as empty: the deletion of old backups may just have
+			// removed it.
 			if err != nil && !errors.Is(err, fs.ErrNotExist) {
 				yield(Object{}, err)
 				return

@@ -19,8 +19,13 @@ import (
 const Collection = docstore.QueueSinksCollection
 
 // checkpointStore accesses the documents in which one sink records what it has stored: topic
-// offsets and message receipts. The string is the prefix of these documents' IDs. Hexadecimal
-// digits follow the prefix, as in the IDs of dead letters.
+// offsets and message receipts. The string is the prefix of these documents' IDs:
+//
+//	<Collection>/<task>/0/<hash of the topic>             offsets
+//	<Collection>/<task>/<hash of queue, source and ID>    receipt
+//
+// The prefix must be followed by a hexadecimal digit, as in the IDs of dead letters, because
+// deadletter.Sweep also processes this collection and relies on that to skip a task's documents.
 type checkpointStore string
 
 func newCheckpointStore(task uint64) checkpointStore {
@@ -48,16 +53,18 @@ func (s checkpointStore) offsetsPrefix() string { return string(s) + "0/" }
 
 // topicOffsets is the document that records how far a topic has been stored.
 type topicOffsets struct {
-	Topic    string
+	Topic string
+	// consume.Position.Log of the topic to which the offsets apply
 	Log      string
 	Restart  string          `json:",omitempty"` // Status.Restart at the time when the offsets were stored
-	Next     map[int32]int64 // by partition
+	Next     map[int32]int64 // by partition, the first offset that is not stored yet
 	Metadata struct {
 		Collection string `json:"@collection"`
 	} `json:"@metadata"`
 }
 
-// offsets returns the stored offsets of a topic. Log is empty if there are none.
+// offsets returns the stored offsets of a topic. If there are none, the result's Log field is
+// empty.
 func (s checkpointStore) offsets(tx storage.Tx, store *bundle.Store, topic string) (o topicOffsets, err error) {
 	d, ok, err := store.Get(tx, s.offsetsPrefix()+hash(topic))
 	if err != nil || !ok {

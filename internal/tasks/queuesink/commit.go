@@ -18,14 +18,18 @@ type item struct {
 	program *program
 	retried *deadletter.Entry // the dead letter being retried; nil if the message came from the broker
 
-	plan           *patch.Plan // nil if the script has not run yet or has failed
-	failure        error
-	failureIsFinal bool // failure does not depend on the database's state at commit, so the script is not run again
-	writeRejected  bool // the failure came from a write
+	plan    *patch.Plan // nil if the script has not run yet or has failed
+	failure error
+	// failureIsFinal is set if failure would occur whatever the database's state at commit, or if
+	// the sink has given up on the item. The script is then not run again.
+	failureIsFinal bool
+	// the script succeeded, and failure is the error with which the database rejected its writes
+	writeRejected bool
 }
 
 // commitCommand is a database.Command that stores items in order and updates the sink's
-// checkpoints. It stops early rather than block other writers for long.
+// checkpoints. If a script has to run again inside the transaction and urgentTimeMax is used up,
+// the command commits only the items before that one, rather than block other writers for long.
 type commitCommand struct {
 	*sink
 	items []item
@@ -35,17 +39,22 @@ type commitCommand struct {
 	// etag is the database's last etag after the command's writes.
 	etag int64
 
+	// topics holds the offsets of the topics in this batch, by topic name. Run stores them last.
 	topics    map[string]*topicOffsets
 	planState patch.PlanState
 }
 
 // commitResult describes the outcome of a commit.
 type commitResult struct {
-	done       int    // number of leading items that were processed
-	duplicates int    // how many of the processed items were duplicates
-	failed     []bool // one entry per processed message that was not a duplicate: whether it failed
+	done       int // number of leading items that were processed
+	duplicates int // how many of the processed items were dropped because their message ID had a receipt
+	// failed has one entry for each message that was applied (false) or became a dead letter
+	// (true). Duplicates and other skipped items have no entry.
+	failed []bool
 }
 
+// errScriptBudget reports that the command has used up urgentTimeMax for running scripts. Run then
+// ends the batch before the current item, without failing.
 var errScriptBudget = errors.New("the time for scripts in the writer is over")
 
 func (c *commitCommand) Run(tx *storage.WriteTx, store *bundle.Store) (err error) {
@@ -69,9 +78,9 @@ func (c *commitCommand) Run(tx *storage.WriteTx, store *bundle.Store) (err error
 	return err
 }
 
-// storeItem stores an item, unless it was stored before. A message from the broker is recognized by
-// its offset or its ID. A retried dead letter is skipped if its entry is gone or is no longer
-// marked for retry.
+// storeItem stores an item, unless it was stored before. A message that has an offset is skipped if
+// the offset is already stored; apply also drops a message whose ID has a receipt. A retried dead
+// letter is skipped if its entry is gone or is no longer marked for retry.
 func (c *commitCommand) storeItem(tx *storage.WriteTx, store *bundle.Store, it *item) error {
 	if it.retried != nil {
 		entry, exists, err := c.deadLetters.Get(tx, it.retried.Key())
@@ -102,6 +111,9 @@ func (c *commitCommand) storeItem(tx *storage.WriteTx, store *bundle.Store, it *
 	return nil
 }
 
+// loadOffsets returns the entry of c.topics for m's topic, and reads it from the database on first
+// use. It starts with empty offsets if the stored ones do not apply: they belong to another topic
+// of the same name, or were stored before the sink's last Restart.
 func (c *commitCommand) loadOffsets(tx storage.Tx, store *bundle.Store, m *consume.Message) (*topicOffsets, error) {
 	if o := c.topics[m.Queue]; o != nil {
 		return o, nil
@@ -114,8 +126,10 @@ func (c *commitCommand) loadOffsets(tx storage.Tx, store *bundle.Store, m *consu
 	return &o, err
 }
 
-// apply applies the script's writes for a message, or stores the message as a dead letter. A failed
-// message gets no receipt, so that its producer can send it again.
+// apply applies the script's writes for a message, or stores the message as a dead letter, or drops
+// it as a duplicate. A failed message gets no receipt, so that it is not dropped as a duplicate if
+// its producer sends it again with the same ID. A retried dead letter is removed unless it has
+// failed again.
 func (c *commitCommand) apply(tx *storage.WriteTx, store *bundle.Store, it *item) error {
 	receiptID, isDuplicate, err := c.isDuplicate(tx, it.message)
 	if err == nil && !isDuplicate {
@@ -155,7 +169,9 @@ func (c *commitCommand) apply(tx *storage.WriteTx, store *bundle.Store, it *item
 	return record.Run(tx, store)
 }
 
-// recordFirstWrite sets sink.firstWriteAfter before the pass's first script write.
+// recordFirstWrite sets sink.firstWriteAfter, unless this pass has set it already. It must be
+// called before a script's writes are applied. isDuplicate uses the value to recognize receipts
+// that were replicated here too late.
 func (c *commitCommand) recordFirstWrite(tx storage.Tx, store *bundle.Store) error {
 	if c.firstWriteAfter.Load() != nil {
 		return nil

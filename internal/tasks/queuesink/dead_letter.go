@@ -21,7 +21,8 @@ const (
 )
 
 // deadLetterID returns the ID of a message's dead letter. IDs of different messages never collide,
-// and a redelivered message gets the same ID if it has an offset or a message ID.
+// and a redelivered message gets the same ID if it has an offset or a message ID; otherwise the ID
+// is random. The hash after an offset distinguishes topics that had the same name.
 func deadLetterID(m *consume.Message) string {
 	switch {
 	case m.Place != nil:
@@ -32,8 +33,9 @@ func deadLetterID(m *consume.Message) string {
 	return m.Queue + "/" + strings.ToLower(rand.Text()[:20])
 }
 
-// deadLetter returns the dead letter for a failed item. It holds the whole message, because the
-// broker keeps no copy.
+// deadLetter returns the dead letter for a failed item. The broker keeps no copy of an acknowledged
+// message, so the entry's Origin holds the whole message as JSON, for a later retry. Its Input
+// holds only the start of the body, for display.
 func (it *item) deadLetter(now time.Time) (deadletter.Entry, error) {
 	e := deadletter.Entry{Script: it.program.Name, Tries: 1}
 	if it.retried != nil {

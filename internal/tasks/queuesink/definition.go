@@ -28,8 +28,8 @@ type Definition struct {
 	Scripts             []Script
 }
 
-// Script is a JavaScript program with the queues or topics that it reads. It receives each message
-// as "this".
+// Script is a JavaScript program with the queues or topics that it reads. It runs once per message,
+// with the message's JSON body as `this`.
 type Script struct {
 	Name     string
 	Queues   []string
@@ -118,8 +118,10 @@ func (s *Script) check(field string, engine *script.Engine) error {
 	return nil
 }
 
-// findScript returns the enabled script that reads queue, or else the enabled script with the given
-// name, or nil.
+// findScript returns the script with which to retry a dead letter that came from queue and failed
+// in the script called name. The definition may have changed since then, so it prefers the enabled
+// script that now reads queue, and falls back to the enabled script with that name. It returns nil
+// if there is neither.
 func (d *Definition) findScript(queue, name string) *Script {
 	i := slices.IndexFunc(d.Scripts, func(s Script) bool { return !s.Disabled && slices.Contains(s.Queues, queue) })
 	if i < 0 {

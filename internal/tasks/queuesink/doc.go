@@ -1,16 +1,22 @@
 // Package queuesink consumes messages from a broker and turns them into documents with scripts.
 //
-// Start at Run (run.go), which is the pass of a sink's task. A Definition (definition.go) has
-// scripts, each of which reads its queues through a consume.Consumer. writer.go runs the scripts
-// for a batch and plans their writes. commit.go is the database command that applies them, together
-// with the offsets and message IDs (checkpoints.go). A message that fails is stored in full as a
-// dead letter (dead_letter.go, retry.go). Try runs a script without writing. See
+// Start at Run (run.go), which the sink's task calls on the node that owns it. One call of Run is a
+// pass (see package job). A Definition (definition.go) has scripts, each of which reads its queues
+// through a consume.Consumer. writer.go runs the scripts for a batch of messages on snapshots,
+// which yields a plan for each message: the writes that its script would make. commit.go is the
+// database command that applies these plans. A message that fails is stored in full as a dead
+// letter (dead_letter.go, dead_letter_retry.go). Try runs a script without writing. See
 // docs/adr/0100-message-brokers.md.
+//
+// So that no message is applied twice, the same transaction writes checkpoints (checkpoints.go),
+// which are documents of two kinds. One kind holds the offsets of a Kafka topic. The other kind, a
+// receipt, records that a message with a certain ID was stored; it is unrelated to the receipts of
+// retried client writes.
 //
 // A broker may drop a message that it has delivered too often. A reader (reader.go) therefore keeps
 // its batch while writes fail, and pauses the task after deliveriesMax consecutive connections have
 // ended before their messages were acknowledged.
 //
-// Run starts one goroutine per script, one for retries, and one that removes old message IDs
-// (expire.go). All of them exit before Run returns. The only lock is statusTracker.mu.
+// Run starts one goroutine per script, one that retries dead letters, and one that removes expired
+// receipts (expire.go). All of them exit before Run returns. The only lock is statusTracker.mu.
 package queuesink

@@ -24,38 +24,50 @@ import (
 )
 
 const (
-	taskKey        = 7
+	taskKey = 7
+	// countingScript adds the property By of each message to the property N of the document
+	// "count". Tests give their messages different powers of ten, so that N shows how often each
+	// one was applied.
 	countingScript = `const c = load('count') ?? { N: 0 }; put('count', { N: c.N + this.By })`
 )
 
 // fixture holds a real database, and fakes a task, a broker with the queue "q" and another replica.
-// It runs in virtual time.
+// It runs in virtual time. By default the other replica confirms every write at once.
 type fixture struct {
 	t       *testing.T
 	db      *databasetest.DB
 	options queuesink.Options
 	stop    func()
 
-	mu       sync.Mutex // guards the fields below
+	mu sync.Mutex // guards the fields below
+	// closed and replaced by update
 	changed  chan struct{}
 	logID    string // consume.Position.Log of the topic; empty if the broker has no offsets
 	messages []consume.Message
 	// indexes in messages: the next one to deliver, and the first unacknowledged one
-	next, acked       int
-	opens             int
-	delivered         int // messages that were delivered at least once
-	ackFailure        error
-	saved             string // the position at the last Save
-	brokerErr         error
+	next, acked int
+	// number of calls of Open
+	opens     int
+	delivered int // messages that were delivered at least once
+	// returned by Acknowledge
+	ackFailure error
+	saved      string // the position at the last Save
+	// returned by Open and Receive
+	brokerErr error
+	// the other replica is not connected yet, so a new pass waits for it
 	replicaConnecting bool
-	// Acknowledge succeeds, but the broker does not record it
+	// losesAcks makes Acknowledge succeed without the broker recording the acknowledgement.
 	losesAcks bool
 	// the etag that the other replica has confirmed; negative if it is not live
 	replicatedEtag int64
-	position       string
-	reportedErr    error
-	pauseReason    error
-	onConfirm      func() error
+	// the task's position, as last passed to Advance
+	position string
+	// the argument of the last Report
+	reportedErr error
+	// the argument of Pause; nil if the task was not paused
+	pauseReason error
+	// if set, runs in Confirm, which the sink calls before each commit
+	onConfirm func() error
 }
 
 // withFixture calls test in a synctest bubble, with a fixture whose sink runs the script source.
@@ -77,7 +89,8 @@ func withFixture(t *testing.T, source string, test func(f *fixture)) {
 	})
 }
 
-// start stops the running pass, starts a new one, and waits until the new pass is idle.
+// start stops the running pass (a call of queuesink.Run), starts a new one, and waits until the new
+// pass is idle.
 func (f *fixture) start() {
 	f.stop()
 	ctx, cancel := context.WithCancel(f.t.Context())
@@ -103,6 +116,7 @@ func (f *fixture) withLock(fn func()) {
 	fn()
 }
 
+// sleep advances the virtual time and the database's clock by d, and waits until the sink is idle.
 func (f *fixture) sleep(d time.Duration) {
 	f.db.SetNow(time.Now().Add(d))
 	<-time.After(d)
@@ -122,6 +136,7 @@ func (f *fixture) send(texts ...string) {
 	})
 }
 
+// wantDocument checks the JSON text of a document. An empty want means that it must not exist.
 func (f *fixture) wantDocument(id, want string) {
 	f.t.Helper()
 	got := ""
@@ -159,7 +174,7 @@ func (f *fixture) deadLetterList() deadletter.List {
 	return deadletter.List{DB: f.db.DB, Task: taskKey}
 }
 
-// deadLetters returns the dead letters by their input.
+// deadLetters returns the dead letters, keyed by Entry.Input, which is the body of the message.
 func (f *fixture) deadLetters() map[string]deadletter.Entry {
 	all := map[string]deadletter.Entry{}
 	f.db.MustView(func(tx *storage.ReadTx) error {

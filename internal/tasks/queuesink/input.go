@@ -22,11 +22,12 @@ type program struct {
 	runner *patch.Runner
 	values patch.Values
 
-	// setsMetadata is true if the script appears to assign to this['@metadata'][...], as RavenDB
-	// scripts do. That object must then exist.
+	// setsMetadata is true if the script's text contains ['@metadata'. Scripts written for RavenDB
+	// assign to this['@metadata'][...] without creating that object, so parseBody adds it for them.
 	setsMetadata bool
-	// readsMessage is true if the script's text suggests that it uses $message or its arguments.
-	// The arguments are built only for such scripts.
+	// readsMessage is true if the script's text contains "$message" or "arg", so that it may read
+	// the message's properties, either as $message or from the script's arguments. messageArgs is
+	// called only for such scripts, to save the work for the others.
 	readsMessage bool
 }
 
@@ -63,7 +64,7 @@ func (p *program) plan(ctx context.Context, tx storage.Tx, m *consume.Message, p
 	return p.runner.PlanScript(ctx, tx, request, this, planState)
 }
 
-// parseBody returns the value that the script receives as "this".
+// parseBody returns the value that the script receives as `this`.
 func (p *program) parseBody(m *consume.Message) (jsondoc.Doc, error) {
 	body := m.Body
 	if m.Tombstone {
@@ -89,7 +90,8 @@ func (p *program) parseBody(m *consume.Message) (jsondoc.Doc, error) {
 	return this, nil
 }
 
-// messageArgs returns the script arguments that provide $message.
+// messageArgs returns the script arguments for m. There is one, named "message", which the script
+// sees as $message. It has the message's ID, key, headers and position, but not its body.
 func messageArgs(m *consume.Message) (jsondoc.Doc, error) {
 	fields := map[string]any{
 		"Queue": m.Queue, "Id": nil, "Key": nil, "Headers": struct{}{}, "Time": nil, "Partition": nil, "Offset": nil,

@@ -11,7 +11,8 @@ const (
 	nameBytesMax = 255
 
 	// MessageBytesMax limits the size of a message, like the limit on what a script can pass to
-	// put(). A larger message pauses the task, because a dead letter would have to hold it.
+	// put(). A larger message pauses the task instead of becoming a dead letter, because a dead
+	// letter holds the whole message.
 	MessageBytesMax = 16 << 20
 	// inputBytesMax limits the part of a message that its dead letter displays.
 	inputBytesMax = 8 << 10
@@ -22,14 +23,16 @@ const (
 	// stored as a small document.
 	WindowMax = 30 * 24 * time.Hour
 	// expireInterval is the time between two removals of expired receipts. The first removal waits
-	// as long, so that a sink that was stopped receives its unacknowledged messages first.
+	// as long, so that after a long stop the broker can redeliver the unacknowledged messages while
+	// their receipts still exist.
 	expireInterval = time.Minute
 	// expireBatchMax limits the receipts deleted in one transaction. expireScanMax limits the
-	// receipts scanned in one snapshot.
+	// checkpoints, of all sinks, that are scanned in one snapshot.
 	expireBatchMax = 512
 	expireScanMax  = 8192
 
-	// transactionBytesMax and planTimeMax split a batch into several transactions.
+	// A batch of messages is split into several transactions if its planned writes reach
+	// transactionBytesMax, or if running its scripts takes planTimeMax.
 	transactionBytesMax = 16 << 20
 	planTimeMax         = time.Second
 	// urgentTimeMax limits the time for running scripts again inside the write transaction, where
@@ -38,8 +41,9 @@ const (
 	// scriptTimeMax limits one script run outside the write transaction, even if the settings allow
 	// more.
 	scriptTimeMax = 30 * time.Second
-	// attemptsMax is the number of attempts without progress after which a message becomes a dead
-	// letter.
+	// attemptsMax is the number of consecutive transactions that may end without storing their
+	// first message, because its script had to run again inside the transaction and exceeded
+	// urgentTimeMax. The message then becomes a dead letter.
 	attemptsMax = 8
 
 	// The task is paused when more than failuresMax of a script's last failuresWindow messages have
@@ -49,15 +53,15 @@ const (
 
 	// deliveriesMax is the number of consecutive connections that may end before their messages are
 	// acknowledged; then the task pauses. A RabbitMQ 4 quorum queue drops a message after 20
-	// redeliveries, so nothing is lost even if an operator resumes the task once and it pauses
-	// again.
+	// redeliveries. Twice deliveriesMax is less than that, so nothing is lost even if an operator
+	// resumes the task once and it pauses again.
 	deliveriesMax = 8
 
 	// backoffMin and backoffMax bound the exponential backoff after a failure.
 	backoffMin = time.Second
 	backoffMax = time.Minute
-	// catchUpMax limits how long a new owner waits for the previous owner's last writes, which may
-	// have been lost with that node.
+	// catchUpMax limits how long a new owner waits for the previous owner's last writes. The wait
+	// needs a limit because those writes never arrive if the previous owner's node was lost.
 	catchUpMax = 30 * time.Second
 	// peerWritesWaitMax limits how long a new pass waits for disconnected replicas. It adds to the
 	// duration of each failover.

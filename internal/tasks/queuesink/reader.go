@@ -16,9 +16,11 @@ type reader struct {
 	name    string // identifies the script in the status and in errors
 
 	recentFailed [failuresWindow]bool // ring buffer: whether each of the latest messages failed
-	count        int                  // total number of messages
-	failures     int                  // number of failures in recentFailed
-	// etag of the last wait for all replicas that timed out; that wait is skipped until all have it
+	count        int                  // messages recorded in recentFailed so far, including overwritten ones
+	failures     int                  // number of true entries in recentFailed
+	// stalledEtag is the etag for which the wait for all replicas last timed out. awaitReplication
+	// does not wait for all replicas again until they have reached this etag, so that one slow
+	// replica does not delay every batch.
 	stalledEtag int64
 }
 
@@ -40,8 +42,9 @@ func (r *reader) read(ctx context.Context, onProgress func(backlog int64)) error
 		if err != nil {
 			return err
 		}
-		// Redelivered messages come first, so new messages or an empty queue show that all
-		// redelivered messages are stored.
+		// A broker sends redelivered messages first. A batch without any, even an empty one,
+		// therefore shows that all of them are stored, and that the count of deliveries can start
+		// over.
 		if !b.Redelivered {
 			r.status.setDeliveries(r.program.Name, 0)
 		}
@@ -63,9 +66,10 @@ func (r *reader) open(ctx context.Context, consumer consume.Consumer) error {
 	return consumer.Open(ctx, stored)
 }
 
-// openWithDeliveryLimit connects to a broker that counts deliveries. It does not connect while this
-// node could not store messages, and pauses the task before the broker would drop messages that it
-// keeps redelivering.
+// openWithDeliveryLimit connects to a broker that may drop a message after delivering it too often.
+// Each connection that finds messages waiting delivers them once more, so it is counted in
+// Status.Deliveries, and the task pauses at deliveriesMax. For the same reason, the reader does not
+// connect while this node cannot write or cannot confirm that it owns the task.
 func (r *reader) openWithDeliveryLimit(ctx context.Context, consumer consume.Redeliverer) error {
 	if err := r.DB.CanWrite(); err != nil {
 		return err
@@ -84,12 +88,16 @@ func (r *reader) openWithDeliveryLimit(ctx context.Context, consumer consume.Red
 		return err
 	}
 	r.status.setDeliveries(r.program.Name, deliveries+1)
-	// Ignore the error: failing here would return the messages to the broker, and the task retries
-	// the save by itself.
+	// Save the count in the cluster, so that it survives a crash. Ignore the error: failing here
+	// would return the messages to the broker, and the task retries the save by itself.
 	_ = r.Task.Save(ctx)
 	return nil
 }
 
+// storedOffsets returns where to start reading each of the script's topics. A topic continues from
+// its stored offsets, unless they predate the sink's last Restart; it then starts at the restart's
+// starting point. A topic without stored offsets also starts there if sink.isFresh is set.
+// Otherwise it has no entry, and starts as configured in the connection string.
 func (r *reader) storedOffsets() (map[string]consume.Offsets, error) {
 	stored := map[string]consume.Offsets{}
 	return stored, r.DB.View(func(tx *storage.ReadTx) error {
@@ -109,7 +117,8 @@ func (r *reader) storedOffsets() (map[string]consume.Offsets, error) {
 }
 
 // processBatch stores messages, and acknowledges them once they would survive the loss of this
-// node.
+// node. It returns a pauseError if a message is too large, or if too many recent messages have
+// failed.
 func (r *reader) processBatch(ctx context.Context, consumer consume.Consumer, messages []consume.Message) error {
 	items := make([]item, len(messages))
 	for i := range messages {
@@ -181,8 +190,9 @@ func (r *reader) acknowledge(ctx context.Context, consumer consume.Consumer, eta
 }
 
 // awaitReplication blocks until another replica has the writes up to etag, or no other replica is
-// live. It never gives up on a slow replica: unlike a task that reads the database, a sink cannot
-// replay a message once it has acknowledged it. The remaining replicas get replicationWaitAllMax.
+// live. This wait has no timeout: the broker does not deliver an acknowledged message again, so the
+// message would be lost with this node. Once one replica has the writes, awaitReplication waits up
+// to replicationWaitAllMax for the remaining ones, unless they are still behind r.stalledEtag.
 func (r *reader) awaitReplication(ctx context.Context, etag int64) error {
 	var timer <-chan time.Time
 	for r.Replicas != nil {

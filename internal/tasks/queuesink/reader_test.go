@@ -16,7 +16,10 @@ func TestRun_KeepsItsBatchWhileWritesFail(t *testing.T) {
 	withFixture(t, source, func(f *fixture) {
 		f.db.MustPut("user", `{"@metadata":{"@collection":"Users"}}`)
 		confirms := 0
-		f.onConfirm = func() error { // The rejected write splits the batch, and its first part commits.
+		// The second message's write is rejected, which rolls back the first transaction. The
+		// second transaction commits the messages up to that one. Confirm then fails before the
+		// third.
+		f.onConfirm = func() error {
 			if confirms++; confirms > 2 {
 				return errors.New("no leader")
 			}
@@ -39,6 +42,8 @@ func TestRun_KeepsItsBatchWhileWritesFail(t *testing.T) {
 	})
 }
 
+// The sink reads from the end of the topic, and has stored no offset yet. If it reconnected after
+// the failed write, it would start at the new end and skip the message.
 func TestRun_KeepsItsStartOffsetWhileWritesFail(t *testing.T) {
 	withFixture(t, countingScript, func(f *fixture) {
 		f.logID, f.position = "log", queuesink.RestartAt(consume.Latest, time.Now())
@@ -85,6 +90,8 @@ func TestRun_PausesBeforeTheDeliveryLimit(t *testing.T) {
 	})
 }
 
+// Each iteration simulates a crash by going back to the last saved position. The first eight passes
+// connect, and the ninth pauses the task because deliveriesMax is 8.
 func TestRun_CountsDeliveriesAcrossCrashes(t *testing.T) {
 	withFixture(t, countingScript, func(f *fixture) {
 		f.useRedeliveringBroker()

@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// retryDeadLetters runs the current scripts for the dead letters that a user has marked for retry.
-// It does not need the broker.
+// retryDeadLetters runs the current scripts for the dead letters that a user has marked for retry,
+// which are the entries whose Dead field is false. It then waits for more of them, and returns only
+// with an error. It does not need the broker.
 func (s *sink) retryDeadLetters(ctx context.Context, onProgress func(backlog int64)) error {
 	for after := int64(0); ; {
 		var items []item
@@ -41,6 +42,8 @@ func (s *sink) retryDeadLetters(ctx context.Context, onProgress func(backlog int
 	}
 }
 
+// newRetryItem rebuilds the message of a dead letter from e.Origin, and pairs it with its current
+// script. If either is missing, the item has a final failure, and so becomes a dead letter again.
 func (s *sink) newRetryItem(e *deadletter.Entry) item {
 	it := item{message: &consume.Message{}, program: &program{Script: &Script{}}, retried: e}
 	if json.Unmarshal([]byte(e.Origin), it.message) != nil {

@@ -21,7 +21,7 @@ import (
 // Options holds the dependencies of a sink. Try needs only DB, Values and Now.
 type Options struct {
 	DB         *database.DB
-	Values     patch.Values // for cmpxchg(); may be nil
+	Values     patch.Values // the compare-exchange values that scripts read with cmpxchg(); may be nil
 	Now        func() time.Time
 	Key        uint64 // the task's permanent ID
 	Definition Definition
@@ -57,11 +57,13 @@ type sink struct {
 	checkpoints checkpointStore
 	deadLetters deadletter.List
 	restart     Restart
-	// isFresh is set if nothing had been stored since the last restart when Run began. The
-	// restart's starting point then also applies to topics without stored offsets.
-	isFresh         bool
-	status          *statusTracker
-	firstWriteAfter atomic.Pointer[int64] // the database's last etag before the first script write; nil until then
+	// isFresh is set if the status recorded no commit when Run began, as is the case right after an
+	// operator has reset the read position (see Restart). The restart's starting point then also
+	// applies to topics without stored offsets.
+	isFresh bool
+	status  *statusTracker
+	// the database's last etag before this pass first applied a script's writes; nil until then
+	firstWriteAfter atomic.Pointer[int64]
 }
 
 // pauseError is a failure that retrying cannot fix. It pauses the task.
@@ -98,8 +100,9 @@ func Run(ctx context.Context, o Options) error {
 	return ctx.Err()
 }
 
-// awaitPreviousOwnerWrites waits for the previous owner's writes to be replicated here. Without
-// these writes, the messages that it stored would be applied again.
+// awaitPreviousOwnerWrites waits for the previous owner's writes, as recorded in Status.Written, to
+// be replicated here. Without the checkpoints among these writes, the messages that the previous
+// owner stored would be applied again. After catchUpMax it logs a warning and gives up.
 func (s *sink) awaitPreviousOwnerWrites(ctx context.Context) {
 	written, err := changevector.Parse(s.status.current.Written)
 	if err != nil || len(written) == 0 {
@@ -113,9 +116,9 @@ func (s *sink) awaitPreviousOwnerWrites(ctx context.Context) {
 	}
 }
 
-// awaitPeerWrites waits briefly for the writes of the other replicas. A replica that starts at the
-// same time as this node may have stored a batch that it has neither replicated nor reported to the
-// cluster.
+// awaitPeerWrites waits up to peerWritesWaitMax for the other replicas to connect and deliver their
+// writes. A replica that starts at the same time as this node may have stored a batch that it has
+// not replicated yet, and that the saved Status.Written does not cover.
 func (s *sink) awaitPeerWrites(ctx context.Context) {
 	waitCtx, cancel := context.WithTimeout(ctx, peerWritesWaitMax)
 	defer cancel()
@@ -133,7 +136,9 @@ func (s *sink) awaitPeerWrites(ctx context.Context) {
 }
 
 // runWithRetry repeats work with backoff until it succeeds, ctx is canceled or the task has to
-// pause. work calls onProgress whenever it has made progress.
+// pause. name identifies the worker in errors and in the status. work calls onProgress whenever it
+// has made progress, with the number of messages still waiting at the broker; that clears its
+// failure and resets the backoff.
 func (s *sink) runWithRetry(ctx context.Context, name string, work func(ctx context.Context, onProgress func(backlog int64)) error) error {
 	backoff := retry.Backoff{Min: backoffMin, Max: backoffMax}
 	for delay := backoffMin; ; delay = backoff.Next(delay) {

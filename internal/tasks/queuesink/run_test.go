@@ -39,6 +39,8 @@ func TestRun_DeduplicatesWithinWindow(t *testing.T) {
 	})
 }
 
+// The last two steps check that the whole topic is applied once more after a restart at its
+// beginning, and after it was recreated under the same name.
 func TestRun_ResumesFromStoredOffsets(t *testing.T) {
 	withFixture(t, countingScript, func(fx *fixture) {
 		fx.logID, fx.losesAcks = "first", true
@@ -47,7 +49,9 @@ func TestRun_ResumesFromStoredOffsets(t *testing.T) {
 		fx.start()
 		fx.wantDocument("count", `{"N":11}`)
 
-		fx.update(func() { fx.next = 0 }) // as if a previous owner's batch had been replicated late
+		// The broker delivers the stored messages again, as if the offsets of a previous owner had
+		// been replicated here only after this pass connected.
+		fx.update(func() { fx.next = 0 })
 		fx.send(`{"By":100}`)
 		fx.wantDocument("count", `{"N":111}`)
 		fx.sleep(2 * queuesink.WindowDefault) // offsets do not expire
@@ -77,6 +81,8 @@ func TestRun_RestartsASinkThatHasNeverRun(t *testing.T) {
 	})
 }
 
+// The last step stops the pass while it waits for the other replica. It must still acknowledge the
+// batch, because the replica confirms within the grace period.
 func TestRun_AcknowledgesOnlyAfterReplication(t *testing.T) {
 	withFixture(t, countingScript, func(fx *fixture) {
 		fx.replicatedEtag = 0
@@ -121,7 +127,8 @@ func TestRun_IgnoresReceiptsReplicatedAfterFirstWrite(t *testing.T) {
 		fx.update(func() { fx.replicaConnecting = false })
 		fx.wantDocument("count", `{"N":10}`)
 
-		// the write of "count" that came with this receipt lost a conflict with the write above
+		// The receipt of c arrives after the sink's first write, so the write of "count" that came
+		// with it may have lost a conflict. The sink must apply c, once, and still skip a and b.
 		fx.db.MustDo(replicatedReceipt{"c", 2})
 		fx.send(`c={"By":100}`, `a={"By":1}`, `b={"By":10}`, `c={"By":100}`)
 		fx.wantDocument("count", `{"N":110}`)
@@ -138,6 +145,8 @@ func TestRun_WritesNothingAfterLosingOwnership(t *testing.T) {
 	})
 }
 
+// The fixture overwrites "count" in Confirm, which the sink calls between planning the batch and
+// committing it.
 func TestRun_SeesConcurrentWrites(t *testing.T) {
 	withFixture(t, countingScript+`; put('orders/', this); incrementCounter('count', 'all'); put('seen', { N: counter('count', 'all') })`, func(fx *fixture) {
 		fx.onConfirm = func() error {
@@ -154,6 +163,9 @@ func TestRun_SeesConcurrentWrites(t *testing.T) {
 	})
 }
 
+// Messages fail in each of the three steps. An expectation such as "Script 2" gives the step and
+// the line of the script. The test then corrects the script, and retries the dead letters while the
+// broker is down. Finally, the message with the ID "t" is a duplicate, because its retry succeeded.
 func TestRun_StoresAndRetriesDeadLetters(t *testing.T) {
 	withFixture(t, countingScript+";\nif (this.Throw) throw new Error('no');\nif (this.Other) put('user', { '@metadata': { '@collection': 'Other' } })", func(fx *fixture) {
 		fx.db.MustPut("user", `{"@metadata":{"@collection":"Users"}}`)
@@ -207,6 +219,8 @@ func TestRun_PausesWhenMostMessagesFail(t *testing.T) {
 	})
 }
 
+// The delays are 1, 2, 4, 8, 16 and 32 seconds and then one minute each, which allows 15 attempts
+// in ten minutes. "hunter2" is a secret, which the fixture's Redact removes.
 func TestRun_BacksOffFromUnreachableBroker(t *testing.T) {
 	withFixture(t, countingScript, func(fx *fixture) {
 		fx.brokerErr = errors.New("no answer for hunter2")

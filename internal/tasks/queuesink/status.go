@@ -18,14 +18,16 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// Status is stored as the position of a sink's task, so that all nodes report the same status. The
-// sink's actual read position is stored in the database.
+// Status is the state of a sink that all nodes can report. It is stored as JSON in the cluster
+// state, in place of the position that other tasks save there (see Task.Position). The sink's
+// actual read position is stored in the database, as checkpoints.
 type Status struct {
-	Restart    Restart   `json:",omitempty"`
-	Written    string    `json:",omitempty"` // change vector of the writes that the next owner waits for
+	Restart Restart `json:",omitempty"`
+	// change vector of the sink's last commit, which the next owner waits for
+	Written    string    `json:",omitempty"`
 	Backlog    int64     `json:",omitempty"` // approximate number of messages waiting at the broker
 	Duplicates int64     `json:",omitempty"` // messages dropped because of a duplicate ID
-	Reason     string    `json:",omitempty"` // the error after which a script is waiting to retry
+	Reason     string    `json:",omitempty"` // the error after which a worker is waiting to retry, at NextTry
 	NextTry    time.Time `json:",omitzero"`
 	// Deliveries counts, by script name, the consecutive connections on which the broker may have
 	// delivered the same messages. It is saved so that the count survives crashes and changes of
@@ -44,11 +46,14 @@ func (s Status) position() string {
 	return string(text)
 }
 
-// Restart uniquely identifies a restart of a task, and includes its starting point. It is empty if
+// Restart identifies the last time that an operator told the sink to discard its offsets and read
+// its topics from a chosen starting point. It has nothing to do with restarting a server. Its form
+// is "<consume.Start>@<Unix nanoseconds>", where the time makes each restart unique. It is empty if
 // the task was never restarted.
 type Restart string
 
-// RestartAt returns a position that makes a sink ignore its stored offsets and read from start.
+// RestartAt returns a task position (an encoded Status) that makes a sink ignore its stored offsets
+// and read from start.
 func RestartAt(start consume.Start, now time.Time) string {
 	return Status{Restart: Restart(string(start) + "@" + strconv.FormatInt(now.UnixNano(), 10))}.position()
 }
@@ -63,14 +68,15 @@ func (r Restart) start() consume.Start {
 	return consume.Start(start)
 }
 
-// statusTracker maintains the Status of a running sink, and reports it to the task.
+// statusTracker maintains the Status of a running sink, and reports it to the task. A worker is one
+// of the goroutines that Run starts, and is identified by the name that it passes to runWithRetry.
 type statusTracker struct {
 	task Task
 
 	mu       sync.Mutex // guards the fields below; held during calls to task, to keep updates in order
 	current  Status
-	backlogs map[string]int64         // by script
-	failures map[string]workerFailure // by the name of the failing worker
+	backlogs map[string]int64         // by worker name
+	failures map[string]workerFailure // by worker name; only workers that are currently failing
 }
 
 type workerFailure struct {
@@ -141,6 +147,8 @@ func (s *statusTracker) recordFailure(name string, err error, nextTry time.Time)
 	s.update(func() { s.failures[name] = workerFailure{err, nextTry.UTC()} })
 }
 
+// update calls change with s.mu held, recomputes Backlog, Reason and NextTry, and passes the new
+// status to the task. If several workers are failing, it reports the one whose name sorts first.
 func (s *statusTracker) update(change func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

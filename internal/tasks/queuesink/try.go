@@ -33,7 +33,9 @@ type Failure struct {
 	Line, Column int
 }
 
-// Try runs a script for a message on a snapshot, without writing anything.
+// Try runs a script for a message on a snapshot, without writing anything. A failure that is caused
+// by the message or the script is reported in DryRun.Error. The returned error is for failures of
+// the node.
 func Try(ctx context.Context, o Options, s *Script, m *consume.Message) (DryRun, error) {
 	dryRun := DryRun{Commands: []Command{}, Output: []string{}}
 	var plan *patch.Plan
@@ -53,7 +55,9 @@ func Try(ctx context.Context, o Options, s *Script, m *consume.Message) (DryRun,
 	}
 	outcome := plan.Outcome()
 	dryRun.Output = append(dryRun.Output, outcome.Output...)
-	var puts []*patch.Write // unlike outcome.Actions, these writes have the server-generated IDs
+	// puts holds the documents that the script puts, in the order of the "put" entries of
+	// outcome.Actions. Unlike those entries, these writes have the server-generated IDs.
+	var puts []*patch.Write
 	for w := range plan.Writes() {
 		if w.Data != nil {
 			puts = append(puts, w)

@@ -13,12 +13,17 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
+// errContended is the failure of a message that could not be stored in attemptsMax transactions.
 var errContended = fmt.Errorf("other writes keep changing what the script reads, and it takes over %s, so it cannot run while they wait: make it faster",
 	urgentTimeMax)
 
 // store commits items, in one transaction unless they are large or slow or a write is rejected. It
-// returns the database's last etag after the commit. After an error, the first total.done items are
-// committed.
+// returns the database's last etag after the last commit. After an error, the first total.done
+// items are committed.
+//
+// A rejected write rolls back the whole transaction, so store marks that item as failed and tries
+// again. After a transaction that stored only some of the items, the next one takes at most twice
+// as many plus one, which avoids planning many items that would not be committed either.
 func (s *sink) store(ctx context.Context, items []item) (total commitResult, etag int64, err error) {
 	for limit, attempts := len(items), 0; len(items) > 0; {
 		n, err := s.planAhead(ctx, items[:min(limit, len(items))])
@@ -56,7 +61,7 @@ func (s *sink) store(ctx context.Context, items []item) (total commitResult, eta
 // transaction.
 func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 	planState, start, bytes := patch.PlanState{Background: true}, time.Now(), 0
-	planned := map[string]bool{} // by receipt ID
+	planned := map[string]bool{} // the receipts that earlier items of this batch will write, by ID
 	for ; n < len(items) && (n == 0 || bytes < transactionBytesMax && time.Since(start) < planTimeMax); n++ {
 		it := &items[n]
 		if it.message.Marker || it.failureIsFinal {
@@ -79,8 +84,10 @@ func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 		case err != nil && !isMessageFault(err):
 			return 0, err
 		case err != nil:
-			// Only the first item read the real state. An exception in a later one may be due to
-			// writes that planning did not foresee.
+			// An exception thrown by the script is final only for the first item, which saw nothing
+			// but committed data. A later script also saw the planned writes of earlier items,
+			// which may differ from what is committed, so it gets another run inside the
+			// transaction.
 			_, thrown := errors.AsType[*script.ScriptError](err)
 			it.failure, it.failureIsFinal = err, n == 0 || !thrown
 		case it.plan != nil:
@@ -100,7 +107,8 @@ func (s *sink) planAhead(ctx context.Context, items []item) (n int, err error) {
 //
 // A previous owner's receipt does not count if it was replicated here after this pass began to
 // write, because the writes that came with it may have lost a conflict with the writes of this
-// pass.
+// pass. A receipt with an etag above sink.firstWriteAfter therefore counts only if its change
+// vector shows that this pass wrote it.
 func (s *sink) isDuplicate(tx storage.Tx, m *consume.Message) (receiptID string, seen bool, err error) {
 	if m.ID == "" || s.Definition.Window() == 0 {
 		return "", false, nil

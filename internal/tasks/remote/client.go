@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
-// Client is an http.RoundTripper, so it does not follow redirects. It is safe for concurrent use.
+// Client sends authenticated requests to the nodes of another cluster. It is an http.RoundTripper
+// rather than an http.Client, so it does not follow redirects. It is safe for concurrent use.
 type Client struct {
 	transport  *http.Transport
 	tokens     *tokenCache // nil without an API key
@@ -42,6 +43,9 @@ func New(target connection.RavenSettings, node connection.Node) (*Client, error)
 	return c, nil
 }
 
+// newTLSConfig returns the TLS configuration for connecting to target. With an API key, the client
+// presents no certificate. Otherwise it presents the certificate of the connection string, or else
+// the node's own, if there is one.
 func newTLSConfig(target connection.RavenSettings, node connection.Node) (*tls.Config, error) {
 	roots := rootPool(node)
 	if target.Authority != "" && !roots.AppendCertsFromPEM([]byte(target.Authority)) {
@@ -59,7 +63,8 @@ func newTLSConfig(target connection.RavenSettings, node connection.Node) (*tls.C
 			return nil, fault.Errorf(fault.Invalid,
 				"the Certificate of the connection string is not a certificate with its unencrypted key in PEM format")
 		}
-		// a cluster includes its CA in the certificate files that it generates
+		// A cluster appends its CA to the client certificate files that it generates, so also trust
+		// the issuers in the file when verifying the server.
 		for _, der := range pair.Certificate[1:] {
 			if issuer, err := x509.ParseCertificate(der); err == nil {
 				roots.AddCert(issuer)
@@ -68,9 +73,9 @@ func newTLSConfig(target connection.RavenSettings, node connection.Node) (*tls.C
 		clientCert = func() *tls.Certificate { return &pair }
 	}
 	config := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
-	// Send the certificate regardless of the issuers that the server lists: a hub does not list the
-	// issuers of its sinks' certificates, and a server that sees the certificate can explain why it
-	// rejects it.
+	// Send the certificate regardless of the issuers that the server lists. In hub and sink
+	// replication, the hub does not list the issuers of its sinks' certificates. Also, a server
+	// that sees the certificate can explain why it rejects it.
 	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 		if clientCert != nil {
 			if c := clientCert(); c != nil {
@@ -94,7 +99,8 @@ func rootPool(node connection.Node) *x509.CertPool {
 }
 
 // RoundTrip sends a request with the client's credentials. It returns a *RefusedError if the server
-// rejects the login.
+// rejects the login with the API key. A response with status 403 is returned as it is, but discards
+// the cached token, so that the next request logs in again.
 func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
 	origin := req.URL.Scheme + "://" + req.URL.Host
 	bearer, err := c.authorize(req, origin)

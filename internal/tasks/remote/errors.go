@@ -29,12 +29,15 @@ func (e *RefusedError) Error() string {
 }
 
 // ReadRefusal converts a response to an error, and closes its body. It quotes only error responses
-// of database servers, so that a task cannot be used to read from other services.
+// of database servers, so that a task cannot be used to read from other services. It recognizes
+// those responses by a property Type that ends in "Exception".
 func ReadRefusal(resp *http.Response) *RefusedError {
 	defer func() { _ = resp.Body.Close() }()
 	var body struct {
 		Type, Message string
-		Problem       string `json:"type"` // the RFC 9457 property, which would otherwise be decoded into Type
+		// Problem absorbs the lower-case "type" of RFC 9457 problem details. encoding/json ignores
+		// case, and would otherwise decode that property into Type.
+		Problem string `json:"type"`
 	}
 	if json.NewDecoder(io.LimitReader(resp.Body, responseBytesMax)).Decode(&body) != nil || !strings.HasSuffix(body.Type, "Exception") {
 		return &RefusedError{Status: resp.StatusCode}

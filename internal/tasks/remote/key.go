@@ -17,15 +17,22 @@ import (
 // has its own implementation, since it shares no code with the server.
 
 const (
+	// The labels are the HPKE info strings of the two login messages.
 	requestLabel  = "rookery login 1 request"
 	responseLabel = "rookery login 1 response"
 
+	// tokenBytes is the size of a token before it is encoded as text.
 	tokenBytes = 72
-	grantBytes = tokenBytes + 8 // the token and its lifetime, which the server's proof covers
+	// the token and its 8-byte lifetime: the part of the login response that the server's HMAC
+	// covers
+	grantBytes = tokenBytes + 8
 )
 
 var errServerProof = errors.New("the server has not proved that it knows the API key: check the URL")
 
+// apiKey is a parsed API key. signer and proofKey are both derived from the key's seed. signer
+// signs the login request. proofKey verifies the HMAC in the response, with which the server proves
+// that it knows the key too.
 type apiKey struct {
 	id       []byte
 	signer   ed25519.PrivateKey
@@ -50,8 +57,14 @@ func parseKey(text string) (k apiKey, ok bool) {
 	}, true
 }
 
-// beginLogin returns a login request for the node whose public key is serverKey, and a function
-// that verifies the response and extracts the token.
+// beginLogin returns a login request for the node at origin whose public key is serverKey, and a
+// function that verifies the response and extracts the token. Both messages are encrypted with
+// HPKE:
+//
+//	request:  first 8 bytes of SHA-256(serverKey), encrypted(key ID, one-time public key, signature)
+//	response: encrypted(token, lifetime, HMAC of request, token and lifetime)
+//
+// The request is encrypted to serverKey, and the response to the one-time key.
 func (k apiKey) beginLogin(serverKey []byte, origin string) (request []byte, finish func(response []byte) (string, error), err error) {
 	kem := hpke.DHKEM(ecdh.X25519())
 	recipient, err := kem.NewPublicKey(serverKey)

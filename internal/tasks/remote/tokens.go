@@ -30,6 +30,8 @@ type token struct {
 
 type sender func(*http.Request) (*http.Response, error)
 
+// get returns the token for the node at origin, and logs in if there is none or it is due for
+// renewal. Concurrent callers may each log in.
 func (t *tokenCache) get(ctx context.Context, origin string, send sender) (string, error) {
 	t.mu.Lock()
 	cached, start := t.byOrigin[origin], t.now()
@@ -53,6 +55,9 @@ func (t *tokenCache) invalidate(origin string) {
 	delete(t.byOrigin, origin)
 }
 
+// logIn fetches the node's public key, and then exchanges the API key for a token. If the node has
+// rotated its public key in between, the login response carries the new one, and logIn tries again
+// with it.
 func (t *tokenCache) logIn(ctx context.Context, origin string, send sender) (string, error) {
 	_, body, err := doLoginRequest(ctx, send, http.MethodGet, origin+"/.well-known/rookery-login", nil)
 	if err != nil {
@@ -79,8 +84,9 @@ func (t *tokenCache) logIn(ctx context.Context, origin string, send sender) (str
 	return "", errors.New("the server's public key keeps changing: give each node its own address, without a load balancer")
 }
 
-// doLoginRequest sends one request of the login protocol. It accepts status 200, and status 421,
-// whose body has the node's new public key.
+// doLoginRequest sends one request of the login protocol. It accepts status 200, and status 421
+// (Misdirected Request), which means that the request was encrypted to an outdated public key and
+// whose body has the current one. Any other status causes a *RefusedError.
 func doLoginRequest(ctx context.Context, send sender, method, address string, message []byte) (status int, body []byte, err error) {
 	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(message))
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/egress"
 )
 
-// dialTLS connects like net/http, but checks the server's certificate with verify.
+// dialTLS connects like net/http, but checks the server's certificate with the function verify. It
+// sets InsecureSkipVerify only to turn off the built-in check, which verify replaces.
 func dialTLS(ctx context.Context, policy egress.Policy, baseConfig *tls.Config, network, address string) (net.Conn, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {

@@ -9,6 +9,8 @@ import (
 	"time"
 )
 
+// A host name in the common name counts only if the certificate itself is trusted, and not if just
+// its CA is. The last case is a certificate that is valid only for client authentication.
 func TestVerify_RequiresTrustedChainAndHostName(t *testing.T) {
 	public, key, _ := ed25519.GenerateKey(nil)
 	issue := func(issuer *x509.Certificate, c x509.Certificate) *x509.Certificate {

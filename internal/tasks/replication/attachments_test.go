@@ -13,6 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
+// attachmentNames returns the names of a document's attachments, which it extracts from the JSON
+// list that is stored with the document.
 func (r *testReplica) attachmentNames(t *testing.T, id string) (names []string) {
 	t.Helper()
 	err := r.db.View(func(tx *storage.ReadTx) error {
@@ -31,7 +33,8 @@ func (r *testReplica) attachmentNames(t *testing.T, id string) (names []string) 
 }
 
 // Attachments that replicas add concurrently all survive, even if one replica changes the document.
-// An attachment that one replica deletes is removed.
+// An attachment that one replica deletes is removed. Names are case-insensitive, so photo.png and
+// Photo.png collide, and one of them gets "(conflict ...)" added to its name.
 func TestSet_MergesAttachmentsOfConcurrentVersions(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t, a, b, c := g.t, g.replicas[0], g.replicas[1], g.replicas[2]
@@ -56,8 +59,8 @@ func TestSet_MergesAttachmentsOfConcurrentVersions(t *testing.T) {
 	})
 }
 
-// One replica deletes a document while another adds an attachment to it. All replicas agree on the
-// winner, and a new document with that ID inherits nothing.
+// One replica adds an attachment to a document, and another deletes the document later without
+// knowing of it. The delete wins on all replicas, and a new document with that ID inherits nothing.
 func TestSet_DropsAttachmentAddedConcurrentlyWithDelete(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t, a, b := g.t, g.replicas[0], g.replicas[1]

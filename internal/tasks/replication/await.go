@@ -7,8 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/changevector"
 )
 
-// Await blocks until n other replicas durably have the writes that the change vector entry at
-// covers: those of the replica that it names, up to its etag. A replica counts only if isEligible
+// Await blocks until n other replicas durably have the writes that upTo covers, which are the
+// writes of the replica that upTo names, up to its etag. A replica counts only if isEligible
 // accepts its tag at that moment. The only error is the error of ctx, or context.Canceled if the
 // Set is closed; confirmed is then the number of replicas that had confirmed.
 func (s *Set) Await(
@@ -60,8 +60,8 @@ func (s *Set) nextConfirmationLocked() <-chan struct{} {
 	return s.confirmed
 }
 
-// countHoldersLocked returns the number of replicas that isEligible accepts and that have reached
-// the position at.
+// countConfirmedLocked returns the number of other replicas that isEligible accepts and that have
+// the writes that upTo covers.
 func (s *Set) countHoldersLocked(at changevector.Entry, isEligible func(tag string) bool) (n int) {
 	for tag, l := range s.links {
 		if l.hasPosition(at) && isEligible(tag) {
@@ -71,19 +71,23 @@ func (s *Set) countHoldersLocked(at changevector.Entry, isEligible func(tag stri
 	return n
 }
 
-// hasPosition reports whether the other replica has confirmed a position, or is the replica that
-// wrote it.
+// hasWritesUpTo reports whether the other replica has the writes that upTo covers, because it has
+// confirmed them or has made them itself.
 func (l *link) hasPosition(at changevector.Entry) bool {
 	tag, id := l.set.opts.DB.Store().LastWriter()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if at.Tag == tag && at.DatabaseID == id && l.drainedEtag >= at.Etag {
-		return true // the etags after the last local write belong to changes of other replicas
+		// upTo.Etag may be higher than this replica's last own write, because received changes take
+		// etags too. The other replica's known vector then does not reach it, although that replica
+		// has every local write; see markDrained.
+		return true
 	}
 	return changevector.SameReplica(l.member.Replica, at.DatabaseID) || l.known.Includes(at)
 }
 
-// confirm records the other replica's known vector, and wakes the callers that wait for it.
+// confirm records the known vector that the other replica has reported, and wakes the callers that
+// wait for confirmations.
 func (l *link) confirm(peerKnown changevector.Vector) {
 	tag, id := l.set.opts.DB.Store().LastWriter()
 	now := l.set.opts.Now()

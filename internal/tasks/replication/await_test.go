@@ -12,8 +12,8 @@ import (
 )
 
 // await waits up to timeout until n other replicas have the writes of source, and returns the
-// result of Set.Await. It checks that at least as many replicas as Await reported have the document
-// id.
+// result of Set.Await. It checks that at least as many replicas as Await reported really have the
+// document with the given ID.
 func (g *group) await(source *testReplica, id string, n int, timeout time.Duration) (confirmed int, err error) {
 	g.t.Helper()
 	ctx, cancel := context.WithTimeout(g.t.Context(), timeout)

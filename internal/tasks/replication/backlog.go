@@ -19,12 +19,14 @@ type Lag struct {
 // after any etag.
 type backlog struct{ samples []backlogSample }
 
-// backlogSample records the database's write position at one time. The first sample of a backlog
-// represents the empty database, and is never removed.
+// backlogSample records how much had been written to the database at one time. The first sample of
+// a backlog represents the empty database, with etag 0, and is never removed.
 type backlogSample struct {
-	at    time.Time
-	etag  int64 // the last etag
-	bytes int64 // total bytes written
+	at   time.Time
+	etag int64 // the last etag
+	// bytes written since the database was opened; negative in the first sample if it was not empty
+	// then
+	bytes int64
 }
 
 // backlogSamplesMax allows one sample per second for ten minutes. Beyond that, older samples are
@@ -52,7 +54,8 @@ func (b *backlog) add(now time.Time, etag, bytes int64) {
 	b.samples = kept
 }
 
-// trim drops the samples that are not needed to compute the lag after upto or any later etag.
+// trim drops the samples that are not needed to compute the lag after upto or any later etag. It
+// keeps the first sample, and the last one before upto, from which lagAfter interpolates.
 func (b *backlog) trim(upto int64) {
 	i, _ := slices.BinarySearchFunc(b.samples, upto, compareSample)
 	if i = min(i, len(b.samples)-1); i > 2 {
@@ -60,7 +63,9 @@ func (b *backlog) trim(upto int64) {
 	}
 }
 
-// lagAfter returns the lag of a replica that has all changes up to etag.
+// lagAfter returns the lag of a replica that has all changes up to etag. It estimates the bytes by
+// linear interpolation between the two samples around etag, and takes the time of the later of
+// these samples as the time of the oldest missing change.
 func (b *backlog) lagAfter(etag int64, now time.Time) Lag {
 	i, _ := slices.BinarySearchFunc(b.samples, etag+1, compareSample)
 	if i == 0 || i == len(b.samples) {
@@ -88,7 +93,8 @@ func (s *Set) lagAfterLocked(etag int64) Lag {
 	return lag
 }
 
-// isRelaying reports whether a link relays the changes of other replicas within relayLagMax.
+// isRelaying reports whether a link is connected, sends as a regular source rather than as a mentor
+// or on standby, and is less than relayLagMax behind in relaying the changes of other replicas.
 func (b *backlog) isRelaying(l *LinkState, now time.Time) bool {
 	return l.Connected && !l.Standby && !l.Feeding && b.lagAfter(l.Relayed, now).Duration < relayLagMax
 }
@@ -97,8 +103,8 @@ func compareSample(sample backlogSample, etag int64) int {
 	return int(min(1, max(-1, sample.etag-etag)))
 }
 
-// Measure samples the database's write position, from which States computes the lag of other
-// replicas. Call it about once per second.
+// Measure samples the database's last etag and the bytes written to it, from which States and Peers
+// compute the lag of other databases. Call it about once per second.
 func (s *Set) Measure() error {
 	db := s.opts.DB
 	last, err := readLastEtag(db)
@@ -110,7 +116,9 @@ func (s *Set) Measure() error {
 	defer s.mu.Unlock()
 	if s.backlog.samples == nil {
 		initialBytes := db.Batches().Bytes
-		if last > 0 { // estimate the writes before this node started by the size of the database
+		// The byte counter starts at zero when the database is opened. Place the empty database
+		// below zero by the size of the files, as an estimate of all earlier writes.
+		if last > 0 {
 			initialBytes -= int64(db.StorageStats().UsedPages) * pageBytes
 		}
 		s.backlog.samples = []backlogSample{{at: s.opts.Now(), bytes: initialBytes}}

@@ -51,7 +51,8 @@ func TestStates_ReportsLag(t *testing.T) {
 	})
 }
 
-// Hours of writes take a bounded number of samples, and the estimate stays roughly correct.
+// The lag estimate stays roughly correct after hours of writes, when older samples have been
+// thinned out.
 func TestStates_ReportsLongLag(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	withGroup(t, 2, func(g *group) {

@@ -34,7 +34,8 @@ func readVectors(tx *storage.ReadTx, store *bundle.Store) (v replicaVectors, err
 }
 
 // needsCensus reports whether other replicas may have purged tombstones that this replica has not
-// seen, given another replica's settled vector. An empty replica never needs a census.
+// seen. That is the case if peerSettled, another replica's settled vector, covers writes that this
+// replica neither has nor already regards as settled. An empty replica never needs a census.
 func (v *replicaVectors) needsCensus(peerSettled changevector.Vector) bool {
 	return len(v.known) > 0 && !docstore.Contains(changevector.Merge(v.known, v.settled), peerSettled)
 }
@@ -44,8 +45,8 @@ func (v *replicaVectors) needsCensus(peerSettled changevector.Vector) bool {
 var errNeedsCensus = errors.New("this replica was away for so long that it has to be compared with the others first")
 
 // errCensusRan ends the sessions of other sources after a census, because their batches in flight
-// may contain documents that it deleted. They reconnect, and check whether they need a census
-// themselves.
+// may contain documents that the census deleted. Those sources reconnect, and the handshake shows
+// them whether they have missed the deletes too.
 var errCensusRan = errors.New("this replica was compared with another one")
 
 // checkNeedsCensus returns errNeedsCensus if this replica needs a census, given another replica's
@@ -63,8 +64,13 @@ func (s *Set) checkNeedsCensus(peerSettled changevector.Vector) error {
 	})
 }
 
-// handshake opens an outgoing session, and sends a census if the receiver asks for one. outdated
-// reports that this replica has missed deletes, but continues anyway because it is handing over.
+// handshake opens an outgoing session. It sends the OpenRequest, waits until the receiver accepts
+// it, checks the response for signs that this replica was rolled back, and sends a census if the
+// receiver asks for one.
+//
+// If this replica needs a census itself, handshake returns errNeedsCensus, unless the replica is
+// handing over. In that case it succeeds with missedDeletes set. conn may be set even if there is
+// an error, and the caller must then still wipe it.
 func (l *link) handshake(ctx context.Context, rawConn *transport.Conn) (conn *sealedConn, response openResponse, outdated bool, err error) {
 	db := l.set.opts.DB
 	var local replicaVectors
@@ -111,8 +117,9 @@ func (l *link) handshake(ctx context.Context, rawConn *transport.Conn) (conn *se
 	if err != nil {
 		return conn, response, false, err
 	}
-	// A replica that is handing over receives no census, and needs none. A census deletes only
-	// settled versions, which the receiver already knows and which are therefore not sent.
+	// A replica that is handing over receives no census, and can send without one. A census would
+	// delete only settled versions. The receiver's known vector already covers those, so they are
+	// not sent and cannot be resurrected.
 	if err = l.set.checkNeedsCensus(peerSettled); errors.Is(err, errNeedsCensus) && l.set.handsOver() {
 		return conn, response, true, nil
 	}
@@ -190,7 +197,8 @@ func (r *receiver) receiveCensus(ctx context.Context, conn *sealedConn, settled 
 }
 
 // checkRetention counts the tombstones retained for a disconnected replica, and marks the replica
-// overdue if there are too many.
+// overdue if there are more than Options.HeldTombstonesMax. The replica is not overdue, however,
+// while it has an incoming session here, or while this replica does not reach a majority.
 func (l *link) checkRetention(ctx context.Context, consumer *database.Consumer) {
 	if l.set.handsOver() {
 		return // a replica that is leaving must not advance the settled vector
@@ -199,8 +207,9 @@ func (l *link) checkRetention(ctx context.Context, consumer *database.Consumer) 
 	if err != nil {
 		return // the database is closing
 	}
-	// The lock ensures that a source that is accepted later sees the settled vector that excludes
-	// the overdue replica.
+	// receiver.accept takes censusLock too. A session from the overdue replica is therefore either
+	// accepted before this check, which then sees it, or afterwards, when the settled vector
+	// already excludes that replica.
 	defer l.set.censusLock.lock()()
 	overdue := (l.isOverdue() || held > l.set.opts.HeldTombstonesMax) && !l.set.isReceivingFrom(l.member.Replica) && l.set.reachesMajority()
 	if overdue && !l.isOverdue() {
@@ -275,13 +284,15 @@ func (l *link) isConnected() bool {
 }
 
 // markConnected resets the link's state for a new session, and resumes retaining tombstones for the
-// replica.
+// replica. confirmed is the initial value of LinkState.Confirmed.
 func (l *link) markConnected(consumer *database.Consumer, confirmed int64) {
 	consumer.SetStallReason("")
 	consumer.SetOverdue(false)
 	l.updateState(func(s *LinkState) {
 		s.Connected, s.Confirmed, s.Err, s.HeldTombstones, s.Overdue = true, confirmed, nil, 0, false
-		s.Durable, l.drainedEtag = 0, 0 // The peer may have been rolled back.
+		// Forget the earlier confirmations, because the other replica may have been rolled back
+		// since.
+		s.Durable, l.drainedEtag = 0, 0
 	})
 }
 

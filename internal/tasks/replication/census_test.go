@@ -26,6 +26,10 @@ func (g *group) purgeTombstones() (n int) {
 
 // A replica that was offline beyond the tombstone limit applies the missed deletes and keeps its
 // own writes. All replicas end up equal.
+//
+// A deletes 10 of the 20 documents and recreates docs/0, which leaves 9 tombstones on each of A and
+// B. The 13 documents at the end are the 10 that were never deleted, docs/0, and the two that C
+// wrote.
 func TestSet_CensusAfterLongOutage(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t, a, c := g.t, g.replicas[0], g.replicas[2]
@@ -65,7 +69,8 @@ func TestSet_CensusAfterLongOutage(t *testing.T) {
 	})
 }
 
-// Replicas converge regardless of which ones are offline and how often tombstones are purged.
+// Replicas converge regardless of which ones are offline and how often tombstones are purged. The
+// environment variables are the same as for TestSet_RandomHistories.
 func TestSet_RandomOutages(t *testing.T) {
 	tiertest.Medium(t)
 	runs, firstSeed := envUint("ROOKERY_REPLICATION_RUNS", 20), envUint("ROOKERY_REPLICATION_SEED", 1)
@@ -118,7 +123,8 @@ func (h *history) outageStep() {
 	}
 }
 
-// setTombstoneLimit sets HeldTombstonesMax, and restarts all replicas.
+// setTombstoneLimit sets HeldTombstonesMax, and restarts all replicas. Some tests pass the current
+// limit just to restart them.
 func (g *group) setTombstoneLimit(limit int64) {
 	g.heldTombstonesMax = limit
 	for _, replica := range g.replicas {

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// applyClusterTxEverywhere applies a cluster-wide transaction on every replica.
+// applyClusterTxEverywhere applies a cluster-wide transaction on every replica. A write without
+// Data is a delete.
 func (g *group) applyClusterTxEverywhere(index int64, writes ...database.ClusterTxWrite) {
 	g.t.Helper()
 	for i := range g.replicas {
@@ -17,13 +18,15 @@ func (g *group) applyClusterTxEverywhere(index int64, writes ...database.Cluster
 	}
 }
 
-// announceApplied notifies every replica that all have applied the transactions up to index.
+// announceApplied notifies every replica that all have applied the transactions up to raftIndex.
 func (g *group) announceApplied(index int64) {
 	for _, replica := range g.replicas {
 		replica.set.SetAppliedTransactions(docstore.ClusterTxsUpTo(replicaID(g.idBase+200), index))
 	}
 }
 
+// A tombstone can be purged once every transaction in its change vector has been announced as
+// applied. The tombstone of docs/2 includes transaction 5, and the tombstone of docs/1 transaction 6.
 func TestSet_RemovesTombstonesOfClusterWideWrites(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, g := env.t, env.addGroup(3)
@@ -66,6 +69,7 @@ func TestSet_SendsClusterWideDeleteThatHadNoEffectElsewhere(t *testing.T) {
 	})
 }
 
+// wantTombstonesOn purges tombstones on all replicas, and checks how many are left on one of them.
 func (g *group) wantTombstonesOn(replicaIndex int, want int64) {
 	g.t.Helper()
 	if got := g.purgeAndCount()[replicaIndex]; got != want {
@@ -91,8 +95,9 @@ func TestSet_ClusterWideTombstoneDoesNotDeleteSuccessor(t *testing.T) {
 	})
 }
 
-// A replica whose log is replayed from an older state encounters transactions that it already
-// knows.
+// Replica B applies a transaction that its known vector already covers, as happens when a replica
+// replays the Raft log from an older state. The document has been deleted and its tombstone purged
+// in the meantime, and it must not come back.
 func TestSet_KnownTransactionDoesNotReviveDocument(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, g := env.t, env.addGroup(2)
@@ -108,9 +113,9 @@ func TestSet_KnownTransactionDoesNotReviveDocument(t *testing.T) {
 	})
 }
 
-// The document was restored from a cluster whose log was longer than this one's, so it has a higher
-// Raft index than the new cluster-wide transaction. That transaction must still win over a
-// concurrent ordinary write.
+// The document was restored from another cluster, whose Raft log was longer. Its change vector
+// therefore has a higher Raft index (9000) than the new cluster-wide transaction (5). That
+// transaction must still win over a concurrent ordinary write.
 func TestSet_ClusterWideWriteWinsInARestoredDatabase(t *testing.T) {
 	withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
 		t := g.t

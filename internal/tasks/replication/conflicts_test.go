@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// A new replica receives all versions of a document in conflict.
+// A replica that does not have a document yet receives all of its conflicting versions.
 func TestSet_ReplicatesConflictsToNewReplicas(t *testing.T) {
 	withGroup(t, 2, func(g *group) {
 		t := g.t

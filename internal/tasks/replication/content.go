@@ -32,8 +32,8 @@ func sendChunks(content *database.ContentReader, send func(kind byte, body []byt
 	}
 }
 
-// receiveContent stores the content that sendChunks sends. ok is false if the sender no longer has
-// the content.
+// receiveContent stores the content that sendChunks sends, and checks that it has the hash h. ok is
+// false if the sender no longer has the content.
 func receiveContent(
 	ctx context.Context, uploads *database.Uploads, h blob.Hash, receive func() (kind byte, body []byte, err error),
 ) (c bundle.Content, ok bool, err error) {

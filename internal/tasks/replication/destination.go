@@ -8,21 +8,29 @@ import (
 )
 
 // destination is the progress record of a database outside the group that receives changes. All
-// replicas share it. Each field only moves forward, so records can be merged in any order.
+// replicas of this group share it, and store it as JSON. Records can be merged in any order: the
+// record with more Rollbacks supplies the progress, and otherwise each field only moves forward.
 type destination struct {
-	Key                  string // digest of the link, the peer, and the remote database and link
-	Link, Peer           string
+	Key string // digest of Link, Peer, and the remote side's group ID and link name
+	// Link and Peer are as in Session.
+	Link, Peer string
+	// the remote database's name and group ID
 	Database, DatabaseID string
 	Seen                 time.Time // when the destination was last in a session, accurate to a minute
-	Acknowledged         time.Time `json:",omitzero"`
-	MissedDeletes        bool      `json:",omitempty"`
-	Streams              []stream  // the current stream comes first
+	// when the destination last acknowledged a batch or an offer
+	Acknowledged time.Time `json:",omitzero"`
+	// tombstones were purged before the destination received them
+	MissedDeletes bool     `json:",omitempty"`
+	Streams       []stream // at most streamsMax, sorted with the current stream first
 
-	Marks string `json:",omitempty"` // the high-water marks of the destination's replicas, as one change vector
-	// like Marks, but taken from the batches that the destination has sent over other links
+	// Marks holds the high-water marks (see external_rollback.go) of the destination's replicas,
+	// merged into one change vector.
+	Marks string `json:",omitempty"`
+	// Received is like Marks, but is taken from the batches that the destination has sent here over
+	// other links.
 	Received string `json:",omitempty"`
-	// Rollbacks counts how often the destination has lost changes. Streams and Marks are reset each
-	// time.
+	// Rollbacks counts how often the destination was found to have lost changes. Streams, Marks and
+	// Received are reset each time.
 	Rollbacks int `json:",omitempty"`
 	Resent    int `json:",omitempty"` // the value of Rollbacks when the destination last caught up after a rollback
 }
@@ -32,10 +40,13 @@ type destination struct {
 type stream struct {
 	Paths []string
 	Began time.Time
-	Upto  map[string]int64 // by replica ID, the etag in that replica's feed
+	// Upto maps the ID of each replica of this group to the etag in its change feed up to which the
+	// destination has the changes that Paths allows.
+	Upto map[string]int64
 }
 
-// position returns the etag in a replica's feed up to which the destination needs no more changes.
+// position returns the etag in the feed of one of this group's replicas up to which the destination
+// needs no more changes.
 func (d *destination) position(replica string) int64 {
 	if len(d.Streams) == 0 {
 		return 0
@@ -66,6 +77,9 @@ func (s *stream) advance(upto map[string]int64) (changed bool) {
 }
 
 // merge merges another record of the same destination into d, and reports whether d changed.
+// Streams and marks from before a rollback are obsolete, so they are taken only from the record
+// with the higher Rollbacks, or from both if the counts are equal. Beyond streamsMax, the oldest
+// stream is dropped.
 func (d *destination) merge(other *destination) (changed bool) {
 	keepLater := func(local *time.Time, remote time.Time) {
 		if remote.After(*local) {

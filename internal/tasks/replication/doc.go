@@ -5,6 +5,23 @@
 // Start at Set (set.go). It keeps one outgoing link to each other member of the database group
 // (link.go), and receives their batches (receive.go).
 //
+// # Terms
+//
+//   - The source sends changes, and the receiver applies them. A tag, such as "A", names a node.
+//   - A change, also called a row, is one entry of the change feed: a document, a tombstone, a
+//     revision, a group of counters, a time series segment, and so on. An item is a change as it is
+//     encoded in a batch.
+//   - A content is the data of an attachment. It is identified by its hash, and is transferred
+//     separately from the changes that refer to it.
+//   - A position is an etag in one replica's change feed. Within a group it is a pair of etags
+//     (bundle.Position): one for the source's own writes, and one for the writes of other replicas,
+//     which the source relays.
+//   - A replica is handing over if it is about to be deleted. It sends the changes that only it
+//     has, and receives nothing.
+//   - The unexported types link and session are for replication within the group. The exported
+//     types Link and Session are for external replication, which is with databases outside the
+//     group.
+//
 // # Within a group
 //
 // A source reads its change feed in etag order (reader.go) and sends the changes that the receiver
@@ -14,8 +31,8 @@
 // Batches also carry two change vectors. The known vector describes the writes that a replica has,
 // which keeps a change from crossing a link twice. The settled vector describes the writes that all
 // replicas have; a tombstone is purged once it is settled. A replica that was offline for so long
-// that tombstones were purged without it compares its documents with a source in a census
-// (census.go).
+// that tombstones were purged without it compares its documents with a source in a census. A census
+// is part of the handshake that opens a session; both are in census.go.
 //
 // A new or lagging replica is fed: it receives everything from a single source, its mentor
 // (mentor.go, feeding.go), which slows down while it serves clients (pacer.go).
@@ -34,9 +51,13 @@
 //
 // Set.Exchange (external_session.go) runs a session with a database outside the group. A session
 // has a sending half (external_export.go, external_reader.go) and a receiving half
-// (external_import.go). All replicas know the progress of each destination (external_state.go) and
-// retain tombstones for it (peer_tracker.go). The rationale is in docs/adr/0101, and the messages
-// are in docs/format/external-replication.md.
+// (external_import.go). A destination is an outside database to which this group sends. All
+// replicas know the progress of each destination (external_state.go) and retain tombstones for it
+// (peer_tracker.go).
+//
+// The change vector of an external change lists its holders, which are the groups known to have
+// that version. A change is not sent to a holder, which prevents loops. The rationale is in
+// docs/adr/0101, and the messages are in docs/format/external-replication.md.
 //
 // # Concurrency
 //

@@ -62,8 +62,9 @@ func (env *testEnv) addGroup(n int, options ...func(*group)) *group {
 	return g
 }
 
-// externalTask is a replication task of the group from, which dials the group to. clientSession
-// configures the side that dials, and serverSession the side that accepts.
+// externalTask is a replication task between two groups. The group in the field from has the task
+// and dials the other. clientSession configures the side that dials, and serverSession the side
+// that accepts.
 type externalTask struct {
 	from, to                     *group
 	clientSession, serverSession replication.Session
@@ -83,7 +84,8 @@ func newFlow(t *testing.T, paths ...string) *replication.Flow {
 	return &replication.Flow{Paths: parsed}
 }
 
-// addReplication creates an external replication task, which is not connected yet.
+// addReplication creates a one-way replication task that sends all documents. It is not connected
+// yet.
 func (env *testEnv) addReplication(from, to *group) *externalTask {
 	task := &externalTask{
 		from: from, to: to, clientSession: replication.Session{Link: fmt.Sprint(len(env.tasks)), Send: newFlow(env.t)},
@@ -111,8 +113,8 @@ func (g *group) addLink(link replication.Link) {
 	}
 }
 
-// connect starts a session between the replicas with the given indexes in the two groups, replacing
-// the previous session.
+// connect starts a session, replacing the previous one. from and to are the indexes of the replicas
+// that take part, in the dialing and in the accepting group.
 func (e *externalTask) connect(from, to int) *externalTask {
 	e.disconnect()
 	var ctx context.Context
@@ -165,10 +167,15 @@ func advanceTime(d time.Duration) {
 // settle advances virtual time far enough for replication to finish.
 func settle() { advanceTime(10 * time.Second) }
 
+// vectorPattern matches the text of a change vector.
 var vectorPattern = regexp.MustCompile(`[A-Z]+:\d+-[\w+/]{22}(, [A-Z]+:\d+-[\w+/]{22})*`)
 
-// dumpLines returns the replica's content in a form that is comparable across groups. It includes
-// only documents with the given ID prefix, and their revisions if requested.
+// dumpLines returns the replica's content as sorted lines, in a form that is comparable across
+// groups. It includes only documents with the given ID prefix, and their revisions if requested.
+//
+// It prefixes the indented lines of counters and time series with their document's ID. It reduces
+// each change vector to its version (see changevector.Vector.Version), which is the same in all
+// groups, and drops long runs of zeros from the IDs for readability.
 func (r *testReplica) dumpLines(t *testing.T, prefix string, withRevisions bool) (lines []string) {
 	t.Helper()
 	documentID := ""
@@ -176,7 +183,8 @@ func (r *testReplica) dumpLines(t *testing.T, prefix string, withRevisions bool)
 		if strings.HasPrefix(line, " ") {
 			line = documentID + line
 		}
-		// in a ring, groups that created a series concurrently may each keep their own casing
+		// In a ring of groups, those that created a time series concurrently may each keep their
+		// own casing of its name.
 		line = strings.ReplaceAll(line, "Pulse", "pulse")
 		documentID, _, _ = strings.Cut(line, " ")
 		if !strings.HasPrefix(documentID, prefix) || !withRevisions && strings.Contains(line, " revision ") {
@@ -192,7 +200,8 @@ func (r *testReplica) dumpLines(t *testing.T, prefix string, withRevisions bool)
 	return lines
 }
 
-// wantSame checks that all replicas of the given groups have the same content.
+// wantSame checks that all replicas of the given groups have the same content, and returns that
+// content. prefix and withRevisions are as for dumpLines.
 func (env *testEnv) wantSame(prefix string, withRevisions bool, groups ...*group) []string {
 	env.t.Helper()
 	want := groups[0].replicas[0].dumpLines(env.t, prefix, withRevisions)
@@ -206,7 +215,8 @@ func (env *testEnv) wantSame(prefix string, withRevisions bool, groups ...*group
 	return want
 }
 
-// wantIDs checks that every replica of the group has exactly the given documents.
+// wantIDs checks that every replica of the group has exactly the given documents. Without
+// arguments, it checks that there are none.
 func (g *group) wantIDs(want ...string) {
 	g.t.Helper()
 	for _, replica := range g.replicas {
@@ -220,6 +230,8 @@ func (g *group) wantIDs(want ...string) {
 	}
 }
 
+// document returns a document and its JSON text, or zero values if it does not exist. It clears
+// d.Data, which is valid only during the transaction.
 func (r *testReplica) document(t *testing.T, id string) (d docstore.Document, body string) {
 	t.Helper()
 	must(t, r.db.View(func(tx *storage.ReadTx) (err error) {
@@ -253,9 +265,11 @@ func (g *group) purgeAndCount() (left []int64) {
 	return left
 }
 
+// wantTombstones lets replication finish, purges all tombstones that may be purged, and checks that
+// want of them are left on each replica.
 func (g *group) wantTombstones(want int64) {
 	g.t.Helper()
-	advanceTime(25 * time.Second) // links within the group advance their consumers only infrequently
+	advanceTime(25 * time.Second) // longer than consumerAckInterval, so that the links have released the tombstones
 	if left := g.purgeAndCount(); slices.Min(left) != want || slices.Max(left) != want {
 		g.t.Errorf("the replicas of group %d keep %v tombstones, want %d", g.idBase, left, want)
 	}

@@ -18,41 +18,49 @@ type EpochOptions struct {
 	// IsNew means that the replica was created while this process ran. If its files contain no
 	// write of its own, it cannot have lost any writes.
 	IsNew bool
-	// HasUnverifiableReaders reports whether the replica's changes go to a system that stores its
-	// own position in them, such as the destination of an ETL task. It may be nil.
+	// HasUnverifiableReaders reports whether the replica's changes go to a system that stores how
+	// far it has received them, such as the destination of an ETL task. Such a system cannot be
+	// asked whether it is ahead of the files, so the replica then starts an epoch. It may be nil.
 	HasUnverifiableReaders func() bool
-	// Consumed returns the highest etag of this replica that the saved position of a task includes.
-	// It may be nil.
+	// Consumed returns the highest etag of this replica that any task, such as a subscription, has
+	// saved as processed in the cluster state. An etag beyond the files shows that they were rolled
+	// back. It may be nil.
 	Consumed func() int64
-	// Rand generates the ID of an epoch. The Set owns it.
+	// Rand generates the ID of an epoch. The caller must not use it after passing it to New.
 	Rand *rand.Rand
 }
 
 // epochGuard decides, at the first write after the database was opened, whether the replica
-// continues its last epoch.
+// continues its last epoch. If its files were rolled back, continuing would reuse etags that other
+// databases have already seen, and they would skip the new writes.
 //
-// The files cannot show whether they were rolled back; only the peers can. The replica continues
-// its epoch if every peer has confirmed that it has received nothing newer than the files.
-// Databases outside the group cannot all be asked, so they always cause a new epoch.
+// The files cannot show whether they were rolled back; only the other replicas, the peers, can. The
+// replica continues its epoch if every peer has confirmed that it has received nothing newer than
+// the files. Databases outside the group cannot all be asked, so external replication causes a new
+// epoch in the cases that externalState.needsEpoch describes.
 type epochGuard struct {
 	set        *Set
 	etagAtOpen int64 // the last etag when the database was opened
-	isNew      bool
+	// EpochOptions.IsNew is set, and the files contain no write of this replica
+	isNew bool
 
 	mu sync.Mutex
-	// decide has run, or epochs are disabled
+	// decided is set once the method decide has run, and from the start if epochs are disabled.
 	decided    bool
-	nextID     string       // the ID of the next epoch, if a hello has announced it
+	nextID     string       // the ID of the next epoch, if writerID has already announced it to another cluster
 	epochAfter int64        // the etag after which this process's latest epoch begins; 0 if it has started none
 	lostEtag   int64        // the highest etag that a peer has and the files lack; 0 if there is none
 	fork       *forkCommand // planned and not yet committed
-	isForking  bool
+	// runFork is committing the fork
+	isForking bool
 	// sentExternally is the highest position sent to any database outside the group since the
 	// database was opened.
 	sentExternally int64
 
-	// The maps below are keyed by the peer's replica ID.
-	confirmed    map[string]bool  // the peer has nothing newer than the files
+	// confirmed, attempted, sent and acknowledged are keyed by the peer's replica ID.
+	// the peer has nothing newer than the files, and no earlier session can still store a batch
+	// there
+	confirmed    map[string]bool
 	attempted    map[string]bool  // the first handshake has ended, whatever the result
 	changed      chan struct{}    // closed and replaced when attempted grows
 	sent         map[string]int64 // the highest position sent since the database was opened
@@ -70,7 +78,8 @@ func newEpochGuard(s *Set) *epochGuard {
 	}
 	store := s.opts.DB.Store()
 	var written changevector.Vector
-	// If the read fails, no peer confirms the files, which is safe.
+	// If the read fails, etagAtOpen stays 0 and isNew stays false. A peer that has any write of
+	// this replica then appears to be ahead, which errs toward starting an epoch.
 	err := s.opts.DB.View(func(tx *storage.ReadTx) (err error) {
 		if g.etagAtOpen, err = store.LastEtag(tx); err == nil {
 			written, err = store.AuthoredVector(tx)
@@ -118,9 +127,10 @@ func (g *epochGuard) decide() (docstore.Epoch, bool) {
 	return epoch, true
 }
 
-// newEpochLocked returns the next epoch. The epoch begins at the current time in microseconds,
-// which is higher than any etag that lost writes can have had. That keeps positions in the change
-// feed valid and generated document IDs unique.
+// newEpochLocked returns the next epoch. Its etags start at the current time in Unix microseconds,
+// which is higher than any etag that lost writes can have had. No etag is therefore used twice, so
+// the positions that consumers have saved in the change feed stay valid, and document IDs generated
+// from etags stay unique.
 func (g *epochGuard) newEpochLocked() docstore.Epoch {
 	opts := &g.set.opts
 	g.epochAfter = min(opts.Now().UnixMicro(), epochClockMax)
@@ -139,9 +149,10 @@ func (g *epochGuard) nextIDLocked() string {
 	return g.nextID
 }
 
-// writerID returns the ID that the replica's next write is expected to have, without forcing the
-// decision. A replica that sends to another cluster starts an epoch at its first write, unless it
-// is new.
+// writerID returns the ID under which the replica is expected to make its next write, for the hello
+// of an external session. Before the first write, it does not run decide, but predicts the result:
+// a replica with external replication starts an epoch unless it is new. It then reserves the ID of
+// that epoch.
 func (g *epochGuard) writerID() string {
 	opts := &g.set.opts
 	mayStartEpoch := opts.Epochs != nil && !g.isNew && opts.Epochs.Allowed()
@@ -186,6 +197,11 @@ func (g *epochGuard) recordAcknowledged(replica string, to bundle.Position) {
 
 // verify compares a peer's response to the handshake with what this replica has written, and
 // returns the position from which to read the change feed for that peer.
+//
+// Normally that is the position that the peer reports. If the peer has a position that neither the
+// files nor this process can account for, or knows a write beyond the last etag, this replica was
+// rolled back. verify then records the loss, plans a fork if etags were already reused, and returns
+// a position no later than etagAtOpen, so that everything written since is sent.
 func (g *epochGuard) verify(peer Member, response *openResponse, peerKnown changevector.Vector) (bundle.Position, error) {
 	last, err := readLastEtag(g.set.opts.DB)
 	if err != nil {
@@ -241,8 +257,10 @@ func (g *epochGuard) recordAttempt(replica string) {
 	}
 }
 
-// awaitHandshakes delays an incoming session until every peer has been tried once, for at most
-// handshakeWaitMax. Otherwise the first batch after an ordinary restart would often start an epoch.
+// awaitHandshakes delays an incoming session until this replica has tried once to connect to every
+// peer, for at most handshakeWaitMax. Storing a received batch is a write, and so runs decide.
+// Without the wait, that would often happen before all peers have confirmed the files, and an
+// ordinary restart would start an epoch.
 func (g *epochGuard) awaitHandshakes(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeWaitMax)
 	defer cancel()

@@ -16,7 +16,7 @@ const (
 // Ack is the acknowledgement that the receiving side of external replication sends.
 type Ack = externalAck
 
-// EncodeBatch encodes items as a batch message.
+// EncodeBatch encodes items as a batch message that ends at the sender's etag 1.
 func EncodeBatch(items ...bundle.Item) []byte {
 	b := batch{batchHeader: batchHeader{To: bundle.Position{Own: 1}, Items: len(items)}}
 	for i := range items {

@@ -10,8 +10,8 @@ import (
 // Link describes a task through which the database exchanges changes with databases outside its
 // group.
 type Link struct {
-	// Name is unique within the database, and does not change when the task is renamed or edited.
-	// The link's change feed consumer is named "external/" plus Name. It has at most 128 bytes.
+	// Name is unique within the database, has at most 128 bytes, and does not change when the task
+	// is renamed or edited. The link's change feed consumer is named "external/" plus Name.
 	Name string
 	// Sends indicates that the link sends changes. Tombstones are then retained for its
 	// destinations, even while the task is disabled.
@@ -32,11 +32,11 @@ type Flow struct {
 // Session configures this side of a connection. Changes flow in each direction that both sides
 // allow, for the paths that both allow.
 type Session struct {
-	// Link is the name of a Link. It is empty at the destination of an external replication, which
-	// has no task.
+	// Link is the name of a Link. It is empty on the receiving side of a one-way replication,
+	// because only the sending side has a task.
 	Link string
-	// Peer is the authenticated identity of the other side, such as the name of a hub access. It
-	// may be empty. Sessions of different peers do not share progress.
+	// Peer is the authenticated identity of the other side, such as the name under which a hub has
+	// granted a sink access. It may be empty. Sessions of different peers do not share progress.
 	Peer string
 	// Address is the remote address, shown in the status.
 	Address string
@@ -67,13 +67,15 @@ type PeerStatus struct {
 	// The fields below are available on all nodes, with a delay of a few seconds.
 	LastAcknowledged time.Time // when the peer last acknowledged changes
 	Acknowledged     int64     // this node's etag up to which the peer has acknowledged changes
-	Behind           Lag       // the changes that the peer lacks, before filtering
+	Behind           Lag       // the changes that the peer has not acknowledged, including ones outside its paths
 	HeldTombstones   int64     // tombstones retained for the peer on this node
 	Overdue          bool      // the peer would need more than Options.HeldTombstonesMax, so none are retained
-	MissedDeletes    bool      // tombstones were purged before the peer got them, so it may keep deleted documents
+	// tombstones were purged before the peer got them, so it may still have deleted documents
+	MissedDeletes bool
 }
 
-// Volume counts the data transferred in one direction.
+// Volume counts the data transferred in one direction. Rows is the number of changes, and Bytes the
+// size of their batches.
 type Volume struct {
 	Rows, Bytes            int64
 	Contents, ContentBytes int64 // attachment contents
@@ -101,8 +103,8 @@ func (s *Set) SetLinks(links []Link) {
 }
 
 // Peers returns the status of the databases that have connected through a link. The empty name
-// selects the databases that send here without a local link. A sending link that is not a hub
-// always has one entry.
+// selects the databases that send here without a local link. A sending link that is not a hub has
+// an entry even if its destination has never connected.
 func (s *Set) Peers(link string) (list []PeerStatus) {
 	_ = s.Measure() // if the database is closing, the previous samples are used
 	state, localID := &s.external, s.opts.DB.ID()

@@ -12,22 +12,28 @@ import (
 // exporter is the sending half of an exchange.
 type exporter struct {
 	*exchange
-	reader          externalReader
-	lastAck         externalAck          // the latest acknowledgement
-	requestsSent    int                  // number of batches and offers sent
-	sentUpTo        int64                // etag at which the last batch ended
-	allowedContents []map[blob.Hash]bool // per unacknowledged request, the contents that the receiver may ask for
+	reader       externalReader
+	lastAck      externalAck // the latest acknowledgement
+	requestsSent int         // number of batches and offers sent
+	sentUpTo     int64       // etag at which the last batch ended
+	// allowedContents has one entry per unacknowledged batch or offer, oldest first, with the
+	// contents that its items refer to. The receiver may request only those of the oldest, so that
+	// it cannot obtain the attachments of documents outside its paths.
+	allowedContents []map[blob.Hash]bool
 }
 
 func newExporter(x *exchange) *exporter { return &exporter{exchange: x} }
 
+// run waits for the receiver's first acknowledgement, which says where to resume, and then sends
+// changes until an error occurs.
 func (e *exporter) run(ctx context.Context) error {
 	select {
 	case e.lastAck = <-e.acks:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	// A hub does not let a sink, which it may not trust, make it rewrite its documents.
+	// verifyDestination may fork this replica, which rewrites documents. A hub may not trust its
+	// sinks, so it does not act on the position that a sink reports.
 	if !e.set.external.isHub(e.session.Link) {
 		if err := e.set.epochs.verifyDestination(ctx, e.lastAck.Furthest); err != nil {
 			return err
@@ -57,8 +63,9 @@ func (e *exporter) start() error {
 	if err != nil {
 		return err
 	}
-	// Ignore an invalid first acknowledgement. A position beyond the local last etag means that
-	// older files were restored here.
+	// Ignore the first acknowledgement if it is invalid: it answers requests that were not sent, or
+	// its position is out of range. A position beyond the local last etag means that older files
+	// were restored here.
 	if e.lastAck.Answered != 0 || e.lastAck.Stored < 0 || e.lastAck.Stored > last {
 		e.lastAck = externalAck{}
 	}
@@ -70,7 +77,8 @@ func (e *exporter) start() error {
 		receiverID:   digest(e.remoteHello.GroupID),
 		sendsOrigins: e.remoteHello.Origins, hasLostWrite: e.lostWritePredicate(),
 	}
-	// the receiver may already have much of the backlog, from another sender or a backup
+	// Offer a long backlog before sending it: the receiver may already have much of it, from
+	// another sender or a backup.
 	if !e.lastAck.IsEmpty && last-at > offerMax {
 		e.reader.offersUpTo = last
 	}
@@ -78,8 +86,9 @@ func (e *exporter) start() error {
 	return e.beginResend(last)
 }
 
-// step sends the next batch or offer. It returns how long to pause unless a write or an
-// acknowledgement arrives.
+// step sends the next batch or offer, if there is one and fewer than inFlightMax are
+// unacknowledged. It returns how long the caller should wait for a write or an acknowledgement
+// before the next step; 0 means not at all.
 func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
 	r := &e.reader
 	defer e.recordProgress()
@@ -100,8 +109,10 @@ func (e *exporter) step(ctx context.Context) (pause time.Duration, err error) {
 	return 0, e.conn.Send(batchKind, text)
 }
 
-// recordProgress shares the destination's progress with the group. Changes that the reader skipped
-// count as delivered once everything before them is acknowledged.
+// recordProgress updates the destination's record, which the group shares. Only the safe position
+// (see externalAck.Safe) counts as progress for the group; the stored position is kept for this
+// node's status. Changes that the reader skipped count as delivered once everything before them is
+// acknowledged.
 func (e *exporter) recordProgress() {
 	stored, safe := e.lastAck.Stored, e.lastAck.Safe
 	if stored >= e.sentUpTo {

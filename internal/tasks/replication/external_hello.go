@@ -19,7 +19,8 @@ const (
 )
 
 // hello is the first message of an external session. Both sides send it without waiting for the
-// other.
+// other. Oldest and Newest are the range of protocol versions that its sender supports. Link, Send
+// and Receive come from its sender's Session.
 type hello struct {
 	Oldest, Newest    int
 	Database, GroupID string
@@ -29,9 +30,11 @@ type hello struct {
 	// Mark is the replica's high-water mark (see external_rollback.go). It is nil in messages from
 	// older builds.
 	Mark *string `json:",omitempty"`
-	// Writer is the ID under which the replica writes from now on; empty from older builds.
+	// Writer is the ID under which the replica writes from now on, which identifies its current
+	// epoch. It is empty in messages from older builds.
 	Writer string `json:",omitempty"`
-	// Origins indicates that the sender of the hello can decode items that have an origin.
+	// Origins indicates that the sender of the hello can decode items that have an origin (see the
+	// glossary in ARCHITECTURE.md).
 	Origins bool `json:",omitempty"`
 }
 
@@ -69,7 +72,9 @@ type agreement struct {
 	outFlow, inFlow *Flow // nil if nothing flows in that direction
 }
 
-// negotiate parses and checks the other side's hello. Any error is a *RefusedError.
+// negotiate parses and checks the other side's hello, and determines the flow in each direction. A
+// flow has the paths that both sides allow, and the PreventDeletions setting of its receiving side.
+// Any error is a *RefusedError.
 func negotiate(local *hello, session *Session, text []byte) (agreed agreement, err error) {
 	remote := &agreed.remoteHello
 	if json.Unmarshal(text, remote) != nil {
@@ -106,7 +111,8 @@ func intersectFlows(local *Flow, remote *wireFlow) (*Flow, error) {
 	if local == nil || remote == nil {
 		return nil, nil //nolint:nilnil // a missing flow is not an error
 	}
-	if len(remote.Paths) > 2*PathsMax { // the list may be the intersection of two lists
+	// The other side's list may itself be the intersection of two lists of up to PathsMax each.
+	if len(remote.Paths) > 2*PathsMax {
 		return nil, refusedf("one side has more than %d paths", 2*PathsMax)
 	}
 	paths, err := parsePaths(remote.Paths)

@@ -22,8 +22,11 @@ import (
 // importer is the receiving half of an exchange.
 type importer struct {
 	*exchange
-	source string // key under which this replica stores its position in the sender's feed
-	// furthestKey is like source, for the highest position that any task of the sender has reached.
+	// positionKey is the key under which this replica stores its position in the sender's feed. It
+	// depends on the task, the sending replica and the paths.
+	source string
+	// furthestKey is the key of the highest position that this replica has reached in the sender's
+	// feed, through any task and with any paths; see externalAck.Furthest.
 	furthestKey string
 	ack         externalAck
 	// unreplicated holds the stored positions that no second replica has yet. It keeps at most two:
@@ -32,7 +35,8 @@ type importer struct {
 	unreplicated []pendingPosition
 
 	// isRestricted is set if this side limits the paths in either direction. The other side is then
-	// not trusted with all documents, so its claims need proof; see missingContents.
+	// not trusted with all documents. It must prove that it has a content (see missingContents),
+	// and its change vectors are checked more strictly (see applyBatch).
 	isRestricted bool
 	transferred  map[blob.Hash]bool // contents that the sender has transferred in this session
 }
@@ -50,6 +54,9 @@ func newImporter(x *exchange) *importer {
 	}
 }
 
+// run sends the first acknowledgement, which says where to resume, and then handles batches and
+// offers until an error occurs. It acknowledges each of them, and sends another acknowledgement
+// whenever the safe position advances.
 func (im *importer) run(ctx context.Context) error {
 	db := im.set.opts.DB
 	err := db.View(func(tx *storage.ReadTx) error {
@@ -97,6 +104,8 @@ func (im *importer) run(ctx context.Context) error {
 	return err
 }
 
+// recordPendingPosition adds ack.Stored to the unreplicated positions, together with the local etag
+// that a second replica must reach to make it safe. It also updates ack.Mark.
 func (im *importer) recordStored() error {
 	return im.set.opts.DB.View(func(tx *storage.ReadTx) error {
 		last, err := im.set.opts.DB.Store().LastEtag(tx)
@@ -109,9 +118,9 @@ func (im *importer) recordStored() error {
 	})
 }
 
-// advanceSafe advances ack.Safe over the positions that are now replicated, and reports whether it
-// moved. Until then the sender must be able to resend the changes, because this replica may be
-// lost.
+// advanceSafe advances ack.Safe over the positions that a second replica now has, and reports
+// whether it moved. replicated is the local etag that such a replica has reached. The sender must
+// remain able to resend the changes after ack.Safe, because this replica may be lost.
 func (im *importer) advanceSafe(replicated int64) (advanced bool) {
 	for len(im.unreplicated) > 0 && (im.unreplicated[0].localEtag <= replicated || mutation.Is(mutation.AckUnreplicated)) {
 		im.ack.Safe, im.unreplicated, advanced = im.unreplicated[0].stored, im.unreplicated[1:], true
@@ -147,7 +156,9 @@ func decodeExternalBatch(body []byte, allowed *Flow) (h batchHeader, items []bun
 	return h, items, nil
 }
 
-// applyBatch validates and stores a batch.
+// applyBatch validates and stores a batch. A restricted sender may not name groups other than its
+// own as holders, and may not claim writes of this group's other replicas that have not arrived
+// here.
 func (im *importer) applyBatch(ctx context.Context, body []byte) error {
 	h, items, err := decodeExternalBatch(body, im.inFlow)
 	if err != nil {
@@ -165,7 +176,8 @@ func (im *importer) applyBatch(ctx context.Context, body []byte) error {
 	}
 	for {
 		err = im.store(ctx, cmd)
-		// retry if a content was deleted here after fetch found it
+		// Try again if a content that fetch found to be stored here was deleted before the batch
+		// was written.
 		if _, isMissing := errors.AsType[*blob.MissingError](err); !isMissing {
 			break
 		}
@@ -183,6 +195,11 @@ func (im *importer) applyBatch(ctx context.Context, body []byte) error {
 	return nil
 }
 
+// store fetches the missing contents of a batch, and stores the batch.
+//
+// A *bundle.AheadError means that the batch refers to a write of this group that this replica does
+// not have. Usually that write is on its way from another replica, so store retries. After
+// aheadWaitMax it stores the batch with such writes removed from the change vectors.
 func (im *importer) store(ctx context.Context, cmd *database.ReplicationBatch) error {
 	uploads := im.set.opts.DB.NewUploads()
 	defer uploads.Close()
@@ -196,9 +213,6 @@ func (im *importer) store(ctx context.Context, cmd *database.ReplicationBatch) e
 		err := retryWhileDiskFull(ctx, func() error { return im.set.opts.DB.Do(ctx, cmd) })
 		if _, isAhead := errors.AsType[*bundle.AheadError](err); !isAhead || cmd.External.TrimUnknown ||
 			retry.Sleep(ctx, backoffMin) != nil {
-			// An *AheadError means that the batch contains a write of another replica of this group
-			// that has not arrived here directly yet. In that case the loop waits for the write and
-			// retries.
 			return err
 		}
 	}
@@ -268,6 +282,8 @@ func (im *importer) missingContents(items []bundle.ValidatedItem) (wanted []bund
 	})
 }
 
+// fetchOne receives the next of the requested contents, which must be the content of a. ok is false
+// if the sender no longer has it.
 func (im *importer) fetchOne(ctx context.Context, uploads *database.Uploads, a bundle.Attachment) (c bundle.Content, ok bool, err error) {
 	remaining := a.Length
 	c, ok, err = receiveContent(ctx, uploads, a.Hash, func() (byte, []byte, error) {

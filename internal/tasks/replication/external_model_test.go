@@ -34,6 +34,10 @@ type externalHistory struct {
 	shared history // performs the actions within a group, and records the actions of all groups
 }
 
+// runExternalHistory runs one random history, with two groups for the topologies 0 and 1 and three
+// for the others (see connectTopology). It then checks that the groups have the same content, that
+// no changes keep circulating, and that all tombstones can be purged. It compares revisions only if
+// no step has purged tombstones.
 func runExternalHistory(env *testEnv, seed uint64) {
 	h := &externalHistory{testEnv: env, rng: rand.New(rand.NewPCG(seed, 2))}
 	h.shared.rng, h.shared.runsSchedules = h.rng, usesOrigins(seed)
@@ -70,7 +74,9 @@ func runExternalHistory(env *testEnv, seed uint64) {
 	h.wantNoTraffic()
 	for _, g := range env.groups {
 		advanceTime(25 * time.Second)
-		g.purgeAndCount() // completes tentative deletes
+		// The first purge only completes the tentative deletes (see docstore/tentative.go), and
+		// keeps their tombstones.
+		g.purgeAndCount()
 		g.wantTombstones(0)
 		g.wantSameVectors()
 	}
@@ -107,7 +113,8 @@ func (h *externalHistory) reconnect(task *externalTask) {
 }
 
 // wantNoRefusal disconnects a task, and checks that its session was not refused. The only
-// acceptable refusal is for a write that arrived through another group before it arrived directly.
+// acceptable refusal is a *bundle.AheadError ("claims to contain"), for a write that arrived
+// through another group before it arrived directly.
 func (h *externalHistory) wantNoRefusal(task *externalTask) {
 	task.disconnect()
 	for _, err := range task.errs {
@@ -149,7 +156,8 @@ func (h *externalHistory) hasPurgedTombstones() bool {
 	return strings.Contains(strings.Join(h.shared.trace, "\n"), "clean")
 }
 
-// heal ends all partitions, and widens all paths.
+// heal ends all partitions, widens the paths of each hub to all documents of the test, and
+// reconnects all tasks.
 func (h *externalHistory) heal() {
 	for _, g := range h.groups {
 		for _, replica := range g.replicas {
@@ -177,7 +185,8 @@ func (h *externalHistory) wantNoTraffic() {
 	}
 }
 
-// wantSameVectors checks that clients see the same change vectors on all replicas.
+// wantSameVectors checks that clients see the same change vectors on all replicas, for the
+// documents docs/0 to docs/5.
 func (g *group) wantSameVectors() {
 	g.t.Helper()
 	for i := range 6 {

@@ -8,6 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
+// With a delay of one minute, docs/1 arrives after 60 seconds. docs/2 was overwritten after 30
+// seconds, so only its second version arrives, after 90 seconds.
 func TestExchange_SendsChangesAfterDelay(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, x, y := env.t, env.addGroup(1), env.addGroup(1)
@@ -46,6 +48,9 @@ func TestExchange_SendsChangesAfterDelay(t *testing.T) {
 	})
 }
 
+// At first, both sides allow only orders/1 and users/1. When the sink widens its paths, orders/2 is
+// added, and nothing is sent twice. All these documents take the same number of rows, so the total
+// grows from two documents' worth to three.
 func TestExchange_SendsOnlyAllowedPaths(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, hub, sink := env.t, env.addGroup(1, keepRevisions), env.addGroup(1)
@@ -72,6 +77,8 @@ func TestExchange_SendsOnlyAllowedPaths(t *testing.T) {
 	})
 }
 
+// A sink normally does not even send its deletes to such a hub. At the end, a mock peer sends a
+// tombstone regardless, and the hub must ignore it.
 func TestExchange_PreventsDeletions(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, hub, sink := env.t, env.addGroup(1), env.addGroup(1)

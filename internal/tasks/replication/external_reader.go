@@ -26,8 +26,8 @@ type externalReader struct {
 	set   *Set
 	flow  Flow
 	delay time.Duration
-	// the IDs by which a change lists the sending and the receiving group as holders, groups that
-	// have it
+	// senderID and receiverID are the IDs under which change vectors list this group and the
+	// destination as holders, that is, as groups that have the change.
 	senderID, receiverID string
 	earlierRanges        []sentRange // what was sent under earlier path lists
 	// the etag up to which the feed has been read
@@ -42,12 +42,14 @@ type externalReader struct {
 	passedCheckpoints  []feedCheckpoint // checkpoints that the reader has passed
 	checkpointedAt     time.Time
 
-	// Documents up to the etag offersUpTo are offered before they are sent (see
-	// exporter.sendOffer). Those up to offeredUpTo have been offered.
+	// The documents up to the etag backlogEnd are offered before they are sent (see
+	// exporter.sendOffer); it is 0 if there is no backlog to offer. The documents up to offeredUpTo
+	// have been offered so far.
 	offersUpTo, offeredUpTo int64
 	present                 []int64 // ascending etags of offered documents that the receiver has
 
-	// The fields below describe the last batch.
+	// contents, isAtEnd and pause describe the last batch. contents has the hashes of its
+	// attachments.
 	contents map[blob.Hash]bool
 	isAtEnd  bool          // the reader is at the end of the feed
 	pause    time.Duration // time until there may be more to send without a new write
@@ -59,21 +61,27 @@ type sentRange struct {
 	upto  int64
 }
 
-// feedCheckpoint records this replica's position at one time.
+// feedCheckpoint records what this replica had at one time: its own feed up to etag, and the feeds
+// of the other replicas up to the etags in others.
 type feedCheckpoint struct {
 	at     time.Time
 	etag   int64
 	others map[string]int64 // by replica ID, how far this replica had received that replica's feed
-	// needsEtag is the last etag at the time when the reader passed the checkpoint. Rows of the
-	// checkpoint may have been superseded by writes up to that etag, so other replicas may skip
-	// their copies of those rows only once a second replica has those writes.
+	// needsEtag is the last etag at the time when the reader passed the checkpoint, or 0 if nothing
+	// had been written since the checkpoint.
+	//
+	// A row that is written again moves to the end of the feed, so the reader may not have sent all
+	// rows that existed at the checkpoint. Their newer versions, up to needsEtag, may exist only on
+	// this replica. If it were lost, another replica that resumed from others would send neither
+	// version. The checkpoint therefore counts only once a second replica has the writes up to
+	// needsEtag.
 	needsEtag int64
 }
 
 // errDelayed ends a batch at a change that is younger than the delay.
 var errDelayed = errors.New("the change is delayed")
 
-// next returns the next batch, which may be empty.
+// next returns the next batch, which may be empty. It also sets r.contents, r.isAtEnd and r.pause.
 func (r *externalReader) next() (b batch, err error) {
 	store := r.set.opts.DB.Store()
 	r.contents, r.pause, b.rowsMax = nil, progressInterval, batchItemsMax*skippedRowsPerItem
@@ -105,8 +113,8 @@ func (r *externalReader) next() (b batch, err error) {
 	return b, err
 }
 
-// collect adds the changes up to an etag to b. ended is false if the batch is full. It returns
-// errDelayed at the first change that is too young to send.
+// collect adds the changes up to the etag upto to b. ended is false if the batch is full. It
+// returns errDelayed at the first change that is younger than r.delay.
 func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ended bool, err error) {
 	store, now := r.set.opts.DB.Store(), r.set.opts.Now()
 	var command struct { // the state of the reader and the batch at the start of the current row's transaction
@@ -125,7 +133,10 @@ func (r *externalReader) collect(tx *storage.ReadTx, b *batch, upto int64) (ende
 				command.before, command.items, command.bytes, command.writtenAt = c.Etag-1, b.Items, len(b.items), writtenAt
 			}
 			if wait := writtenAt.Add(r.delay).Sub(now); wait > 0 {
-				// hold back the whole transaction
+				// Also take the earlier rows of this transaction back out of the batch, so that it
+				// is delivered as a whole. Not every row that begins a transaction is marked, so do
+				// this only if the recorded start is recent enough to belong to the same
+				// transaction.
 				if r.pause = min(r.pause, wait); writtenAt.Sub(command.writtenAt) < transactionSpanMax+r.checkpointInterval() {
 					r.at, b.Items, b.items = command.before, command.items, b.items[:command.bytes]
 				}
@@ -171,12 +182,15 @@ func (r *externalReader) shouldSend(c *bundle.Change) bool {
 	return !slices.ContainsFunc(r.earlierRanges, func(e sentRange) bool { return c.Etag <= e.upto && e.paths.Allows(id) })
 }
 
-// checkpointInterval returns the minimum time between two checkpoints.
+// checkpointInterval returns the minimum time between two checkpoints. It grows with the delay, so
+// that the checkpoints taken during one delay use at most half of checkpointsMax.
 func (r *externalReader) checkpointInterval() time.Duration {
 	return max(checkpointIntervalMin, r.delay/(checkpointsMax/2))
 }
 
-// addCheckpoint records a checkpoint, unless the last one is too recent.
+// addCheckpoint records a checkpoint at the etag last, unless the previous one is too recent. If
+// nothing was written since the newest pending checkpoint, it updates that checkpoint instead. If
+// checkpointsMax are pending, it replaces the newest.
 func (r *externalReader) addCheckpoint(tx *storage.ReadTx, last int64) error {
 	now := r.set.opts.Now()
 	if now.Sub(r.checkpointedAt) < r.checkpointInterval() {
@@ -213,9 +227,11 @@ func (r *externalReader) passCheckpoints(last int64) {
 	}
 }
 
-// positions returns the destination's position in the feed of each replica, given that it safely
-// has this replica's feed up to the etag safe, and that a second replica of this group has it up to
-// the etag replicated. It consumes the passed checkpoints that it uses.
+// positions returns the destination's position in the feed of each replica of this group, by
+// replica ID. safe is the etag up to which the destination safely has this replica's feed.
+// replicated is the etag up to which a second replica of this group has this replica's writes. The
+// positions of the other replicas come from the latest passed checkpoint that both etags cover, and
+// are missing if there is none. positions removes that checkpoint and the earlier ones.
 func (r *externalReader) positions(safe, replicated int64) map[string]int64 {
 	upto := map[string]int64{}
 	for len(r.passedCheckpoints) > 0 && r.passedCheckpoints[0].etag <= safe && r.passedCheckpoints[0].needsEtag <= replicated {
@@ -227,7 +243,8 @@ func (r *externalReader) positions(safe, replicated int64) map[string]int64 {
 
 func (r *externalReader) needsOffer() bool { return r.at < r.offersUpTo && r.at >= r.offeredUpTo }
 
-// nextOffer returns the next offer, and the etags of its documents.
+// nextOffer returns the next offer, and the etags of its documents. It advances r.offeredUpTo past
+// the rows that it has scanned, and keeps the encoded offer within controlBytesMax.
 func (r *externalReader) nextOffer() (o offer, etags []int64, err error) {
 	r.present, r.offeredUpTo = r.present[:0], r.offersUpTo
 	rows, bytes := 0, 0
@@ -261,13 +278,14 @@ type writeTimes struct {
 	tx     *storage.ReadTx
 	now    time.Time
 
-	nextEtag int64 // etag of the next locally written document, or the etag at which the search for one stopped
+	nextEtag int64 // nextEtag and nextTime cache the result of findNextLocalWrite.
 	nextTime time.Time
 }
 
-// estimate returns the modification time of c, or the time when this replica first saw c if that is
-// earlier, so that a clock which runs ahead cannot delay all later changes. Counters and time
-// series have no modification time, but are older than the next document.
+// estimate returns the modification time of c, or the time of the first checkpoint that includes c
+// if that is earlier. A modification time in the future, from a clock that runs ahead, thus cannot
+// hold back c and all later changes. Counters and time series have no modification time, but are
+// older than the next document that was written on this replica.
 func (t *writeTimes) estimate(c *bundle.Change) (time.Time, error) {
 	written := t.now
 	pending := t.reader.pendingCheckpoints
@@ -285,6 +303,10 @@ func (t *writeTimes) estimate(c *bundle.Change) (time.Time, error) {
 	return minTime(written, t.nextTime), nil
 }
 
+// findNextLocalWrite sets t.nextEtag and t.nextTime to the etag and the modification time of the
+// first document or tombstone after the given etag that was written on this replica. The times of
+// replicated documents do not show when they arrived here. If there is none within lookAheadRows,
+// nextTime is t.now, and nextEtag marks the end of the search.
 func (t *writeTimes) findNextLocalWrite(after int64) error {
 	t.nextEtag, t.nextTime = math.MaxInt64, t.now
 	rows := 0

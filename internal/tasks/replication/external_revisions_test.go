@@ -9,9 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
-// A cluster-wide transaction writes several documents, and the version string of the first is a
-// prefix of the version strings of the others. Sending their revisions twice must not duplicate
-// any.
+// A cluster-wide transaction writes several documents, and the text of the first one's version (see
+// changevector.Vector.Version) is a prefix of the text of the others' versions. Sending their
+// revisions twice must not duplicate any.
 func TestExchange_DoesNotDuplicateRevisions(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, x, y := env.t, env.addGroup(1, keepRevisions), env.addGroup(1)
@@ -26,7 +26,9 @@ func TestExchange_DoesNotDuplicateRevisions(t *testing.T) {
 	})
 }
 
-// Every received revision is looked up before it is stored, and usually it is not found.
+// Every received revision is looked up before it is stored, and usually it is not found. That
+// lookup must not decode every revision of the document. The link only serves to mark the database
+// as taking part in external replication.
 func TestExchange_LookupOfMissingRevisionIsCheap(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		const revisions = 300

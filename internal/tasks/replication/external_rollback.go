@@ -13,8 +13,11 @@ import (
 // its high-water mark: the last etag that its replica has written or received in each epoch. If a
 // hello has a lower mark than an earlier message, the destination's progress is reset.
 //
-// Messages on other links can overtake a hello, so they prove a loss only for the epochs that the
-// replica has ended. The hello therefore names the ID under which the replica still writes.
+// Marks also arrive with the batches that the destination sends over other links. Such a batch may
+// have been sent after the hello and still arrive before it, so a higher etag in the replica's
+// current epoch proves nothing. An epoch that has ended cannot grow, however, so a higher etag in
+// such an epoch proves a loss. The hello names the current epoch (hello.Writer) so that the two
+// cases can be told apart.
 
 // highWaterMark returns this replica's high-water mark, encoded as a change vector.
 func (s *Set) highWaterMark(tx storage.Tx) (string, error) {
@@ -47,7 +50,8 @@ func (x *exchange) lostWritePredicate() func(changevector.Vector) bool {
 	return func(v changevector.Vector) bool { return slices.ContainsFunc(v.Version(), isLost) }
 }
 
-// detectRollbackLocked restarts the progress of p if the hello of x shows that p has lost changes.
+// detectRollbackLocked checks whether the hello of x shows that the destination p has lost changes.
+// If so, it counts a rollback and resets the progress of p to the start of the feed.
 func (e *externalState) detectRollbackLocked(x *exchange, p *peer) {
 	if x.remoteHello.Mark == nil || len(p.Streams) == 0 {
 		return
@@ -78,9 +82,9 @@ func (x *exchange) recordMark(text string) {
 	})
 }
 
-// recordBatchMark is like recordMark, for the mark of a batch. It also records the mark for the
-// other links that send to the same database, because these links do not send back the writes that
-// came from that database.
+// recordBatchMark is like recordMark, for the mark of a received batch. It also records the mark
+// for the other links that send to the same database. Those links normally do not send back the
+// writes that came from that database, so they must notice if it loses them.
 func (x *exchange) recordBatchMark(text string) {
 	x.recordMark(text)
 	mark := x.parseRemoteMark(text).String()
@@ -94,7 +98,8 @@ func (x *exchange) recordBatchMark(text string) {
 	}
 }
 
-// mergeMarks adds the marks in text to those in marks, and reports whether any was new.
+// mergeMarks adds the marks in text to those in marks, and reports whether any was new. It changes
+// nothing if the result would have more than marksPerDestinationMax entries.
 func mergeMarks(marks *string, text string) bool {
 	current, _ := changevector.Parse(*marks)
 	more, _ := changevector.Parse(text)
@@ -106,8 +111,10 @@ func mergeMarks(marks *string, text string) bool {
 	return true
 }
 
-// beginResend makes the exporter send even the changes that name the destination as their holder,
-// if the destination was rolled back and has not caught up since.
+// beginResend prepares the exporter for a destination that was rolled back and has not caught up
+// since. Up to the etag last, the reader then sends even the changes that list the destination as a
+// holder, because it may have lost them. If tombstones that the destination needs again have been
+// purged, beginResend sets MissedDeletes.
 func (e *exporter) beginResend(last int64) error {
 	var needed bool
 	e.updatePeer(func(p *peer) { needed = p.Resent < e.rollbacks })
@@ -132,13 +139,14 @@ func (g *epochGuard) recordSentExternally(position int64) {
 	g.sentExternally = max(g.sentExternally, position)
 }
 
-// verifyDestination checks the furthest position that an external destination has reached in this
-// replica's feed, with any task.
+// verifyDestination checks position, the furthest etag that an external destination has reached in
+// this replica's feed, through any task.
 //
-// Files that are older than the database's first task show no sign of a destination, so a single
-// replica continues its epoch on them, and reuses etags that the destination has received. When the
-// task is added again, the destination reports a position that this process has not sent. The
-// replica then forks at the etag that its files had when they were opened, and returns errForked.
+// If the only replica of a group is rolled back to files from before its first external replication
+// task was created, those files show no sign of a destination. The replica therefore continues its
+// epoch, and reuses etags that the destination has received. When the task is added again, the
+// destination reports a position that this process has not sent. The replica then forks at the etag
+// that its files had when they were opened, and verifyDestination returns errForked.
 func (g *epochGuard) verifyDestination(ctx context.Context, position int64) error {
 	opts := &g.set.opts
 	if opts.Epochs == nil || g.isNew || len(g.set.linkedReplicas()) > 0 || !opts.Epochs.Allowed() {
@@ -164,8 +172,9 @@ func (e *exporter) endResend(safe int64) {
 	}
 }
 
-// needsEpoch reports whether a database outside the group may have changes of this replica that
-// neither its files nor another replica can account for.
+// needsEpoch reports whether external replication requires a new epoch, because an outside database
+// may have writes of this replica that neither its files nor another replica can account for. That
+// is the case if any link sends, or if the replica has no other replicas and receives from outside.
 func (e *externalState) needsEpoch(hasReplicas bool) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -22,7 +22,8 @@ type exchange struct {
 	session Session
 	conn    *transport.Conn
 	peer    *peer
-	// rollbacks is the peer's rollback count at the start of the session.
+	// rollbacks is peer.Rollbacks at the start of the session. If that count grows later, the
+	// progress of this session is obsolete and is not recorded.
 	rollbacks int
 
 	acks            chan externalAck // to the exporter; capacity acksMax
@@ -36,16 +37,20 @@ type message struct {
 	body []byte
 }
 
-// externalAck is the only message that an importer sends. Its values are cumulative.
+// externalAck is the only message that an importer sends. Answered, Stored and Safe are cumulative,
+// so each acknowledgement supersedes the earlier ones.
 type externalAck struct {
-	Answered int      // number of batches and offers processed in this session
-	Stored   int64    // the sender's etag up to which the receiver has stored all changes durably
-	Safe     int64    // like Stored, but also on a second replica if there is one
-	IsEmpty  bool     `json:",omitempty"` // in the first message only: the receiver has no documents
-	Furthest int64    `json:",omitempty"` // in the first message only: the highest Stored of any task of the sender
+	Answered int   // number of batches and offers processed in this session
+	Stored   int64 // the sender's etag up to which the receiver has stored all changes durably
+	Safe     int64 // like Stored, but also on a second replica if there is one
+	IsEmpty  bool  `json:",omitempty"` // in the first message only: the receiver has no documents
+	// Furthest is set only in the first message. It is the highest Stored that the receiver has
+	// reached for the sending replica, through any task; see epochGuard.verifyDestination.
+	Furthest int64    `json:",omitempty"`
 	Wants    []string `json:",omitempty"` // hashes of the contents that the receiver requests
-	Has      []byte   `json:",omitempty"` // in response to an offer: 1 for each document that the receiver has
-	Mark     string   `json:",omitempty"` // the receiver's high-water mark
+	// in response to an offer, one byte per document: 1 if the receiver has it
+	Has  []byte `json:",omitempty"`
+	Mark string `json:",omitempty"` // the receiver's high-water mark
 }
 
 // Exchange runs a session with a database outside the group until the connection fails or ctx is
@@ -88,7 +93,8 @@ func (s *Set) Exchange(ctx context.Context, conn net.Conn, session Session) (err
 
 // handshake exchanges hello messages. Each side reaches the same result independently.
 func (x *exchange) handshake() error {
-	// heartbeats alone must not keep the handshake alive
+	// Heartbeats reset the connection's idle timeout, so a separate timer limits the wait for the
+	// hello.
 	timer := time.AfterFunc(externalIdleTimeout, func() { _ = x.conn.Close() })
 	defer timer.Stop()
 	local, err := x.set.newHello(&x.session)
@@ -119,7 +125,8 @@ func (x *exchange) sendJSON(kind byte, v any) error {
 	return x.conn.Send(kind, text)
 }
 
-// run runs the session's goroutines, waits for all of them, and returns the first error.
+// run runs the session's goroutines, waits for all of them, and returns the first error. If that is
+// a refusal by this side, run sends it to the other side before it closes the connection.
 func (x *exchange) run(ctx context.Context) error {
 	ctx, fail := context.WithCancelCause(ctx)
 	var wg sync.WaitGroup
@@ -160,7 +167,9 @@ func isLocalRefusal(err error) bool {
 }
 
 // readLoop reads and dispatches messages. Both directions share the connection, so readLoop must
-// never block on the exporter or the importer while that one is itself waiting for the other side.
+// never block on the exporter or the importer while that half is itself waiting for the other side.
+// The channels acks and requests are therefore large enough for all messages that the protocol
+// allows to be outstanding, and chunks are accepted only while the importer is waiting for them.
 func (x *exchange) readLoop(ctx context.Context) error {
 	limit := controlBytesMax
 	if x.inFlow != nil {

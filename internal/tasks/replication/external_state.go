@@ -12,13 +12,16 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// externalState is a replica's state for the databases outside its group. The records of
-// destinations are shared with the other replicas in batch headers, and stored by the peerTracker.
+// externalState is a replica's state for the databases outside its group. The peerTracker regularly
+// publishes the destination records that have changed: it encodes them and gives them a sequence
+// number, after which the links within the group send them to the other replicas in batch headers.
+// It also stores them in the database.
 type externalState struct {
 	set         *Set
 	hasReceived bool // the database contained external changes when it was opened
 
-	mu               sync.Mutex // guards the fields below, and all fields of the peers
+	mu sync.Mutex // guards the fields below, and all fields of the peers
+	// by name; nil until SetLinks is called
 	links            map[string]Link
 	peers            map[string]*peer // by key; nil until loaded
 	removed          []string         // keys of removed peers whose records are still stored
@@ -26,19 +29,21 @@ type externalState struct {
 	publishedChanged chan struct{}    // closed when published grows; nil if there are no waiters
 
 	trackerRunning bool           // the peerTracker goroutine is running
-	wake           chan struct{}  // capacity 1
+	wake           chan struct{}  // wakes the peerTracker; capacity 1
 	running        sync.WaitGroup // the peerTracker and the sessions
 }
 
-// peer is one database outside the group. A peer without streams only sends to this group, and is
-// known only on this node.
+// peer is one database outside the group. A peer without Streams is not a destination: it only
+// sends to this group, and its record is neither stored nor shared with the other replicas.
 type peer struct {
 	destination
-	isChanged  bool            // changed since it was last published
+	isChanged  bool            // the destination record has changed since it was last published
 	publishSeq int64           // value of externalState.published when it was last published
 	record     json.RawMessage // the last published record
-	isStored   bool            // record has been stored
+	isStored   bool            // the field record has been written to the database
 
+	// sessions is the number of open sessions on this node. The fields from here to lastReceived
+	// are reported in PeerStatus.
 	sessions        int
 	address, node   string
 	since           time.Time
@@ -46,13 +51,16 @@ type peer struct {
 	err             error
 	sent, received  Volume
 	lastReceived    time.Time
-	// the peer has acknowledged everything up to this etag, possibly on only one replica
+	// storedEtag is the local etag up to which the peer has stored all changes, possibly on only
+	// one of its replicas (see externalAck.Stored).
 	stored      int64
 	checkpoints []feedCheckpoint // unreached checkpoints of the last session, kept for the next one
 
 	heldTombstones int64
 	isOverdue      bool
-	safeToPurge    int64 // at the last check, tombstones up to this etag were already purged or delivered
+	// safeToPurge is the etag up to which, at the last check, tombstones had been delivered or were
+	// already purged. A later purge beyond it means that an overdue peer has missed deletes.
+	safeToPurge int64
 }
 
 // loadLocked reads the stored records on first use. The caller must hold e.mu.
@@ -67,7 +75,7 @@ func (e *externalState) loadLocked() error {
 				return err
 			}
 			p := &peer{record: slices.Clone(record), isStored: true}
-			// the destination of an unreadable record receives everything again
+			// An unreadable record is skipped, so its destination receives everything again.
 			if json.Unmarshal(record, &p.destination) == nil {
 				e.published++
 				peers[p.Key], p.publishSeq = p, e.published
@@ -92,7 +100,8 @@ func (e *externalState) addGoroutine() bool {
 	return true
 }
 
-// startSession records the start of a session, and returns its peer.
+// startSession records the start of a session, and returns its peer, which it creates if necessary.
+// It also checks the hello for a rollback of the peer.
 func (e *externalState) startSession(x *exchange) (*peer, error) {
 	e.set.opts.DB.Store().SetExternal(true)
 	e.mu.Lock()
@@ -193,7 +202,8 @@ func (e *externalState) resume(p *peer, paths Paths) (at int64, earlierRanges []
 	return p.position(localID), earlierRanges
 }
 
-// advance records the progress of a destination.
+// advance records the progress of the destination of x. stored is the new value of peer.storedEtag,
+// and upto has the new positions for the session's stream, by replica ID.
 func (e *externalState) advance(x *exchange, stored int64, upto map[string]int64) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -216,8 +226,8 @@ func (e *externalState) recordAck(p *peer) {
 	p.Acknowledged, p.isChanged = e.set.opts.Now(), true
 }
 
-// recordsSince returns the records published after the sequence number after, up to about
-// recordsBytesMax, and the sequence number for the next call.
+// recordsSince returns the records whose sequence numbers are greater than after, up to about
+// recordsBytesMax, and the value of after for the next call.
 func (e *externalState) recordsSince(after int64) (records []json.RawMessage, next int64) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -280,7 +290,8 @@ func (e *externalState) mergeRecords(records []json.RawMessage) error {
 	return nil
 }
 
-// sendsAny reports whether any link sends changes out of the group.
+// sendsAny reports whether any link sends changes out of the group. It relies on the peerTracker
+// running for as long as one does, so it may briefly report true when none does.
 func (e *externalState) sendsAny() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -42,7 +42,8 @@ func appendEntry(id string, at int) database.Command {
 	}
 }
 
-// putWithExtensions writes a document with an attachment, a counter and a time series.
+// putWithExtensions writes a document with the attachment "photo", the counter "likes" and the time
+// series "Pulse". The attachment has the same 300,000 bytes in every document.
 func (r *testReplica) putWithExtensions(t *testing.T, id string) {
 	t.Helper()
 	r.put(t, id, `{"n":1,"@metadata":{"@collection":"Docs"}}`)
@@ -60,6 +61,8 @@ func wantLinesContain(t *testing.T, lines []string, parts ...string) {
 	}
 }
 
+// The documents letters/1 and offsets/1 are in bookkeeping collections, which must not leave the
+// cluster. The content that both attachments share must be transferred once.
 func TestExchange_ReplicatesDocumentsWithExtensions(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, x, y := env.t, env.addGroup(1, keepRevisions), env.addGroup(2)
@@ -98,8 +101,9 @@ func TestExchange_ReplicatesBetweenDifferentEncryptionKeys(t *testing.T) {
 	})
 }
 
-// A range that one side has issued is not issued again by the other, and the HiLo document's change
-// vector does not grow.
+// The HiLo document records the highest ID number issued. Both sides end up with the higher Max, so
+// a range that one side has issued is not issued again by the other. The document's change vector
+// does not grow.
 func TestExchange_RaisesHiLo(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, hub, sink := env.t, env.addGroup(1), env.addGroup(1)
@@ -115,6 +119,9 @@ func TestExchange_RaisesHiLo(t *testing.T) {
 	})
 }
 
+// Each subtest counts the rows on each link. In the first, y sends only its own three changes. In
+// the ring, the rows of x and of y each travel two links, and stop before the link back to their
+// source. Only the link from y to z carries both.
 func TestExchange_DoesNotSendChangesBackToTheirSource(t *testing.T) {
 	const rows = 4 // a document, its counters, its time series, and a tombstone
 	write := func(env *testEnv, g *group, id string) {
@@ -166,6 +173,8 @@ func TestExchange_DoesNotSendChangesBackToTheirSource(t *testing.T) {
 	})
 }
 
+// The source writes three transactions of 1,500 documents, which do not fit into one batch. Each
+// document takes one etag at the destination, so its last etag must always be a multiple of 1,500.
 func TestExchange_AppliesTransactionsAtomically(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: writes several batches")
@@ -201,8 +210,9 @@ func TestExchange_ResumesFromAnyNode(t *testing.T) {
 		settle()
 		task.wantRows(7, 0)
 
-		// Writes that only a partitioned node has must not count as progress of the others, whose
-		// own writes must still be sent.
+		// A is still partitioned, and sends its 20 writes while B writes docs/8. The position that
+		// A reaches must not count as a position in B's feed, or B would skip docs/8 when it takes
+		// over.
 		task.connect(0, 0)
 		for range 20 {
 			x.replicas[0].put(t, "docs/7", `{}`)
@@ -258,6 +268,9 @@ func TestExchange_SkipsBacklogThatDestinationAlreadyHas(t *testing.T) {
 	})
 }
 
+// The hub retains up to three tombstones for a disconnected sink. The test checks three cases in
+// turn: two tombstones are retained, also across a restart; four are too many, so the sink misses
+// those deletes; and none are retained once the link is removed.
 func TestExchange_RetainsTombstones(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, hub, sink := env.t, env.addGroup(2, func(g *group) { g.heldTombstonesMax = 3 }), env.addGroup(2)
@@ -307,7 +320,8 @@ func TestExchange_RetainsTombstones(t *testing.T) {
 }
 
 // A peer sends back a document that this database has written, deleted and purged. The peer has
-// obtained it in a way that does not record its source, such as from a backup.
+// obtained it in a way that does not record its source, such as from a backup. In the peer's change
+// vector, the tag FRGN with this replica's ID denotes the original write.
 func TestExchange_DoesNotResurrectOwnDeletedDocument(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, x := env.t, env.addGroup(1)
@@ -319,6 +333,9 @@ func TestExchange_DoesNotResurrectOwnDeletedDocument(t *testing.T) {
 	})
 }
 
+// Two groups start from copies of the same files. The empty ReplicationBatch adds the original's
+// writes to each copy's known vector. The counter must end at 3: the shared increment counts once,
+// and each copy adds one.
 func TestExchange_JoinsDatabasesRestoredFromOneBackup(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, original := env.t, env.addGroup(1, keepRevisions).replicas[0]

@@ -28,9 +28,11 @@ type mockPeer struct {
 	batches int
 }
 
+// mockHello is the hello message of a mockPeer, which offers to send and receive all documents.
 const mockHello = `{"Oldest":1,"Newest":1,"Database":"mock","GroupID":"g","Replica":"r","Send":{"Paths":["*"]},"Receive":{"Paths":["*"]}}`
 
-// mockVector is the change vector of a write by the mockPeer.
+// mockVector is the change vector of a write by the mockPeer. Between groups, writes have the tag
+// FRGN instead of a node's tag.
 var mockVector = "FRGN:1-" + replicaID(77)
 
 // dialMockPeer connects a mockPeer to the first replica of a group, and exchanges the hello
@@ -39,7 +41,7 @@ func dialMockPeer(t *testing.T, g *group, session replication.Session) *mockPeer
 	t.Helper()
 	clientEnd, serverEnd := net.Pipe()
 	set := g.replicas[0].set
-	// the mockPeer receives the error as a refusal
+	// Ignore the error of Exchange: if it is a refusal, the mockPeer receives it too.
 	go func() { _ = set.Exchange(t.Context(), serverEnd, session) }()
 	m := &mockPeer{t: t, conn: transport.Wrap(clientEnd, time.Minute)}
 	t.Cleanup(func() { _ = m.conn.Close() })
@@ -92,7 +94,8 @@ func newDocumentItem(t testing.TB, id, vector, text string) bundle.Item {
 	return item
 }
 
-// externalItems returns all items that a database would send out of its group.
+// externalItems returns all items that a database would send out of its group. The holder IDs that
+// it uses for the two groups are arbitrary.
 func externalItems(t testing.TB, db *database.DB) (items []bundle.Item) {
 	t.Helper()
 	if err := db.View(func(tx *storage.ReadTx) error {
@@ -115,6 +118,11 @@ func externalItems(t testing.TB, db *database.DB) (items []bundle.Item) {
 	return items
 }
 
+// A sink that is limited to mine/* sends invalid batches, each of which must be refused as a whole,
+// with an error that contains want. It then tries to obtain the content of an attachment of
+// secret/1, first by requesting its hash, and then by attaching that hash to a document of its own.
+// The last batch is accepted, but the hub must drop the attachment and the document in a
+// bookkeeping collection, and must not adopt the sink's huge etag.
 func TestExchange_RejectsInvalidBatchesFromSink(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, hub, other := env.t, env.addGroup(2), env.addGroup(1)
@@ -145,7 +153,9 @@ func TestExchange_RejectsInvalidBatchesFromSink(t *testing.T) {
 		}
 		for _, item := range externalItems(t, other.replicas[0].db) {
 			if item.Kind != bundle.Documents {
-				item.ID = "" // the row itself names its document
+				// The other kinds of items name their document in the encoded row, which must be
+				// checked too.
+				item.ID = ""
 			}
 			wantRefusal(t, dialMockPeer(t, hub, session).send(item), "outside the allowed paths")
 		}
@@ -174,8 +184,9 @@ func TestExchange_RejectsInvalidBatchesFromSink(t *testing.T) {
 	})
 }
 
-// If forged writes of the hub were stored, other sinks would treat the hub's real writes as
-// outdated.
+// A peer claims writes under the IDs of the hub's replicas that they have not made. If those claims
+// were stored, other sinks would treat the hub's real writes as outdated. The second half checks
+// the same for counter increments.
 func TestExchange_IgnoresForgedWrites(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, hub, sink := env.t, env.addGroup(2), env.addGroup(1)
@@ -190,8 +201,9 @@ func TestExchange_IgnoresForgedWrites(t *testing.T) {
 		settle()
 		env.wantSame("", true, hub, sink)
 
-		// advance the sink's etags beyond those of the twin group below, which has the same replica
-		// ID
+		// The twin group below has the same replica ID as the sink, so the sink's counters look to
+		// it like increments of its own. Advance the sink's etags beyond the twin's, so that the
+		// twin cannot have made them.
 		for range 50 {
 			sink.replicas[0].do(t, increment("docs/0"))
 		}
@@ -219,8 +231,9 @@ func FuzzHello(f *testing.F) {
 }
 
 // FuzzForeignBatch checks that any accepted batch leaves a consistent database, which can forward
-// it. If place is not empty, the arguments place, key, from and data replace the fields 0, 1, 3 and
-// 4 of the row in the batch's only item.
+// it. Counters and time series travel as encoded rows of five fields. If field0 is not empty and
+// the batch has one such item, the arguments field0, field1, field3 and field4 replace those fields
+// of its row.
 func FuzzForeignBatch(f *testing.F) {
 	at := time.Unix(1_700_000_000, 0)
 	source := databasetest.Open(f, at)

@@ -13,9 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// feedStep performs one step of feeding a replica, at the pacer's rate. It sends one batch. If an
-// earlier mentor may have sent some of the next documents, it first sends an offer to find out
-// which.
+// feedStep performs one step of feeding a replica as its mentor: it waits for the pacer, and sends
+// one batch. If an earlier mentor may have sent some of the next documents, it first sends an offer
+// to find out which.
 func (s *session) feedStep(ctx context.Context) error {
 	pacer, r := s.set.opts.Pacer, &s.reader
 	paced := s.mentoring.Mentor != "" && s.set.pace(ctx, s.member.Tag)
@@ -35,8 +35,9 @@ func (s *session) feedStep(ctx context.Context) error {
 		err = s.sendBatch(&b)
 	}
 	if paced {
-		// Charge the pacer only for the backlog's share of the batch. The rest are new writes,
-		// which would also be sent to a regular member.
+		// Charge the pacer only for the backlog's share of the batch, which is pacedItems of
+		// pacedItems + r.etagGrowth. The rest makes up for new writes, which would also be sent to
+		// a regular member.
 		pacer.spend(s.set.opts.Now().Sub(start) * pacedItems / time.Duration(r.etagGrowth+pacedItems))
 	}
 	if !r.feeding {
@@ -48,11 +49,11 @@ func (s *session) feedStep(ctx context.Context) error {
 
 // collectAll is the mentor's version of collect. It makes a single pass over everything that the
 // receiver lacks, including other replicas' writes, and needs no relay delay because no other
-// source is sending. It returns true at the end of the feed.
+// source is sending. last is the last etag of tx, and ended reports whether the batch reaches it.
 func (r *reader) collectAll(tx *storage.ReadTx, b *batch, last int64, peerKnown changevector.Vector) (ended bool, err error) {
 	upto := last
-	// Send a short remainder without an offer, because under load new writes always leave a
-	// remainder.
+	// Stop making offers when at most offerMax changes are left. Under load there are always some
+	// new writes after the last offer, so the feeding would otherwise never reach the end.
 	if r.sendsOffers && last-r.offeredUpTo > offerMax {
 		upto = r.offeredUpTo
 	} else {
@@ -71,9 +72,10 @@ func (r *reader) collectAll(tx *storage.ReadTx, b *batch, last int64, peerKnown 
 	return ended && upto == last, err
 }
 
-// offer lists documents that the source is about to send. It lets a new mentor find out how far the
-// previous one got. Positions cannot be used for that, because etags are local to a replica, and
-// the known vector advances only at the end of the feed.
+// offer lists the IDs and change vectors of documents that the source is about to send. It lets a
+// new mentor find out how far the previous one got. The previous mentor's position cannot be used
+// for that, because etags are local to a replica, and neither can the receiver's known vector,
+// because it advances only at the end of the feed.
 type offer struct{ IDs, Vectors []string }
 
 // sendOffer asks which of the next documents the receiver already has, so that they need not be
@@ -103,7 +105,9 @@ func (s *session) sendOffer(ctx context.Context) error {
 	return nil
 }
 
-// nextOffer returns the next offer, and the etags of its documents.
+// nextOffer returns the next offer, and the etags of its documents. It omits the documents that
+// peerKnown covers, and those for which an equal change vector would not prove that the receiver
+// has the change (see bundle.Change.IsLate).
 func (r *reader) nextOffer(peerKnown changevector.Vector) (o offer, etags []int64, err error) {
 	r.present = r.present[:0]
 	err = r.db.View(func(tx *storage.ReadTx) (err error) {

@@ -11,23 +11,28 @@ import (
 )
 
 // A virtual machine that is reverted together with its memory does not open its databases again, so
-// nothing starts an epoch before it writes. Its connections break, though, and the next handshake
-// shows a position that the process never sent. The replica then forks: it ends its epoch at the
-// last position that the peer had acknowledged, and reissues what it has written since.
+// nothing starts an epoch before it writes, and it reuses etags. Its connections break, though, and
+// in the next handshake the peer reports a position that the process never sent. The replica then
+// forks: it ends its epoch at the last position that the peer had acknowledged, and reissues what
+// it has written since as writes of a new epoch, which the peers accept as new.
 
-// errForked ends a handshake whose response was made before the replica forked.
+// errForked ends a session whose handshake is based on the replica's state before a fork. The next
+// attempt starts from the new state.
 var errForked = errors.New("this replica was rolled back, and is being repaired")
 
 // forkCommand repairs a replica that has reused etags.
 type forkCommand struct {
 	// the last write of the current epoch that stays valid
-	end   changevector.Entry
-	next  docstore.Epoch
+	end changevector.Entry
+	// the epoch in which the later writes are reissued
+	next docstore.Epoch
+	// IDs of the other replicas
 	peers []string
 }
 
-// Run forks the store. It also resets this replica's positions in the peers' feeds, because the
-// peers have skipped the writes that the replica seemed to have.
+// Run forks the store. It also resets this replica's positions in the peers' feeds, so that they
+// send their changes again: they have skipped the lost writes, because the reused etags made it
+// look as if this replica had them.
 func (c *forkCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 	if err := store.Fork(tx, c.end, c.next); err != nil {
 		return err
@@ -44,9 +49,12 @@ func (c *forkCommand) Run(tx *storage.WriteTx, store *bundle.Store) error {
 func (c *forkCommand) SizeBytes() int { return 0 }
 
 // isOvertakenLocked reports whether a peer's vector covers the epoch that this process has started,
-// although the peer has no write of that epoch. This happens if the peer knows epochs with higher
-// etags, which this replica lost in a rollback before its clock was set back. The peer would treat
-// the new writes as already known, and a census would delete them.
+// although the peer has no write of that epoch.
+//
+// A vector that lists changevector.EpochsMax epochs of a replica implies all epochs of that replica
+// with lower etags. If this replica lost that many epochs in a rollback, and its clock was also set
+// back, its new epoch has lower etags than the lost ones. A peer that knows the lost epochs would
+// then treat the new writes as already known, and a census would delete them.
 func (g *epochGuard) isOvertakenLocked(peerKnown changevector.Vector) bool {
 	last, err := readLastEtag(g.set.opts.DB)
 	if err != nil || g.epochAfter == 0 || last <= g.epochAfter {
@@ -64,8 +72,11 @@ func (g *epochGuard) needsFork(settled changevector.Vector) bool {
 	return g.fork != nil || g.isOvertakenLocked(settled)
 }
 
-// planForkLocked plans a fork if a peer that is ahead has writes of the current epoch which the
-// replica never sent to it, or has overtaken that epoch. received is the peer's position.
+// planForkLocked is called for a peer that has proved a rollback of this replica. It plans a fork
+// if the peer has writes of the current epoch that this process never sent to it, or if the epoch
+// is overtaken (see isOvertakenLocked). In the first case, the writes stay valid up to the last
+// etag that the peer had acknowledged, and at least up to etagAtOpen. In the second case, the whole
+// epoch is reissued. received is the highest etag of this replica that the peer has.
 func (g *epochGuard) planForkLocked(peer Member, received int64, peerKnown changevector.Vector) {
 	tag, id := g.set.opts.DB.Store().LastWriter()
 	common := max(g.etagAtOpen, g.acknowledged[peer.Replica])

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/tiertest"
 )
 
-// A replica whose disk is full at startup replicates once space is available.
+// A replica whose disk is full at startup replicates once space is available. The test fills the
+// disk by setting its capacity to one byte; a capacity of 0 removes the limit.
 func TestSet_StartsOnFullDisk(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	withGroup(t, 2, func(g *group) {

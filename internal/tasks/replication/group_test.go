@@ -41,18 +41,25 @@ type testReplica struct {
 	endpoint *transport.Endpoint
 	port     interface{ Close() error }
 
-	starts        uint64
-	clockSkew     time.Duration // applied to the replication.Set from the next start on
-	handsOver     bool
-	requests      atomic.Uint64                      // number of client requests that the node has served
-	caughtUpFrom  atomic.Pointer[replication.Member] // the member passed to the first call of OnCaughtUp
+	// how often the replica has been started
+	starts    uint64
+	clockSkew time.Duration // applied to the replication.Set from the next start on
+	// Options.HandsOver, from the next start on
+	handsOver    bool
+	requests     atomic.Uint64                      // number of client requests that the node has served
+	caughtUpFrom atomic.Pointer[replication.Member] // the member passed to the first call of OnCaughtUp
+	// Options.Keys, from the next start on
 	keys          func() *crypt.ExternalKeys
 	contentSource atomic.Pointer[database.DB] // the database from which SendContent reads
 }
 
+// replicaID returns a valid database ID that is derived from i. A group uses idBase plus the index
+// of a replica for that replica, idBase+100 for the database, and idBase+200 for cluster-wide
+// transactions.
 func replicaID(i int) string { return fmt.Sprintf("%010d", i) + "00000000000A" }
 
-// group is a database group that runs in a synctest bubble.
+// group is a database group that runs in a synctest bubble. Its replicas are on the nodes A, B, C
+// and so on, whose tags are also their addresses in network.
 type group struct {
 	t                 *testing.T
 	network           clustertest.Network
@@ -60,10 +67,12 @@ type group struct {
 	heldTombstonesMax int64
 	idBase            int       // base of the replica IDs, which distinguishes groups
 	key               byte      // first byte of the encryption key of the files; 0 means unencrypted
-	initialFiles      *memfs.FS // initial files of the replicas; may be nil
+	initialFiles      *memfs.FS // if not nil, each replica starts with a copy of these files
 	links             []replication.Link
-	mentoring         func(from, to string) replication.Mentoring             // if nil, all replicas are regular members
-	wrapNetwork       func(number int, n transport.Network) transport.Network // optionally wraps each node's network
+	// if nil, all replicas are regular members
+	mentoring func(from, to string) replication.Mentoring
+	// optionally wraps each node's network
+	wrapNetwork func(number int, n transport.Network) transport.Network
 	// configure, if set, is applied to each replica when it opens.
 	configure func(*docstore.Store)
 }
@@ -181,6 +190,7 @@ func (g *group) start(r *testReplica) {
 	go func() { _ = endpoint.Serve(port) }() // returns when port is closed
 }
 
+// stop shuts a replica down cleanly. Its files remain, so start can open it again.
 func (g *group) stop(r *testReplica) {
 	g.t.Helper()
 	r.set.Close()
@@ -219,7 +229,14 @@ func (r *testReplica) attach(t *testing.T, id, name, text string) error {
 	return r.db.Do(t.Context(), &database.PutAttachment{In: bundle.PutAttachment{DocumentID: id, Name: name, ContentType: "text/plain", Content: content}})
 }
 
-// dump checks the replica's consistency, and returns its content as a string.
+// dump checks the replica's consistency, and returns its content as text, which tests compare and
+// search. The lines have these forms:
+//
+//	<ID> <change vector> <flags> <body> <lists of extensions>
+//	  counter <name> <total>
+//	  series <name> <entries>
+//	<ID> version <change vector> ...     one version of a document in conflict
+//	<ID> revision <change vector> ...
 func (r *testReplica) dump(t *testing.T) string {
 	t.Helper()
 	var b strings.Builder
@@ -329,6 +346,8 @@ func withGroup(t *testing.T, n int, test func(g *group)) {
 	withConfiguredGroup(t, n, nil, test)
 }
 
+// withConfiguredGroup is like withGroup, but applies configure to the store of each replica when it
+// opens.
 func withConfiguredGroup(t *testing.T, n int, configure func(*docstore.Store), test func(g *group)) {
 	t.Helper()
 	cryptotest.SetGlobalRandom(t, 1)

@@ -14,9 +14,10 @@ func (r *testReplica) member() replication.Member {
 	return replication.Member{Tag: r.tag, Replica: replicaID(r.index)}
 }
 
-// handOverAfterOutage makes C write while it is partitioned, get removed from the group, miss ten
-// deletes, and return much later to hand over. It returns the content of the other replicas
-// afterwards, and the number of tombstones that they had purged.
+// handOverAfterOutage writes docs/0 to docs/11, partitions C and calls whileOffline. It then marks
+// C as leaving, deletes docs/0 to docs/9, and writes docs/later. Minutes later, C returns to hand
+// over. The function returns the content of A and B afterwards, and the number of tombstones that
+// they had purged before C returned.
 func (g *group) handOverAfterOutage(whileOffline func(c *testReplica)) (got string, purged int) {
 	t, a, b, c := g.t, g.replicas[0], g.replicas[1], g.replicas[2]
 	t.Helper()
@@ -62,6 +63,8 @@ func (g *group) groupWithout(excluded *testReplica) *group {
 	return rest
 }
 
+// A and B each purge ten tombstones. C's write must still arrive, and the deleted documents must
+// not, which leaves docs/10, docs/11, docs/later and docs/own.
 func TestSet_HandsOverAfterTombstonesWerePurged(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		g.setTombstoneLimit(5)
@@ -72,6 +75,8 @@ func TestSet_HandsOverAfterTombstonesWerePurged(t *testing.T) {
 	})
 }
 
+// The line of a live document in a dump is its ID followed by its change vector, so "docs/1 A" or
+// "docs/1 B" means that docs/1 exists. The losing write may remain as a revision.
 func TestSet_LaterDeleteWinsOverHandedOverWrite(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		got, _ := g.handOverAfterOutage(func(c *testReplica) { c.put(g.t, "docs/1", `{"changed":"away"}`) })
@@ -81,6 +86,8 @@ func TestSet_LaterDeleteWinsOverHandedOverWrite(t *testing.T) {
 	})
 }
 
+// A and B restart without C as a member. If they kept the change feed consumers of their links to
+// C, they could not purge the tombstone.
 func TestSet_RemovesConsumersOfMembersThatLeftWhileClosed(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		g.wantSame()

@@ -24,8 +24,8 @@ const (
 	// relayDelay is how long a change of another replica is held back before it is relayed. Usually
 	// that replica has sent it directly by then.
 	relayDelay = time.Second
-	// relayLagMax is the lag up to which a link counts as relaying the changes of other replicas.
-	// On a healthy link, these changes wait up to twice relayDelay.
+	// relayLagMax is the lag up to which LinkState.IsRelaying is set. On a healthy link, the
+	// changes of other replicas wait up to twice relayDelay before they are relayed.
 	relayLagMax = 4 * relayDelay
 	// backoffMin and backoffMax bound the exponential backoff before a link is retried.
 	backoffMin = 100 * time.Millisecond
@@ -33,9 +33,10 @@ const (
 	// handshakeWaitMax is how long incoming sessions wait for the first handshakes after the
 	// database is opened.
 	handshakeWaitMax = time.Second
-	// epochGapMin is how many etags an epoch skips if the clock is behind. Read as microseconds, it
-	// is about a second, so the clock can catch up. A larger difference of etags is assumed to be
-	// such a gap.
+	// epochGapMin is how many etags an epoch skips if the clock is behind the etags already used.
+	// Epochs normally start at the time in microseconds, and 2^20 microseconds are about a second,
+	// so the clock can catch up. The lag estimate and the throttle assume that a difference of
+	// etags at least this large contains the start of an epoch, and so is not a number of changes.
 	epochGapMin = 1 << 20
 	// epochClockMax caps the clock value from which an epoch takes its first etag, because etags
 	// sent between groups must stay below 2^52. Read as Unix microseconds, it is in the year 2103.
@@ -52,20 +53,23 @@ const (
 	// mentorIdleTimeout is how long a connected mentor may send nothing before another one takes
 	// over.
 	mentorIdleTimeout = 30 * time.Second
-	// standbyInterval is how often a source on standby asks for the mentor's turn.
+	// standbyInterval is how often a source on standby asks whether it may become the mentor (see
+	// mentor.go).
 	standbyInterval = 200 * time.Millisecond
 	// offerMax limits the documents in one offer.
 	offerMax = 2048
-	// skippedRowsPerItem is the number of rows that can be skipped for the cost of sending one.
+	// skippedRowsPerItem is the number of rows that can be skipped for the cost of sending one. It
+	// converts a limit on the items of a batch into a limit on the rows scanned for it.
 	skippedRowsPerItem = 8
 
 	// A node counts as busy if it serves busyRequests within loadWindow. That is 20 per second,
 	// more than monitoring causes.
 	busyRequests = 4
 	loadWindow   = 200 * time.Millisecond
-	// pacedItems is the size of a paced batch, with items of pacedItemBytes on average. Infrequent
-	// batches of a few milliseconds delay fewer requests than many small ones (see rookery-bench
-	// catch-up).
+	// pacedItems is the number of items in a batch that a paced mentor sends (see Pacer). Its size
+	// is limited to pacedItemBytes times that number. Infrequent batches that take a few
+	// milliseconds each delay fewer client requests than many small ones, as the benchmark
+	// "rookery-bench catch-up" shows.
 	pacedItems     = 512
 	pacedItemBytes = 2 << 10
 	// A paced mentor pauses for pauseToWorkRatio times as long as it has worked, but between
@@ -90,7 +94,8 @@ const (
 	// the time that a full batch takes at 70 kB/s.
 	loadStallTimeout = 30 * time.Second
 
-	// stagingStallTimeout is how long an upload waits for staging while no piece is sent.
+	// stagingStallTimeout is how long Set.Stage keeps an upload waiting while this node sends no
+	// chunk of any content.
 	stagingStallTimeout = 15 * time.Second
 	// stagedLifetime is how long a staged content waits for its document, and stagedMax is how many
 	// may wait in one database. Each takes a goroutine and its size on the disk.
@@ -105,8 +110,8 @@ const (
 	// peersMax limits the databases that a link tracks. Beyond it, the least recently seen one is
 	// evicted, and receives everything again when it returns.
 	peersMax = 4096
-	// marksPerDestinationMax bounds the entries of a destination's high-water marks. A replica has
-	// at most ten.
+	// marksPerDestinationMax bounds the change vector entries in a destination's merged high-water
+	// marks. The mark of one replica has at most ten entries.
 	marksPerDestinationMax = 128
 	// streamsMax limits the path lists for which a destination's progress is kept.
 	streamsMax = 4
@@ -133,8 +138,9 @@ const (
 	nameBytesMax           = 256
 	// escapedByteSizeMax is the maximum size of one byte after JSON escaping.
 	escapedByteSizeMax = 6
-	// acksMax exceeds the number of acknowledgements that a receiver can send before the sender has
-	// to read one.
+	// acksMax is the capacity of exchange.acks. It exceeds the number of acknowledgements that a
+	// receiver can send before the sender has to read one, so that the goroutine that reads the
+	// connection does not block.
 	acksMax = 8
 	// contentRequestsMax limits the contents requested at once. transferredContentsMax limits the
 	// received contents that a session remembers.

@@ -38,18 +38,24 @@ type link struct {
 
 // LinkState is the status of the link to one other replica, the receiver. Its etags are those of
 // the local replica.
+//
+// Confirmed and Durable both describe this replica's own writes. Confirmed is the position in the
+// change feed that the receiver has acknowledged, and advances with every batch. Durable comes from
+// the receiver's known vector, which advances only with a batch that reaches the end of the feed: a
+// row that is written again moves to that end, so until then an earlier write may still be missing.
 type LinkState struct {
 	Member
-	Connected      bool
-	Feeding        bool      // this node is the receiver's mentor, and is catching it up
-	Standby        bool      // another node is the mentor, so this one sends nothing
-	Since          time.Time // when this node started replicating to the receiver
-	LastWrite      time.Time // when the receiver was last sent a write made on this node
-	Confirmed      int64     // the receiver needs no more local writes up to this etag
-	Durable        int64     // the receiver durably has all local writes up to this etag
-	CaughtUpTo     int64     // the receiver has all changes up to this etag, including those of other replicas
-	Relayed        int64     // the receiver needs no relayed changes from this node up to this etag
-	IsRelaying     bool      // this node relays the changes of other replicas without much delay
+	Connected  bool
+	Feeding    bool      // this node is the receiver's mentor, and is catching it up
+	Standby    bool      // another node is the mentor, so this one sends nothing
+	Since      time.Time // when this node started replicating to the receiver
+	LastWrite  time.Time // when the receiver was last sent a write made on this node
+	Confirmed  int64     // the receiver needs no more local writes up to this etag
+	Durable    int64     // the receiver durably has all local writes up to this etag
+	CaughtUpTo int64     // the receiver has all changes up to this etag, including those of other replicas
+	Relayed    int64     // the receiver needs no relayed changes from this node up to this etag
+	IsRelaying bool      // this node relays the changes of other replicas without much delay
+	// the changes after Confirmed
 	Behind         Lag
 	HeldTombstones int64 // tombstones retained for the receiver while it is disconnected
 	Overdue        bool  // the receiver has been offline for so long that no tombstones are retained for it
@@ -163,7 +169,7 @@ type session struct {
 	conn            *sealedConn
 	reader          reader
 	consumer        *database.Consumer
-	deliveredEtag   int64      // the receiver needs no more changes up to this etag
+	deliveredEtag   int64      // the receiver needs no more changes up to this etag, neither local nor relayed ones
 	ackedConsumerAt time.Time  // when the consumer was last advanced
 	acks            chan ack   // capacity inFlightMax
 	readErr         chan error // capacity 1
@@ -176,11 +182,13 @@ type session struct {
 	published     <-chan struct{} // closed when there are new destination records to send
 }
 
-// ack reports that the receiver has stored a batch durably.
+// ack reports that the receiver has stored a batch durably. To repeats the batch's end position,
+// and Known is the receiver's known vector after the batch.
 type ack struct {
 	To    bundle.Position
 	Known string
-	Hold  bool `json:",omitempty"` // another source is sending its backlog, so do not relay for a while
+	// another source is sending its backlog, so relay nothing for relayDelay; see backlogDetector
+	Hold bool `json:",omitempty"`
 
 	// Has is the only field in the response to an offer: 1 for each document that the receiver has.
 	Has []byte `json:",omitempty"`
@@ -256,6 +264,8 @@ func (s *session) readLoop() error {
 	}
 }
 
+// run sends batches until an error occurs, with at most inFlightMax of them unacknowledged. While
+// this node is the receiver's mentor, it leaves the sending to feedStep.
 func (s *session) run(ctx context.Context) error {
 	for {
 		if s.inFlight == inFlightMax {
@@ -281,7 +291,9 @@ func (s *session) run(ctx context.Context) error {
 			return err
 		}
 		if !ok {
-			if s.inFlight == 0 { // the receiver also has everything that the reader skipped
+			// Nothing is left to send and all batches are acknowledged, so the receiver's progress
+			// extends over the changes that the reader has skipped since the last batch.
+			if s.inFlight == 0 {
 				s.deliveredEtag = min(s.reader.at.Own, s.reader.at.Relayed)
 				s.updateState(func(st *LinkState) {
 					st.Confirmed, st.Relayed, st.CaughtUpTo = s.reader.at.Own, s.deliveredEtag, s.reader.caughtUpTo
@@ -335,9 +347,9 @@ func (s *session) idle(ctx context.Context) error {
 	return s.await(ctx, written)
 }
 
-// await waits for an acknowledgement, a connection error, or new header information to send. If
-// written is not nil, it also returns when written is closed, and when it is time to relay changes
-// or advance the consumer.
+// await waits for an acknowledgement, a connection error, or a change of the destination records or
+// change vectors that batch headers carry. If written is not nil, it also returns when written is
+// closed, and when it is time to relay changes or advance the consumer.
 func (s *session) await(ctx context.Context, written <-chan struct{}) error {
 	var due <-chan time.Time
 	wait, ok := s.reader.timeUntilRelay()
@@ -391,12 +403,14 @@ func (s *session) handleAck(a ack) error {
 	return nil
 }
 
-// advanceConsumer saves the receiver's position in the change feed consumer, at most once per
-// consumerAckInterval.
+// advanceConsumer saves the receiver's position in the link's change feed consumer, at most once
+// per consumerAckInterval. The database retains the tombstones after the saved position.
 func (s *session) advanceConsumer(ctx context.Context) error {
 	if now := s.set.opts.Now(); s.deliveredEtag > s.consumer.Position() && now.Sub(s.ackedConsumerAt) >= consumerAckInterval {
 		s.ackedConsumerAt = now
-		if err := s.consumer.Acknowledge(ctx, s.deliveredEtag); !s.set.handsOver() { // an excluded node rejects the write
+		// A replica that is handing over ignores the error: a node that is excluded from the
+		// cluster rejects this write, but must keep sending.
+		if err := s.consumer.Acknowledge(ctx, s.deliveredEtag); !s.set.handsOver() {
 			return err
 		}
 	}

@@ -45,13 +45,14 @@ var errMentorChanged = errors.New("the replica has another mentor now")
 // turnRequest is a source's request for the turn. It is sent in the OpenRequest, and repeated while
 // the source is on standby.
 type turnRequest struct {
-	// Filling means that the source regards the receiver as a promotable or in rehab, and waits for
-	// the turn.
+	// Filling means that the source regards the receiver as a replica that has to be fed (a
+	// promotable or a rehab), and therefore sends nothing without the turn.
 	Filling bool `json:",omitempty"`
 	Take    bool `json:",omitempty"` // the source takes the turn if it is vacant
 }
 
-// standbyResponse is the response to a source that has to wait.
+// standbyResponse is the response to a source that has to wait. Vacant means that no source holds
+// the turn.
 type standbyResponse struct{ Vacant bool }
 
 func (s *Set) currentMentoring(tag string) Mentoring {
@@ -95,7 +96,8 @@ func (l *link) awaitAccept(ctx context.Context, conn *sealedConn, response *open
 }
 
 // checkMentoring returns errMentorChanged if the receiver has started to need a mentor, or if this
-// node should leave the feeding to another.
+// node is feeding it but has become less suited to that, for example because the cluster has
+// designated another mentor.
 func (s *session) checkMentoring() error {
 	previous, current, tag := s.mentoring, s.set.currentMentoring(s.member.Tag), s.set.opts.Tag
 	s.mentoring = current
@@ -151,6 +153,9 @@ type mentorTurn struct {
 	partial      bool       // a holder has sent changes that the known vector does not cover yet
 }
 
+// request handles r's request for the turn. The turn is available if it has no holder, if the
+// holder is an earlier session of the same replica, or if the holder has sent nothing for
+// mentorIdleTimeout. An available turn is granted only if take is set.
 func (t *mentorTurn) request(r *receiver, take bool, now time.Time) turnResult {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -184,7 +189,7 @@ func (t *mentorTurn) setWaiting(r *receiver, since time.Time) {
 	t.updateIfHolder(r, func() { t.waitingSince = since })
 }
 
-// recordBatch records that a batch from r was stored.
+// recordBatch records that a batch from r was stored. complete is the batch's batchHeader.Complete.
 func (t *mentorTurn) recordBatch(r *receiver, complete bool) {
 	t.updateIfHolder(r, func() { t.complete, t.partial = complete, !complete })
 }

@@ -44,8 +44,8 @@ func (g *group) prepareCatchUp(initialMentor string) *atomic.Pointer[string] {
 	return &mentor
 }
 
-// serveUntil simulates client requests on A and B until done reports true, and returns how long
-// that took.
+// serveUntil simulates client requests on A and B, which makes a mentor on either node pace itself,
+// until done reports true. It returns how long that took.
 func (g *group) serveUntil(done func() bool) time.Duration {
 	g.t.Helper()
 	start := time.Now()
@@ -88,6 +88,8 @@ func TestMentor_IsOnlySenderAndIsNotPacedWhenIdle(t *testing.T) {
 	})
 }
 
+// The mentor sends small batches because its node is busy, and still finishes although A keeps
+// writing. On both A and B, States()[1] is the link to C.
 func TestMentor_IsPacedAndCatchesUpWithWriters(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	withGroup(t, 3, func(g *group) {

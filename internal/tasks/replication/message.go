@@ -33,7 +33,7 @@ const (
 // OpenRequest is the first message that a source sends in a session.
 type OpenRequest struct {
 	Database string
-	GroupID  string // ID of the database
+	GroupID  string // ID of the database, which all its replicas share
 	Replica  string // ID of the source's replica
 	Tag      string
 	Nonce    string `json:",omitempty"` // set for an encrypted database; see sealedConn
@@ -52,16 +52,22 @@ type openResponse struct {
 	Settled  string `json:",omitempty"` // the receiver's settled vector
 	Census   bool   `json:",omitempty"` // the receiver was offline for too long, and needs a census first
 	// Feed means that the source is the mentor: no other source sends until it has sent everything.
-	Feed    bool `json:",omitempty"`
-	Partial bool `json:",omitempty"` // the receiver has more than Known covers, from an earlier mentor
-	Busy    bool `json:",omitempty"` // an earlier session of the source may still store a batch
+	Feed bool `json:",omitempty"`
+	// the receiver may have documents that Known does not cover, from an earlier mentor, so offers
+	// are worthwhile
+	Partial bool `json:",omitempty"`
+	// an earlier session of the source is still open and may store a batch, so Position may not be
+	// final
+	Busy bool `json:",omitempty"`
 
-	// where the source resumes reading: Position, unless that refers to writes which the source has
-	// lost
+	// readFrom is not sent; the source sets it to the position at which it resumes reading. That is
+	// Position, unless Position refers to writes that the source has lost (see epochGuard.verify).
 	readFrom bundle.Position
 }
 
-// batchHeader precedes the items of a batch.
+// batchHeader precedes the items of a batch. From and To are the positions in the source's feed at
+// which the batch starts and ends, and Items is the number of its items. Known, Settled and
+// Transactions are empty if the batch has no new value for them.
 type batchHeader struct {
 	From, To bundle.Position
 	Items    int
@@ -73,8 +79,9 @@ type batchHeader struct {
 	Complete bool   `json:",omitempty"`
 	Mark     string `json:",omitempty"` // the sender's high-water mark; only between groups
 
-	// Transactions is a change vector of cluster-wide transactions. With this batch, the receiver
-	// has every change that they made in the source.
+	// Transactions is a change vector of cluster-wide transactions. Once it has stored this batch,
+	// the receiver has every change that those transactions made in the source's replica; see
+	// cluster_tx.go.
 	Transactions string `json:",omitempty"`
 
 	Destinations []json.RawMessage `json:",omitempty"` // changed records of databases outside the group
@@ -86,7 +93,7 @@ type batch struct {
 	items          []byte
 	hasLocalWrites bool // some changes were written on this node
 
-	itemsMax           int  // size of a paced batch; 0 means the regular limit
+	itemsMax           int  // number of items in a batch of a paced mentor; 0 means batchItemsMax
 	splitsTransactions bool // the batch may end within a transaction
 	rowsMax            int  // limit on the rows scanned; 0 means no limit
 }

@@ -42,7 +42,8 @@ func (r *testReplica) putStale(t *testing.T) {
 	r.do(t, appendEntry("docs/1", 1))
 }
 
-// wantFresh checks that text shows the user's update, with the extensions that putStale wrote.
+// wantFresh checks that text, a dump, shows freshBody without a conflict, and with the extensions
+// that putStale wrote: the attachment, the counter, and the time series entry with the value 60.
 func wantFresh(t *testing.T, text string) {
 	t.Helper()
 	for _, want := range []string{`"fresh"`, `"photo"`, "counter likes 1", "[60]"} {
@@ -55,8 +56,9 @@ func wantFresh(t *testing.T, text string) {
 	}
 }
 
-// derivedWrites returns, by name, functions that write a new version of docs/1 without being a
-// user's change of its body.
+// derivedWrites returns, by name, functions that make a derived write: a new version of docs/1 that
+// is not a user's change of its body. Such a version keeps the origin of the version that it
+// replaces, so it must lose to a concurrent update by a user even if it is later.
 func derivedWrites(t *testing.T) map[string]func(*testReplica) {
 	t.Helper()
 	policies, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Docs":{"Policies":[{"Name":"BySecond",
@@ -126,7 +128,8 @@ func TestExchange_AgreesWithGroupWithoutOrigins(t *testing.T) {
 	})
 }
 
-// The source never learns that its expiration has lost, and completes the delete.
+// The source never learns that its expiration has lost, and completes the delete. That takes two
+// purges: the first completes the tentative delete, and the second removes the tombstone.
 func TestExchange_ExpirationSparesNewerVersionAtDestination(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, x, y := env.t, env.addGroup(1, enableGroupOrigins), env.addGroup(1, enableGroupOrigins)
@@ -142,6 +145,8 @@ func TestExchange_ExpirationSparesNewerVersionAtDestination(t *testing.T) {
 	})
 }
 
+// y refreshes its copy of a document that x then deletes and purges. When y starts to replicate to
+// x, the refreshed version must not bring the document back.
 func TestExchange_DerivedWriteDoesNotRevivePurgedDocument(t *testing.T) {
 	withEnv(t, func(env *testEnv) {
 		t, x, y := env.t, env.addGroup(1, enableGroupOrigins), env.addGroup(1, enableGroupOrigins)
@@ -160,6 +165,9 @@ func TestExchange_DerivedWriteDoesNotRevivePurgedDocument(t *testing.T) {
 	})
 }
 
+// While C is partitioned, A deletes two documents, their tombstones are purged, and A recreates
+// docs/2. C then refreshes its old copies. They must neither revive docs/1 nor replace the new
+// docs/2.
 func TestSet_DerivedWriteDuringLongAbsenceRevivesNothing(t *testing.T) {
 	withConfiguredGroup(t, 3, enableOrigins, func(g *group) {
 		t, a, c := g.t, g.replicas[0], g.replicas[2]
@@ -186,6 +194,9 @@ func TestSet_DerivedWriteDuringLongAbsenceRevivesNothing(t *testing.T) {
 	})
 }
 
+// An expiration is tentative, and leaves the document's extensions stored. They must be deleted
+// when the tombstone is purged, which takes two purges, or when the document is recreated before
+// that. "Has" matches the flags that a document with extensions has in a dump.
 func TestSet_ExpirationEventuallyDeletesExtensions(t *testing.T) {
 	for _, recreate := range []bool{false, true} {
 		withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
@@ -235,6 +246,8 @@ func TestSet_ExpirationPurgesRevisionsOnlyIfItWins(t *testing.T) {
 	})
 }
 
+// B resolves a conflict between its own version and A's first version. A has updated the document
+// in the meantime, and that update must win although the resolution is later.
 func TestSet_ResolutionLosesToUserWrite(t *testing.T) {
 	configure := func(s *docstore.Store) {
 		s.SetOrigins(true)
@@ -261,6 +274,8 @@ func TestSet_ResolutionLosesToUserWrite(t *testing.T) {
 	})
 }
 
+// An import keeps the document's old modification time, here in 1970. It must still win over the
+// concurrent version that B writes by adding a counter.
 func TestSet_ImportBeatsDerivedWrite(t *testing.T) {
 	withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
 		t, a, b := g.t, g.replicas[0], g.replicas[1]
@@ -298,6 +313,8 @@ func TestSet_IndexOutputLosesToUserWrite(t *testing.T) {
 	})
 }
 
+// A user discards a dead letter on A, and B later records another failed delivery in it. The
+// discard must win.
 func TestSet_FailedRetryLosesToDiscard(t *testing.T) {
 	withConfiguredGroup(t, 2, enableOrigins, func(g *group) {
 		t, a, b := g.t, g.replicas[0], g.replicas[1]
@@ -329,6 +346,9 @@ func (g *group) applyClusterTxOverCurrent(write database.ClusterTxWrite) {
 	}
 }
 
+// A cluster-wide transaction puts txBody, or deletes the document if txBody is empty. The version
+// that it replaces on B must be kept as a revision if it is a user's concurrent put, but not if it
+// only differs by a counter.
 func TestSet_KeepsLoserOfConflictWithTransactionAsRevision(t *testing.T) {
 	check := func(data string, concurrent bool) {
 		t.Helper()

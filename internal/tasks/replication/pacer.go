@@ -8,9 +8,10 @@ import (
 	"github.com/rookerydb/rookery/internal/base/retry"
 )
 
-// Pacer slows the feeding of replicas while the mentor's node is serving clients. All databases of
-// a node share one Pacer, because they share the CPU and the disk. A nil Pacer never waits. A Pacer
-// is safe for concurrent use.
+// Pacer slows the feeding of replicas while the mentor's node is serving clients. It spaces out the
+// steps of feeding, each of which sends one batch or one chunk of a content. All databases of a
+// node share one Pacer, because they share the CPU and the disk. If Options.Pacer is nil, feeding
+// never waits. A Pacer is safe for concurrent use.
 type Pacer struct {
 	now      func() time.Time
 	requests func() uint64
@@ -18,8 +19,9 @@ type Pacer struct {
 	mu              sync.Mutex // guards the fields below
 	sampledAt       time.Time
 	sampledRequests uint64 // request count at sampledAt
-	busy            bool
-	nextStepAt      time.Time // earliest start of the next step
+	// the node served at least busyRequests between the last two samples
+	busy       bool
+	nextStepAt time.Time // earliest start of the next step
 }
 
 // NewPacer returns a Pacer for a node. requests returns the total number of requests that the node
@@ -28,8 +30,10 @@ func NewPacer(now func() time.Time, requests func() uint64) *Pacer {
 	return &Pacer{now: now, requests: requests, sampledAt: now(), sampledRequests: requests()}
 }
 
-// pace blocks until the next step of feeding the replica on the given node is due, or ctx ends. It
-// reports whether the step should be small. A replica that writes depend on is never paced.
+// pace blocks until the next step of feeding the replica on the node with the given tag is due, or
+// ctx ends. It reports whether the node is busy, in which case the step should send only a small
+// batch. If client writes are waiting for that replica to catch up (see isNeededForWrites), pace
+// returns false at once.
 func (s *Set) pace(ctx context.Context, tag string) (paced bool) {
 	for s.opts.Pacer != nil && !s.isNeededForWrites(tag) {
 		pause, busy := s.opts.Pacer.reserve()
@@ -40,7 +44,9 @@ func (s *Set) pace(ctx context.Context, tag string) (paced bool) {
 	return false
 }
 
-// reserve reserves the next step, or returns how long to wait before trying again.
+// reserve reserves the next step if it is due, and then returns a pause of zero or less. A positive
+// pause is the time to wait before trying again. busy reports whether the node is serving clients;
+// if it is not, every step is due.
 func (p *Pacer) reserve() (pause time.Duration, busy bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -9,14 +9,16 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// Paths selects documents by ID. The zero value allows all documents.
+// Paths selects documents by ID. Each path is either a document ID, or an ID prefix followed by *.
+// The zero value allows all documents.
 type Paths struct {
+	// false if all documents are allowed; list is then unused
 	limited bool
 	list    []string // lower case, sorted by the part before the *; no path covers another
 }
 
-// ParsePaths parses a list of case-insensitive document IDs and ID prefixes, which end with *. An
-// empty list allows nothing. Any error is a *PathError.
+// ParsePaths parses a list of case-insensitive paths. An empty list allows nothing. Any error is a
+// *PathError.
 func ParsePaths(list []string) (Paths, error) {
 	if len(list) > PathsMax {
 		return Paths{}, &PathError{
@@ -26,6 +28,7 @@ func ParsePaths(list []string) (Paths, error) {
 	return parsePaths(list)
 }
 
+// parsePaths is like ParsePaths, but does not limit the number of paths.
 func parsePaths(list []string) (Paths, error) {
 	folded := make([]string, len(list))
 	for i, path := range list {
@@ -44,13 +47,14 @@ func parsePaths(list []string) (Paths, error) {
 	return newPaths(folded), nil
 }
 
-// newPaths builds Paths from lower-case paths. It sorts list in place.
+// newPaths builds Paths from lower-case paths, and drops the paths that another one covers. It
+// sorts list in place.
 func newPaths(list []string) Paths {
 	slices.SortFunc(list, func(a, b string) int {
 		if c := strings.Compare(trimWildcard(a), trimWildcard(b)); c != 0 {
 			return c
 		}
-		return len(b) - len(a) // a prefix sorts before the equal ID
+		return len(b) - len(a) // "a*" sorts before "a", which it covers
 	})
 	p := Paths{limited: true}
 	for _, path := range list {
@@ -66,6 +70,7 @@ func newPaths(list []string) Paths {
 
 func trimWildcard(path string) string { return strings.TrimSuffix(path, "*") }
 
+// covers reports whether path matches id. Both must be in lower case.
 func covers(path, id string) bool {
 	prefix, isPrefix := strings.CutSuffix(path, "*")
 	return id == prefix || isPrefix && strings.HasPrefix(id, prefix)
@@ -80,7 +85,8 @@ func (p Paths) Allows(id string) bool {
 	return ok
 }
 
-// find returns the path that covers id, which must be in lower case.
+// find returns the path that covers id, which must be in lower case. No path of p covers another,
+// so the only candidate is the last path that does not sort after id.
 func (p Paths) find(id string) (path string, ok bool) {
 	i, found := slices.BinarySearchFunc(p.list, id, func(path, id string) int { return strings.Compare(trimWildcard(path), id) })
 	if !found {
@@ -103,7 +109,8 @@ func (p Paths) Intersect(other Paths) Paths {
 	return newPaths(append(p.coveredBy(other), other.coveredBy(p)...))
 }
 
-// coveredBy returns the paths of p that other covers completely.
+// coveredBy returns the paths of p that other covers completely. A path is covered by an identical
+// path or by a prefix path. The ID "a" does not cover the prefix "a*", although find matches it.
 func (p Paths) coveredBy(other Paths) (list []string) {
 	for _, path := range p.list {
 		if wider, ok := other.find(trimWildcard(path)); ok && (wider == path || wider != trimWildcard(wider)) {

@@ -9,6 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication"
 )
 
+// The random IDs have few characters, so that they often collide. These include both cases of a
+// letter, and characters that sort before and after "*".
 func TestPaths_IntersectMatchesModel(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 1))
 	randomID := func() (text string) {
@@ -44,6 +46,7 @@ func TestPaths_IntersectMatchesModel(t *testing.T) {
 	}
 }
 
+// The last two cases exceed docstore.IDBytesMax and PathsMax.
 func TestParsePaths_RejectsInvalidPaths(t *testing.T) {
 	for _, list := range [][]string{{""}, {"a*b"}, {"a**"}, {strings.Repeat("a", 513)}, slices.Repeat([]string{"a"}, replication.PathsMax+1)} {
 		if _, err := replication.ParsePaths(list); err == nil {

@@ -65,6 +65,9 @@ func (t *peerTracker) tryStop() bool {
 	return !t.trackerRunning
 }
 
+// update does one round of the tracker's work. It drops obsolete peers, works out which tombstones
+// each link must retain, publishes and stores the changed records, and adjusts the links' change
+// feed consumers, which make the database retain those tombstones.
 func (t *peerTracker) update(ctx context.Context) error {
 	var retained map[string]int64
 	var stale []string
@@ -100,8 +103,9 @@ func (t *peerTracker) update(ctx context.Context) error {
 	return t.updateConsumers(ctx, retained, stale)
 }
 
-// sweepLocked removes the peers of deleted links, and all but the most recent peer of a link that
-// is not a hub. The caller must hold t.mu.
+// sweepLocked removes the peers of deleted links, and all but the most recently seen peer of a link
+// that is not a hub. It keeps peers that are connected, and peers that send here without a local
+// link. The caller must hold t.mu.
 func (t *peerTracker) sweepLocked() {
 	latestByLink := map[string]*peer{}
 	for _, p := range t.peers {
@@ -116,8 +120,10 @@ func (t *peerTracker) sweepLocked() {
 	}
 }
 
-// measureLocked counts the tombstones retained for each destination. It returns, by link name, the
-// etag after which tombstones must be retained. The caller must hold t.mu.
+// measureLocked counts the tombstones retained for each destination, and updates its isOverdue and
+// MissedDeletes. It returns, by link name, the etag after which tombstones must be retained. A link
+// has no entry if none of its destinations needs tombstones retained, for example because all are
+// overdue. The caller must hold t.mu.
 func (t *peerTracker) measureLocked(tx *storage.ReadTx) (retainAfter map[string]int64, err error) {
 	store, limit := t.set.opts.DB.Store(), t.set.opts.HeldTombstonesMax
 	purged, err := store.PurgedEtag(tx)
@@ -186,6 +192,8 @@ func (t *peerTracker) publishLocked(save saveDestinations) {
 	}
 }
 
+// store writes the records in save to the database, and marks them as stored. A key leaves
+// t.removed once its record was deleted, or was overwritten because the peer has come back.
 func (t *peerTracker) store(ctx context.Context, save saveDestinations) error {
 	if len(save) == 0 {
 		return nil
@@ -207,8 +215,8 @@ func (t *peerTracker) store(ctx context.Context, save saveDestinations) error {
 	return nil
 }
 
-// updateConsumers advances the change feed consumers of the links in retainAfter, and removes the
-// consumers of the links in stale.
+// updateConsumers advances the change feed consumers of the links in retainAfter, opening them if
+// necessary, and removes the consumers of the links in unneeded.
 func (t *peerTracker) updateConsumers(ctx context.Context, retainAfter map[string]int64, stale []string) (err error) {
 	db := t.set.opts.DB
 	for _, link := range stale {

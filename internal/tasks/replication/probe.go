@@ -9,18 +9,21 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Before a returning replica confirms the last part of a census, it asks whether the source still
-// has the replica's counters and time series entries; see bundle.Probe. Probes and their responses
-// use the message kinds of the census. The source announces that it supports probes, so they need
-// no cluster version.
+// A census covers only documents. Before a returning replica confirms the last part of a census, it
+// therefore asks whether the source still has the replica's counters and time series entries; see
+// bundle.Probe. Probes and their responses use the message kinds of the census. The source
+// announces that it answers probes, so they can be used without waiting for all nodes of the
+// cluster to be upgraded.
 
-// censusPart is a message that carries one part of a census.
+// censusPart is a message that carries one part of a census. AnswersProbes is false if the source
+// runs an older build.
 type censusPart struct {
 	bundle.Census
 	AnswersProbes bool `json:",omitempty"`
 }
 
-// censusReply is the receiver's reply to a censusPart or to a probe response.
+// censusReply is the receiver's reply to a censusPart or to a probe response. Without a Probe it
+// confirms the part, and Deleted is the number of documents that the part made the receiver delete.
 type censusReply struct {
 	Deleted int
 	Probe   *bundle.Probe `json:",omitempty"` // if set, the source must respond to it, and then gets another reply
@@ -46,7 +49,7 @@ func (l *link) sendCensusPart(conn *sealedConn, part bundle.Census) error {
 }
 
 // probeExtensions removes the settled counter parts and time series entries that the source has
-// deleted.
+// deleted. A counter part is the share of a counter that one replica has contributed.
 func (r *receiver) probeExtensions(ctx context.Context, conn *sealedConn, settled changevector.Vector) error {
 	store := r.set.opts.DB.Store()
 	err := r.sendProbes(ctx, conn, func(tx storage.Tx, from []byte) (bundle.Probe, []byte, error) {

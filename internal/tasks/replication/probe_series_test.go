@@ -12,13 +12,15 @@ import (
 
 const sensorID = "sensors/1"
 
-// deleteEntries deletes the entries in the range [first, end), given in seconds.
+// deleteEntries deletes the entries in the range [first, end), given in seconds, from the named
+// time series of the document sensorID.
 func (r *testReplica) deleteEntries(t *testing.T, name string, first, end int) {
 	t.Helper()
 	deleted := bundle.SeriesRange{From: timeseries.Instant(first * 1000), To: timeseries.Instant(end*1000 - 1)}
 	r.do(t, &database.ChangeSeries{In: bundle.SeriesChange{ID: sensorID, Name: name, Deletes: []bundle.SeriesRange{deleted}}})
 }
 
+// wantEntries checks the number of entries in the named time series of the document sensorID.
 func (r *testReplica) wantEntries(t *testing.T, name string, want int) {
 	t.Helper()
 	must(t, r.db.View(func(tx *storage.ReadTx) error {
@@ -54,6 +56,9 @@ func (g *group) rollBackAfter(lostWrites, whilePartitioned func()) string {
 	return g.wantSame()
 }
 
+// Each case starts with ten entries in an ordinary and in an incremental ("INC:") time series, and
+// deletes some of them. C is then rolled back to before the deletes. want is the number of entries
+// that must remain in each series.
 func TestCensus_DeletesTimeSeriesAgainAfterRollback(t *testing.T) {
 	names := []string{"Heat", "INC:Heat"}
 	tests := []struct {
@@ -115,6 +120,9 @@ func TestCensus_DeletesTimeSeriesAgainAfterRollback(t *testing.T) {
 	}
 }
 
+// C appends entries after its rollback has undone a delete of ten entries, and the census must keep
+// the new entries. In the "Shared" series they are in the same segment as the ten, which then
+// survive too. In the "Apart" series they have their own segment, and the ten are deleted again.
 func TestCensus_KeepsEntriesWrittenAfterRollback(t *testing.T) {
 	const nextYear = 365 * 24 * 3600 // too far away to share a segment with the first entries
 	withGroup(t, 3, func(g *group) {
@@ -162,6 +170,9 @@ func TestCensus_ProbesAllSegments(t *testing.T) {
 	})
 }
 
+// C is rolled back to before two series lost their raw entries. A user deleted the entries of
+// "Deleted", so its rollup must be gone too. The entries of "Expired" exceeded their retention
+// time, so its rollup must stay.
 func TestCensus_RepairsRollupsAfterRollback(t *testing.T) {
 	policies, err := timeseries.ParseConfiguration([]byte(`{"Collections":{"Sensors":{
 		"RawPolicy":{"RetentionTime":{"Value":3600,"Unit":"Second"}},

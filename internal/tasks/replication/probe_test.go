@@ -18,7 +18,8 @@ func (r *testReplica) increment(t *testing.T, id, name string, by int64) {
 	must(t, r.db.Do(t.Context(), &database.ChangeCounters{ID: id, Ops: ops}))
 }
 
-// appendEntries appends one entry per second in the range [first, end), given in seconds.
+// appendEntries appends one entry per second in the range [first, end), given in seconds. If name
+// starts with "INC:", the series is incremental, and the entries are added as increments.
 func (r *testReplica) appendEntries(t *testing.T, id, name string, first, end int) {
 	t.Helper()
 	var entries []timeseries.Entry
@@ -33,7 +34,9 @@ func (r *testReplica) appendEntries(t *testing.T, id, name string, first, end in
 }
 
 // runOutage partitions node C, calls change, makes the others purge their tombstones, calls
-// recreate and reconnects node C. It returns the content on which all replicas agree.
+// recreate and reconnects node C. It returns the content on which all replicas agree. It also
+// deletes the document "other" during the outage, so that C always misses a delete and needs a
+// census.
 func (g *group) runOutage(change, recreate func()) string {
 	g.t.Helper()
 	a := g.replicas[0]
@@ -66,9 +69,12 @@ func wantContent(t *testing.T, got string, present, absent []string) {
 	}
 }
 
+// While C is offline, a document is deleted and recreated. Extensions with "old" in their names
+// belong only to the first document, and extensions named "both" to both documents. Nothing of the
+// first document may survive.
 func TestCensus_RecreatedDocumentHasNoOldExtensions(t *testing.T) {
-	// If node A recreates the document, the new change vector looks like a successor of the old
-	// one. If node B does, it does not.
+	// Node A created the first document. If A also recreates it, the new change vector looks like a
+	// successor of the old one. If node B recreates it, the two vectors are concurrent.
 	for creator := range 2 {
 		t.Run(fmt.Sprint("replica ", creator), func(t *testing.T) {
 			withGroup(t, 3, func(g *group) {
@@ -98,6 +104,9 @@ func TestCensus_RecreatedDocumentHasNoOldExtensions(t *testing.T) {
 	}
 }
 
+// Of 300 counters with the value 1, two are deleted with their documents while C is offline. C's
+// own increments during the outage must survive: pages/1 ends at 11, and the recreated pages/99 at 20.
+// The other 297 counters must be unchanged.
 func TestCensus_KeepsCountersThatWereNotDeleted(t *testing.T) {
 	if testing.Short() {
 		t.Skip("writes hundreds of documents")
@@ -111,7 +120,7 @@ func TestCensus_KeepsCountersThatWereNotDeleted(t *testing.T) {
 			a.increment(t, id, "views", 1)
 		}
 		got := g.runOutage(func() {
-			for _, id := range []string{"pages/0", "pages/99"} { // the first and the last ID
+			for _, id := range []string{"pages/0", "pages/99"} { // the first and the last ID in sort order
 				must(t, a.db.Do(t.Context(), &database.Delete{ID: id}))
 			}
 			c.increment(t, "pages/1", "views", 10)

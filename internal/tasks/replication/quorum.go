@@ -59,13 +59,13 @@ func (s *Set) AwaitMajority(ctx context.Context, writes database.Writes) error {
 	return nil
 }
 
-// requiredPositions returns the positions that a majority must reach before the writes are
-// acknowledged.
+// requiredPositions returns the change vector entries that a majority must have before the writes
+// are acknowledged. The first is for the writes themselves.
 //
 // A command that changed nothing may have found its work done by a write of another replica, which
 // may itself still lack a majority. Such a command therefore also waits for everything that this
-// replica has received from the current replicas. In a group of up to three, this replica and the
-// author of that write are a majority.
+// replica has received from the current replicas. In a group of up to three, that adds no delay,
+// because this replica and the author of the write are already a majority.
 func (s *Set) requiredPositions(ctx context.Context, writes database.Writes) ([]changevector.Entry, error) {
 	db := s.opts.DB
 	tag, id := db.Store().LastWriter()
@@ -111,7 +111,7 @@ func (s *Set) isNeededForWrites(tag string) bool {
 }
 
 // upToDateLinksLocked returns the links to the replicas of the quorum that receive new writes at
-// once, in the order of q.Tags.
+// once, because they are active and are not being fed. The links are in the order of q.Tags.
 func (s *Set) upToDateLinksLocked(q *Quorum) (links []*link) {
 	for _, tag := range q.Tags {
 		l := s.links[tag]

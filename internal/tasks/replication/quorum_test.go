@@ -53,6 +53,9 @@ func TestAwaitMajority_NoOpWaitsForEarlierWrite(t *testing.T) {
 	})
 }
 
+// B feeds C while it serves clients. It paces itself only if writes do not depend on C: not if B
+// cannot reach A, so that it needs C for a majority, and not if a write has been waiting for C for
+// longer than pacedWaitMax.
 func TestMentor_DoesNotPaceReplicaNeededForWriteConcern(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	run := func(name string, wantPaced bool, prepare func(g *group)) {

@@ -130,7 +130,9 @@ func (h *history) step() {
 		h.start(replica)
 	case n == 8:
 		h.logf(replica.tag, "power cut")
-		synctest.Wait() // a real replica could not write or send between the power cut and its stop
+		// Let the replica become idle first. It keeps running after its files are copied for the
+		// power cut, and must not write or send anything in that time, as a real replica could not.
+		synctest.Wait()
 		crashedFS := replica.fs.AfterCrash(memfs.CrashModes()[h.rng.IntN(len(memfs.CrashModes()))], h.rng.Uint64())
 		h.stop(replica)
 		replica.fs = crashedFS
@@ -174,6 +176,8 @@ func TestSet_RandomHistories(t *testing.T) {
 	}
 }
 
+// runHistory runs one random history on two or three replicas, and checks that they converge. The
+// seed also selects the settings for revisions, compression, origins and conflicts.
 func runHistory(t *testing.T, seed uint64) {
 	t.Helper()
 	rng := rand.New(rand.NewPCG(seed, 1))
@@ -220,6 +224,7 @@ func runHistory(t *testing.T, seed uint64) {
 // version 6 on. The other seeds simulate earlier versions.
 func usesOrigins(seed uint64) bool { return seed%5 != 1 }
 
+// envUint returns the value of an environment variable, or fallback if it is not set to a number.
 func envUint(variable string, fallback uint64) uint64 {
 	if n, err := strconv.ParseUint(os.Getenv(variable), 10, 64); err == nil {
 		return n

@@ -31,7 +31,7 @@ type reader struct {
 	relayUpTo, nextRelayUpTo int64
 	relayAdvancedAt          time.Time
 	relayPausedUntil         time.Time // nothing is relayed before this time
-	checkedAt                time.Time // when receiverHasDelayed last scanned the feed
+	checkedAt                time.Time // when receiverHasHeldBackChanges last scanned the feed
 
 	// caughtUpTo is the etag up to which the receiver has all changes, including relayed ones, once
 	// it has stored the last batch that was read.
@@ -52,13 +52,16 @@ type reader struct {
 	complete    bool  // all changes up to initialEtag have been sent
 
 	// staleUpTo is set if this replica is handing over, and has missed deletes whose tombstones the
-	// receiver may have purged. The receiver has already had the changes up to this etag. Up to it,
-	// the reader withholds the changes that it normally sends regardless of their vectors, because
-	// they could resurrect deleted documents.
+	// receiver may have purged. It is the etag up to which the receiver already knows this
+	// replica's writes. Up to that etag, the reader withholds two kinds of changes that it would
+	// normally send even so, because they could resurrect deleted documents: late changes (see
+	// bundle.Change.IsLate) and the results of cluster-wide transactions.
 	staleUpTo int64
 
 	// The fields below are used by a mentor; see feeding.go.
-	feeding                      bool // true until everything has been sent
+	feeding bool // true until everything has been sent
+	// paced and splitsTransactions apply to the next batch: it is kept small, and may then end
+	// within a transaction.
 	paced, splitsTransactions    bool
 	previousLastEtag, etagGrowth int64 // the last etag at the previous batch, and its growth since the batch before
 	// buffer is reused by paced batches, because more frequent garbage collection would affect
@@ -71,6 +74,10 @@ type reader struct {
 
 // next returns the next batch for a receiver whose known vector is peerKnown. ok is false if the
 // batch has neither changes nor new header information.
+//
+// A regular source makes two passes over the feed: first for the changes that it must send
+// directly, and then, if those all fit, for the changes that are due to be relayed. A mentor makes
+// a single pass (see collectAll).
 func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err error) {
 	b.From = r.sent
 	err = r.db.View(func(tx *storage.ReadTx) error {
@@ -122,8 +129,9 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 	})
 	b.To = r.at
 	b.Destinations, r.sentRecords = r.external.recordsSince(r.sentRecords)
-	// The receiver may be sending to an external destination, and then needs our position; see
-	// externalReader.
+	// Send even a batch without changes if it has destination records, or if it advances the
+	// position while external replication is active: the receiver may be the replica that sends to
+	// a destination, and its checkpoints need its position in this feed (see externalReader).
 	isAwaited := len(b.Destinations) > 0 || b.To.Relayed != b.From.Relayed && r.external.sendsAny()
 	if ok = err == nil && (isAwaited || b.Items > 0 || b.Known != "" || b.Transactions != "" || b.Settled != "" ||
 		b.Complete != r.complete); ok {
@@ -132,9 +140,9 @@ func (r *reader) next(peerKnown changevector.Vector) (b batch, ok bool, err erro
 	return b, ok, err
 }
 
-// receiverHasDelayed reports whether the receiver already has all changes of other replicas that
-// are still waiting for the relay delay. That requires reading about a second of changes, so it
-// checks at most once per relayDelay, and returns false in between.
+// receiverHasHeldBackChanges reports whether the receiver already has all changes of other replicas
+// that are still held back by the relay delay. That requires reading about a second of changes, so
+// it checks at most once per relayDelay, and returns false in between.
 func (r *reader) receiverHasDelayed(tx *storage.ReadTx, peerKnown changevector.Vector) (bool, error) {
 	if r.now().Sub(r.checkedAt) < relayDelay {
 		return false, nil
@@ -168,8 +176,8 @@ func (r *reader) timeUntilRelay() (wait time.Duration, ok bool) {
 // mustSendDirectly reports whether this replica is responsible for sending a change at once. That
 // is the case if the receiver lacks a write in v that this replica made or received from outside
 // the group. It is also the case for the results of cluster-wide transactions: every replica writes
-// these results itself, but the receiver may lack them until it knows the transaction (see
-// transactions.go).
+// these results itself, but the receiver may lack them until its known vector covers the
+// transaction (see cluster_tx.go).
 func (r *reader) mustSendDirectly(v, peerKnown changevector.Vector) bool {
 	isMissing := func(e changevector.Entry) bool { return r.isLocalEntry(e) && !peerKnown.Includes(e) }
 	return slices.ContainsFunc(v, isMissing) || isClusterTxOnly(v) && !docstore.Contains(peerKnown, v)
@@ -187,16 +195,21 @@ func isClusterTxOnly(v changevector.Vector) bool {
 	return len(v) > 0 && !slices.ContainsFunc(v, func(e changevector.Entry) bool { return e.Tag != docstore.ClusterTxTag && e.Tag != docstore.OrderTag })
 }
 
-// isHiLo reports whether a change is a HiLo document. These are relayed without delay, so a batch
-// that is marked Complete includes them even if they were rewritten after the session began. The
-// receiver relies on that when, after catching up, it issues HiLo ranges under its ordinary node
-// tag again.
+// isHiLo reports whether a change is a HiLo document, which records the ranges of IDs that were
+// issued to clients. These are relayed without delay, so a batch that is marked Complete includes
+// them even if they were rewritten after the session began. The receiver relies on that when, after
+// catching up, it issues HiLo ranges under its ordinary node tag again.
 func isHiLo(c *bundle.Change) bool {
 	return c.Kind == bundle.Documents && docstore.IsHiLo(c.DocumentID())
 }
 
 // collect adds to b the changes in (*at, upto] that wanted accepts, and advances *at. It returns
 // false if it stopped because the batch is full.
+//
+// at is either &r.at.Own or &r.at.Relayed. With the latter, collect also adds the late changes that
+// wanted rejects, because the receiver may lack them although its known vector covers them (see
+// bundle.Change.IsLate). It never adds the changes that r.present, r.staleUpTo or r.isOldBuild rule
+// out.
 func (r *reader) collect(
 	tx *storage.ReadTx, b *batch, at *int64, upto int64, wanted func(*bundle.Change, changevector.Vector) bool,
 ) (ended bool, err error) {
@@ -249,6 +262,11 @@ func appendChanges(
 
 // isFull reports whether the batch must end before the next change. beginsTransaction indicates
 // that the change starts a transaction, and rows is the number of rows scanned, including this one.
+//
+// The hard limits (transactionItemsMax and transactionBytesMax) apply anywhere. The ordinary limits
+// apply only between transactions, so that the receiver applies each transaction atomically. There
+// are two exceptions: a batch with splitsTransactions set, and a batch with a limit on rows that is
+// still empty, and so has no transaction to split.
 func (b *batch) isFull(beginsTransaction bool, rows int) bool {
 	if b.Items >= transactionItemsMax || len(b.items) >= transactionBytesMax || b.rowsMax > 0 && rows > transactionItemsMax*skippedRowsPerItem {
 		return true

@@ -37,7 +37,9 @@ func Refuse(conn *transport.Conn, reason error) {
 }
 
 // Receive applies the changes that another replica sends, until the connection ends or ctx is
-// canceled. The returned error is suitable for sending to the other side.
+// canceled. The returned error is suitable for sending to the other side with Refuse. Refusals are
+// not encrypted, so for an encrypted database Receive logs any error that could reveal data, and
+// returns errRedacted instead.
 func (s *Set) Receive(ctx context.Context, rawConn *transport.Conn, req OpenRequest) error {
 	conn := s.newSealedConn(rawConn, serverSide, clientSide, req.Nonce)
 	defer conn.wipe()
@@ -142,8 +144,12 @@ func (r *receiver) accept(ctx context.Context, conn *sealedConn) error {
 	return r.receiveCensus(ctx, conn, peerSettled)
 }
 
-// apply stores a batch. It blocks while the disk is full; the source notices this only because the
-// acknowledgement is missing.
+// apply stores a batch, and returns its acknowledgement. It blocks while the disk is full; the
+// source notices this only because the acknowledgement is missing.
+//
+// A batch that advances the source's own writes but has no known vector stopped before the end of
+// the source's feed (see reader.addVectors), so apply reports it to the backlogDetector as part of
+// a backlog.
 func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	h, items, err := decodeBatch(message)
 	if err != nil {
@@ -164,7 +170,9 @@ func (r *receiver) apply(ctx context.Context, message []byte) (ack, error) {
 	for {
 		err := r.store(ctx, cmd)
 		if _, isMissing := errors.AsType[*blob.MissingError](err); isMissing {
-			continue // a content was deleted here after fetch found it
+			// Try again: a content that fetch found to be stored here was deleted before the batch
+			// was written.
+			continue
 		}
 		if err != nil {
 			return ack{}, err
@@ -201,7 +209,8 @@ func (r *receiver) store(ctx context.Context, cmd *database.ReplicationBatch) er
 }
 
 // write stores a batch whose contents are available, unless a census has run since the source was
-// accepted.
+// accepted, or the batch's settled vector shows that this replica needs one. If the batch has a
+// known vector, write records it and advances the settled vector.
 func (r *receiver) write(ctx context.Context, cmd *database.ReplicationBatch) error {
 	defer r.set.censusLock.rlock()()
 	if r.censusCount != r.set.censusCount {
@@ -256,8 +265,9 @@ type ContentRequest struct {
 	Nonce             string `json:",omitempty"`
 }
 
-// fetchOne fetches a content from the source. ok is false if the source no longer has it, because
-// the document has changed since.
+// fetchOne fetches a content from the source, on a connection of its own. ok is false if the source
+// no longer has it, because the document has changed since. For an unencrypted database, the source
+// reports that with a refusal (see SendContent).
 func (r *receiver) fetchOne(ctx context.Context, uploads *database.Uploads, h blob.Hash) (c bundle.Content, ok bool, err error) {
 	rawConn, err := r.set.opts.Dial(ctx, r.source.Tag, ContentService)
 	if err != nil {
@@ -297,7 +307,8 @@ func ReadContentRequest(conn *transport.Conn) (req ContentRequest, err error) {
 
 // SendContent sends the content of an attachment. It reports the content as missing only if it no
 // longer exists, because the receiver treats that as final. After any other error, the caller must
-// close the connection without sending a refusal, so that the receiver retries.
+// close the connection without sending a refusal, so that the receiver retries. While this node is
+// the receiver's mentor, each full chunk is a step of the Pacer.
 func (s *Set) SendContent(rawConn *transport.Conn, db *database.DB, req ContentRequest) error {
 	h, ok := s.decodeHash(req.Hash)
 	if !ok {

@@ -29,7 +29,8 @@ func (s *Set) Replicated() (etag int64, live bool, changed <-chan struct{}) {
 	return etag, live, s.confirmed
 }
 
-// ReplicatedToAll is like Replicated, but returns the etag that every live replica has reached.
+// ReplicatedToAll is like Replicated, but returns the etag that every live replica has reached. It
+// returns math.MaxInt64 if no replica is live.
 func (s *Set) ReplicatedToAll() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -44,9 +45,9 @@ func (s *Set) ReplicatedToAll() int64 {
 	return etag
 }
 
-// WrittenElsewhere returns how far each connected replica had written at its last acknowledgement.
-// complete reports that all replicas are connected. changed is closed when either result may have
-// changed.
+// WrittenElsewhere returns a change vector with the last write that each connected replica had made
+// itself, as of its last acknowledgement. complete reports that all replicas are connected. changed
+// is closed when either result may have changed.
 func (s *Set) WrittenElsewhere() (written changevector.Vector, complete bool, changed <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -66,8 +67,9 @@ func (s *Set) WrittenElsewhere() (written changevector.Vector, complete bool, ch
 }
 
 // markDrained records that all local writes in the snapshot ending at etag have been sent and
-// acknowledged. LinkState.Durable is lower than that etag if the latest changes came from other
-// replicas.
+// acknowledged. LinkState.Durable cannot show that if the latest changes came from other replicas,
+// because it only reaches the etag of the last local write. Without link.drainedEtag, a caller that
+// waits for the database's last etag would then wait until the next local write.
 func (l *link) markDrained(etag int64) {
 	l.mu.Lock()
 	advanced := etag > max(l.drainedEtag, l.state.Durable)

@@ -6,7 +6,8 @@ import (
 )
 
 // The last etag counts as replicated at once if the latest changes came from other replicas, and
-// never while a local write has reached no other replica.
+// never while a local write has reached no other replica. wantReplicated checks whether Replicated
+// (byOne) and ReplicatedToAll (byAll) have reached the last etag of A.
 func TestSet_ReplicatedTracksWhichReplicasHaveLocalWrites(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t, a := g.t, g.replicas[0]

@@ -17,13 +17,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// snapshot returns a copy of the files of a running replica.
+// snapshot returns a copy of the files of a running replica, like a snapshot of its disk. The copy
+// has only the synced data, as after a power cut.
 func (r *testReplica) snapshot() *memfs.FS {
 	synctest.Wait()
 	return r.fs.AfterCrash(memfs.CrashModes()[0], 1)
 }
 
-// rollBack restarts a replica on a copy of a snapshot.
+// rollBack restarts a replica on a copy of the files in snapshot, so that the replica loses every
+// write that it made or received since the snapshot was taken.
 func (g *group) rollBack(replica *testReplica, snapshot *memfs.FS) {
 	g.stop(replica)
 	advanceTime(time.Second)
@@ -31,14 +33,17 @@ func (g *group) rollBack(replica *testReplica, snapshot *memfs.FS) {
 	g.start(replica)
 }
 
-// putOrder writes a document and increments the counter of docs/total, in one transaction.
+// putOrder writes the document id, which these tests call an order, and increments the counter
+// "likes" of docs/total in the same transaction. The counter therefore always equals the number of
+// orders, unless replication loses or repeats a write.
 func (r *testReplica) putOrder(t *testing.T, id string) {
 	t.Helper()
 	put := &database.Put{In: docstore.Put{ID: id, Data: mustParse(t, `{}`)}}
 	r.do(t, &database.Batch{Commands: []database.Command{put, increment("docs/total")}})
 }
 
-// wantOrders checks the number of orders, and that the counter agrees with it.
+// wantOrders checks the number of documents whose IDs begin with "orders/", and that the counter
+// that putOrder increments agrees with it.
 func (r *testReplica) wantOrders(t *testing.T, want int) {
 	t.Helper()
 	if got := r.countByPrefix(t, "orders"); got != want {
@@ -53,11 +58,15 @@ func (r *testReplica) wantOrders(t *testing.T, want int) {
 	}))
 }
 
+// Node C is rolled back and loses 20 orders that its peers have. It must get them back, and the
+// orders that it writes before it reaches a peer must not collide with them. With missingFolder, C
+// restarts without any files. The 22 orders that every case expects are the 20 lost ones, one from
+// before the snapshot, and one written at the end.
 func TestSet_RecoversFromRollback(t *testing.T) {
 	tests := []struct {
 		name              string
 		missingFolder     bool
-		partitionedWrites int // writes before the replica reaches a peer
+		partitionedWrites int // orders written after the rollback, before the replica reaches a peer
 	}{
 		{name: "no writes before the first contact"},
 		{name: "fewer writes than were lost", partitionedWrites: 5},
@@ -144,9 +153,11 @@ func TestSet_ContinuesEpochAfterOrdinaryRestart(t *testing.T) {
 		for i := range 3 {
 			c.put(t, "docs/1", `{}`)
 			g.stop(c)
-			// a peer confirms nothing until it has closed the replica's previous session
+			// A peer confirms that the replica has lost no writes only after it has closed the
+			// replica's previous session. Without that confirmation, the replica would start a new
+			// epoch.
 			synctest.Wait()
-			a.put(t, fmt.Sprint("other/", i), `{}`) // this write is pending when the replica returns
+			a.put(t, fmt.Sprint("other/", i), `{}`) // Node A sends this write as soon as C is back.
 			g.start(c)
 			g.wantSame()
 		}
@@ -157,6 +168,11 @@ func TestSet_ContinuesEpochAfterOrdinaryRestart(t *testing.T) {
 	})
 }
 
+// Node B restarts many times while it is partitioned. It loses nothing, but no peer can confirm
+// that, so it starts a new epoch each time. A change vector must list at most
+// changevector.EpochsMax of these epochs. Dropping the older ones must not make B's writes conflict
+// with each other, which would leave revisions, or keep tombstones from being purged. The jump of
+// the etag at the start of an epoch must not be reported as lag.
 func TestSet_BoundsChangeVectorsOverManyEpochs(t *testing.T) {
 	withGroup(t, 2, func(g *group) {
 		t, b := g.t, g.replicas[1]
@@ -188,8 +204,10 @@ func TestSet_BoundsChangeVectorsOverManyEpochs(t *testing.T) {
 	})
 }
 
-// A peer that got the writes of the new epoch from a third replica has not seen a second history of
-// that epoch, so the replica must not fork.
+// A replica forks if a peer has writes under etags that the replica has since reused: it ends its
+// epoch, and reissues its recent writes with new change vectors (see fork.go). Here B receives C's
+// writes of the new epoch through A, so B has etags of C that C never sent to B. These etags were
+// not reused, so C must not fork.
 func TestSet_DoesNotForkForRelayedWrites(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t, b, victim := g.t, g.replicas[1], g.replicas[2]
@@ -214,7 +232,10 @@ func TestSet_DoesNotForkForRelayedWrites(t *testing.T) {
 	})
 }
 
-// The replica loses more epochs, started in quick succession, than a change vector can list.
+// The rollback loses more epochs, started in quick succession, than a change vector can list. An
+// epoch takes its first etag from the clock, so the test also runs with a clock that was set back
+// by an hour. In the end the replicas must have docs/first, one document from each lost epoch and
+// the new write, but not docs/deleted.
 func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
 	const epochs = changevector.EpochsMax + 3
 	for _, skew := range []time.Duration{0, -time.Hour} {
@@ -253,9 +274,13 @@ func TestSet_RecoversFromRollbackPastManyEpochs(t *testing.T) {
 	}
 }
 
-// A test cannot revert a running process, as restoring a virtual machine's snapshot does. Instead,
-// a twin of the replica sends the peer the writes that the replica is supposed to have lost, while
-// the replica itself is partitioned.
+// A virtual machine that is reverted together with its memory does not reopen its databases, so the
+// replica starts no epoch and reuses etags. It must notice this at its next handshake, and fork
+// (see fork.go).
+//
+// A test cannot revert a running process. Instead, a twin of the replica (a second database on a
+// copy of its files) sends the peer the writes that the replica is supposed to have lost, while the
+// replica itself is partitioned.
 func TestSet_ForksAfterRevertOfRunningProcess(t *testing.T) {
 	for _, partitionedWrites := range []int{0, 3, 30} {
 		t.Run(fmt.Sprint(partitionedWrites, " writes before the first contact"), func(t *testing.T) {
@@ -305,8 +330,8 @@ func TestSet_ForksAfterRevertOfRunningProcess(t *testing.T) {
 	}
 }
 
-// deliverFromTwin writes to a second database on a snapshot of source, and stores the changes in
-// peer as if source had sent them.
+// deliverFromTwin opens a twin of source, which is a second database on a copy of its files, and
+// calls write with it. It then applies the twin's changes to peer as if source had sent them.
 func deliverFromTwin(t *testing.T, source, peer *testReplica, write func(twin *testReplica)) {
 	t.Helper()
 	db, err := database.Open(database.Options{
@@ -351,6 +376,12 @@ func TestSet_RandomRollbacks(t *testing.T) {
 	}
 }
 
+// runRandomRollbacks runs 80 random steps: it partitions and reconnects nodes, advances time,
+// writes orders, restarts a replica on its current files, takes a snapshot of node C, or rolls C
+// back to its last snapshot. Steps that choose a replica choose C three times out of five.
+//
+// A replica gets its lost writes back only if it reaches a peer before it has written in
+// changevector.EpochsMax epochs, so the run heals the network before that can happen.
 func runRandomRollbacks(g *group, rng *rand.Rand) {
 	t, victim := g.t, g.replicas[2]
 	victim.put(t, "docs/total", `{}`)
@@ -410,6 +441,9 @@ func (g *group) anyReplicaHas(id string) bool {
 	return false
 }
 
+// A hub or a sink, the victim, is rolled back. It loses 10 orders of its own and 10 that it had
+// received from the other side, and writes 30 new ones before it connects again. Both sides must
+// end up with all 50. With missingFolder, the victim restarts without any files.
 func TestExchange_RecoversFromRollback(t *testing.T) {
 	tests := []struct {
 		name          string
@@ -459,14 +493,16 @@ func TestExchange_RecoversFromRollback(t *testing.T) {
 				sent, received := task.rows()
 				task.connect(0, 0)
 				settle()
-				task.wantRows(sent, received) // the rollback is repaired only once
+				// a further session transfers nothing, because the rollback is already repaired
+				task.wantRows(sent, received)
 			})
 		})
 	}
 }
 
-// With one task in each direction, the other side may never have sent anything, so it has received
-// no acknowledgement from which it could detect the rollback.
+// Two groups replicate to each other with one task in each direction. The peer has never had a
+// write of its own to send, so it has received no acknowledgement from the victim that would reveal
+// the rollback. It must still send the lost writes back.
 func TestExchange_ReturnsLostWritesOverASecondLink(t *testing.T) {
 	for _, newWrites := range []int{0, 30} {
 		t.Run(fmt.Sprint("new writes: ", newWrites), func(t *testing.T) {
@@ -531,6 +567,9 @@ func TestExchange_ReturnsLostWritesThatArriveLater(t *testing.T) {
 	})
 }
 
+// The source sends a rolled-back destination the write and the delete that it has lost. If the
+// source has already purged the tombstone, it cannot repeat the delete: the destination keeps the
+// document, and the task's status reports MissedDeletes.
 func TestExchange_ResendsToRolledBackDestination(t *testing.T) {
 	for _, purges := range []bool{false, true} {
 		t.Run(fmt.Sprint("tombstones removed: ", purges), func(t *testing.T) {
@@ -586,7 +625,11 @@ func TestExchange_DeliversWritesOfRolledBackSource(t *testing.T) {
 	})
 }
 
-// The restored files and the cluster state show no task, so the source continues its epoch.
+// The source is rolled back to files from before its first replication task, and it is not
+// configured with that task any more. It has no sign that another database has its writes, so it
+// continues its epoch and reuses etags. When it replicates to the same destination again, it must
+// detect the reuse and fork (see fork.go), so that both sides end up with the lost and the new
+// writes.
 func TestExchange_DeliversWritesOnFilesOlderThanFirstTask(t *testing.T) {
 	for _, newWrites := range []int{2, 30} { // fewer and more than were lost
 		t.Run(fmt.Sprint("new writes: ", newWrites), func(t *testing.T) {
@@ -610,7 +653,7 @@ func TestExchange_DeliversWritesOnFilesOlderThanFirstTask(t *testing.T) {
 				}
 
 				forward, reverse := env.addReplication(source, destination), env.addReplication(destination, source)
-				for range 2 { // The fork ends the first session.
+				for range 2 { // The source forks during the first handshake, which ends that session.
 					forward.connect(0, 0)
 					settle()
 				}
@@ -648,9 +691,10 @@ func TestExchange_ContinuesEpochWhenFirstTaskFollowsRestart(t *testing.T) {
 	})
 }
 
-// A replica issues HiLo ranges under its ordinary node tag again once a peer reports that it has
-// sent all its changes. Those changes must include a HiLo document that the peer received or merged
-// only a moment ago.
+// A replica that may have lost HiLo ranges issues ranges under one-time tags, so that IDs stay
+// unique. It returns to its ordinary node tag once a peer reports that it has sent all its changes.
+// Those changes must include a HiLo document that the peer received or merged only a moment ago, so
+// the peer relays HiLo documents without the usual delay. Here B relays A's HiLo document to C.
 func TestSet_RelaysHiLoDocumentsAtOnce(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t, a, c := g.t, g.replicas[0], g.replicas[2]

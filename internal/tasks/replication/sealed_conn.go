@@ -13,20 +13,21 @@ import (
 
 // The replicas of an encrypted database share one key. Their messages are sealed (encrypted and
 // authenticated) with keys derived from it, so no data crosses the network in plaintext, and a node
-// without the key can neither read nor send changes. Only the request that opens a session is in
-// plaintext.
+// without the key can neither read nor send changes. Only refusals and the request that opens a
+// session are in plaintext.
 
 // sealedConn is a connection whose messages are sealed if the database is encrypted. One goroutine
 // may send while another receives.
 type sealedConn struct {
 	*transport.Conn
 	sendKeys, receiveKeys *crypt.ExternalKeys // nil if the database is not encrypted
-	session               string              // the nonces that both sides chose for the session
-	localSide, remoteSide byte                // clientSide or serverSide
-	sent, received        uint64              // message counters
+	// the nonce of the opening request, followed by the nonce of the openResponse once there is one
+	session               string
+	localSide, remoteSide byte   // clientSide or serverSide
+	sent, received        uint64 // numbers of sealed messages so far, which serve as sequence numbers
 }
 
-// The sides of a session, as used in the associated data.
+// The sides of a session, as used in the associated data. The client is the side that dialed.
 const (
 	clientSide = 'a'
 	serverSide = 'b'
@@ -100,7 +101,8 @@ func (c *sealedConn) Receive() (kind byte, body []byte, err error) {
 	return kind, plain, nil
 }
 
-// encodeHash returns h in the form used in a ContentRequest.
+// encodeHash returns h in the form used in a ContentRequest. That request is sent in plaintext, so
+// for an encrypted database the hash itself is encrypted.
 func (s *Set) encodeHash(h blob.Hash) string {
 	if s.opts.Keys == nil {
 		return h.String()

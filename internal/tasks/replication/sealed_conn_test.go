@@ -50,6 +50,8 @@ func (c *recordingConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
+// newKeySource returns a value for testReplica.keys. The keys are derived from a database key that
+// consists of firstKeyByte followed by zeros.
 func newKeySource(first byte) func() *crypt.ExternalKeys {
 	return func() *crypt.ExternalKeys { return crypt.NewExternalKeys(&[crypt.KeyBytes]byte{first}, replicaID(100)) }
 }

@@ -36,8 +36,8 @@ type Options struct {
 	// that replica is overdue, and needs a census (a comparison that finds the deletes it missed)
 	// when it returns.
 	HeldTombstonesMax int64
-	// OnCaughtUp is called, possibly more than once, when this replica has received all changes of
-	// the member from.
+	// OnCaughtUp is called, possibly more than once, when this replica has received all changes
+	// that another member had when it connected. Its argument is that member.
 	OnCaughtUp func(from Member)
 	// Mentoring returns the current mentoring state of the replica on the node with the given tag,
 	// which determines the member that sends it changes. It is called for each batch. If it is nil,
@@ -82,7 +82,7 @@ type Set struct {
 	mu         sync.Mutex       // guards the fields below
 	links      map[string]*link // by tag
 	members    []Member
-	hasMembers bool                     // SetMembers has been called
+	hasMembers bool                     // SetMembers has been called; stays false if Options.HandsOver is set
 	stopping   map[string]chan struct{} // by tag; closed when the last stopped link has exited
 	traffic    Traffic
 	// by replica ID, the known vector that came with that replica's latest batch
@@ -98,10 +98,11 @@ type Set struct {
 	// samples of this replica's write position, from which lag is computed
 	backlog  backlog
 	throttle throttle
-	waits    map[*time.Time]struct{} // start time of each write that is waiting for other replicas
+	waits    map[*time.Time]struct{} // the start time of each call of awaitConfirmation that is in progress
 }
 
-// New returns a Set without members.
+// New returns a Set without members. It replicates nothing within the group until SetMembers is
+// called.
 func New(opts Options) *Set {
 	s := &Set{
 		opts: opts, links: map[string]*link{}, stopping: map[string]chan struct{}{},
@@ -118,7 +119,8 @@ func New(opts Options) *Set {
 		known, err := opts.DB.Store().KnownVector(tx)
 		s.external.hasReceived = known.HasExternalTag()
 		external := s.external.hasReceived
-		// a database that only sends also takes part in external replication
+		// The store must also be marked as external if the database only sends, which its stored
+		// destination records show.
 		for range opts.DB.Store().Destinations(tx) {
 			external = true
 		}
@@ -264,7 +266,8 @@ func (s *Set) Close() {
 	}
 }
 
-// States returns the state of each link, sorted by tag. The lag is as of the last call of Measure.
+// States returns the state of each link, sorted by tag. It omits the links to replicas that are
+// leaving. The lag is as of the last call of Measure.
 func (s *Set) States() []LinkState {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -310,7 +313,9 @@ func (s *Set) countTraffic(cmd *database.ReplicationBatch) {
 	s.traffic.RepeatedBytes += cmd.RepeatedBytes
 }
 
-// recordPeerKnown records the known vector that another replica sent with its latest batch.
+// recordPeerKnown merges the known vector that another replica sent with its latest batch into
+// s.peerKnown. If that changes anything, it wakes the sessions, because the settled vector may
+// advance.
 func (s *Set) recordPeerKnown(replica string, known changevector.Vector) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -63,7 +63,8 @@ func TestSet_ConvergesAfterPartition(t *testing.T) {
 	})
 }
 
-// Tombstones are purged once all replicas have them, and not earlier. Idle replicas send nothing.
+// Tombstones are purged once they are settled, which means that all replicas have them, and not
+// earlier. Afterwards the replicas go idle: they commit almost nothing in an hour.
 func TestSet_SettlesTombstonesAndGoesIdle(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t := g.t
@@ -106,7 +107,7 @@ func TestSet_SettlesTombstonesAndGoesIdle(t *testing.T) {
 	})
 }
 
-// wantContents checks the number of distinct attachment contents on every replica.
+// wantAttachmentContents checks the number of distinct attachment contents on every replica.
 func (g *group) wantContents(want int64) {
 	g.t.Helper()
 	for _, replica := range g.replicas {
@@ -122,8 +123,9 @@ func (g *group) wantContents(want int64) {
 	}
 }
 
-// If the source temporarily cannot read a content, the receiver asks again. The document never
-// arrives without it.
+// If the source temporarily cannot read the content of an attachment, the receiver requests it
+// again, so the replica does not end up with a document that lacks it. The test makes the reads
+// fail by having the source serve contents from a closed database.
 func TestSet_RetriesUnreadableContent(t *testing.T) {
 	withGroup(t, 2, func(g *group) {
 		t := g.t
@@ -217,7 +219,7 @@ func TestSet_MergesConcurrentTimeSeriesEntries(t *testing.T) {
 		g.replicas[0].put(t, "docs/1", `{}`)
 		write(g.replicas[0], 0, 5)
 		g.wantSame()
-		write(g.replicas[0], 0, 3) // lower than the previous value
+		write(g.replicas[0], 0, 3) // lower than the previous value, so it can only win by being written later
 		g.network.Cut("B")
 		for i, replica := range g.replicas {
 			write(replica, i+1, float64(10*i))

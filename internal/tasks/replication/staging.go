@@ -26,9 +26,11 @@ import (
 // ContentRequest, which ReadContentRequest reads.
 const StagingService = "replicate/staging"
 
+// errNotStaged reports that a replica has declined to stage a content, or could not get it.
 var errNotStaged = errors.New("the content was not staged")
 
-// staging holds the contents that other replicas have announced and that no batch has claimed.
+// staging holds the contents that other replicas have asked this one to stage. A content leaves it
+// when a received batch that needs the content claims it, or when it is discarded.
 type staging struct {
 	chunksSent atomic.Int64 // counted by SendContent; shows that transfers are making progress
 
@@ -146,7 +148,8 @@ func (s *Set) ReceiveStaging(ctx context.Context, conn *transport.Conn, req Cont
 	}
 	close(staged.fetched)
 	defer s.staging.discard(hash, staged)
-	_ = conn.Send(ackKind, nil) // the source stops listening once it has a majority
+	// Ignore the error: the source closes the connection once a majority has the content.
+	_ = conn.Send(ackKind, nil)
 	_ = conn.Close()
 	expiry := time.NewTimer(stagedLifetime)
 	defer expiry.Stop()

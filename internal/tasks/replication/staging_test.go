@@ -19,6 +19,10 @@ func (r *testReplica) unreferencedContents(t *testing.T) (n int64) {
 	return n
 }
 
+// The other replicas fetch a large attachment content before it is attached, which is called
+// staging (see staging.go). The upload waits until a majority has the content: 2 MiB take 2 seconds
+// over the link to B, and would take 8 over the link to C. After 11 minutes, which is longer than
+// stagedLifetime, no replica holds a leftover copy.
 func TestStage_WaitsForTheMajorityOnly(t *testing.T) {
 	withGroup(t, 3, func(g *group) {
 		t, a := g.t, g.replicas[0]
@@ -46,6 +50,8 @@ func TestStage_WaitsForTheMajorityOnly(t *testing.T) {
 	})
 }
 
+// A replica has fetched a content in advance, but attaching it fails. The replica must release the
+// content after stagedLifetime, which is 10 minutes.
 func TestStage_ReleasesAContentThatIsNeverAttached(t *testing.T) {
 	withGroup(t, 2, func(g *group) {
 		t, a, b := g.t, g.replicas[0], g.replicas[1]

@@ -6,19 +6,22 @@ import (
 	"time"
 )
 
-// A bulk load can write faster than a slow link can carry. Unthrottled, it would put every later
-// write behind its backlog, and the observer would move the lagging replicas to rehab.
+// A bulk load (a load, for short), such as an import, can write faster than a slow link can carry.
+// Unthrottled, it would put every later write behind its backlog, and the cluster would move the
+// lagging replicas to rehab.
 //
 // A replica confirms writes only when it has reached the end of the source's feed, because a row
 // that changes again moves to that end. The throttle must therefore let the majority catch up
-// completely at regular intervals. It admits the next batch of a load if one of two conditions
-// holds:
+// completely at regular intervals. It admits the next batch of a load, that is, lets the load write
+// it, if one of these conditions holds:
 //   - The majority is about to confirm: it lacks no more than it has recently confirmed in
 //     loadLagTarget. This keeps a fast link busy.
 //   - Since the last admission, the majority has received catchUpFactor times as many changes as
 //     were written. The backlog then shrinks, and a load still moves during a long catch-up.
+//   - The batch is the first after loadIdleTimeout without one, or after the start of an epoch.
 //
-// Only active links count, so a partitioned node accepts loads at full speed.
+// Only active links count (see link.isActiveLocked), so a partitioned node accepts loads at full
+// speed.
 
 // throttle is the state that all loads of a database share. It is guarded by Set.mu.
 type throttle struct {
@@ -35,6 +38,7 @@ type progressSample struct {
 
 // linkFlow is the throttle's state for one link. It is guarded by link.mu.
 type linkFlow struct {
+	// when the receiver last acknowledged a batch or accepted a session
 	ackedAt              time.Time
 	stalled              bool  // a load has waited loadStallTimeout for an acknowledgement
 	confirmedAtAdmission int64 // LinkState.Confirmed at the last admission
@@ -118,8 +122,9 @@ func (s *Set) majorityProgressLocked() (confirmed, received int64, ok bool) {
 	return etags[len(etags)-needed], counts[len(counts)-needed], true
 }
 
-// window records the majority's etag, and returns how many changes the majority confirms in
-// loadLagTarget at its recent rate. That is 0 at the start of a load.
+// confirmedPerLagTarget adds confirmed, the majority's current etag, to the history. It returns how
+// many changes the majority confirms in loadLagTarget at its recent rate. That is 0 at the start of
+// a load.
 func (t *throttle) window(now time.Time, confirmed int64) int64 {
 	if len(t.history) > 0 && confirmed-t.history[0].etag >= epochGapMin {
 		t.history = nil // the etags that an epoch skips are not progress

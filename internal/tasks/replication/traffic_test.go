@@ -10,7 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/counter"
 )
 
-// While all replicas are connected, less than 1% of the received changes and bytes are duplicates.
+// While all replicas are connected, at most 1% of the changes and bytes that a replica receives are
+// duplicates of what it already has.
 func TestSet_RarelySendsDuplicates(t *testing.T) {
 	tiertest.Medium(t)
 	withGroup(t, 3, func(g *group) {

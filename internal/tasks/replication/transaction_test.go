@@ -13,8 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// putBatch writes n documents with an ID prefix in one transaction. Each has a string of textBytes
-// bytes.
+// putBatch writes n documents in one transaction, with the IDs prefix/0, prefix/1 and so on. Each
+// has a string of textBytes bytes.
 func (r *testReplica) putBatch(t *testing.T, prefix string, n, textBytes int) {
 	t.Helper()
 	batch := &database.Batch{Failed: -1}
@@ -26,6 +26,7 @@ func (r *testReplica) putBatch(t *testing.T, prefix string, n, textBytes int) {
 	must(t, r.db.Do(t.Context(), batch))
 }
 
+// countByPrefix returns the number of documents whose IDs begin with prefix followed by a slash.
 func (r *testReplica) countByPrefix(t *testing.T, prefix string) (n int) {
 	t.Helper()
 	must(t, r.db.View(func(tx *storage.ReadTx) error {
@@ -40,7 +41,8 @@ func (r *testReplica) countByPrefix(t *testing.T, prefix string) (n int) {
 }
 
 // A transaction becomes visible atomically on other replicas, even if it exceeds the normal batch
-// size. Only transactions over 16 MiB are split.
+// size by its number of documents ("many") or by its bytes ("long"). Only transactions over 16 MiB
+// ("huge") are split. The test checks B each time that it has new writes, for one minute.
 func TestSet_AppliesTransactionsAtomically(t *testing.T) {
 	tiertest.MediumUnderRace(t)
 	withGroup(t, 2, func(g *group) {

@@ -8,21 +8,23 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/docstore"
 )
 
-// A tombstone is removed when every replica knows all entries of its change vector. The RAFT and
-// TRXN entries of cluster-wide transactions belong to no replica, so no replica can report them as
-// its own writes. They become known in three steps:
+// A tombstone is removed when the known vector of every replica covers all entries of its change
+// vector. The entries of cluster-wide transactions, which have the tags RAFT and TRXN, belong to no
+// replica, so no replica can report them as its own writes. They enter the known vector in three
+// steps:
 //
-//  1. The cluster's log shows that every replica has applied the transactions up to an index.
-//  2. Each replica then sends its remaining changes, and names that index in the last batch.
-//  3. Once a replica has such a batch from all the others, it adds the lowest of their indexes to
-//     its known vector.
+//	1. The cluster's log shows that every replica has applied the transactions up to a Raft index.
+//	2. Each replica then sends its remaining changes, and puts that index into
+//	   batchHeader.Transactions of the last batch.
+//	3. Once a replica has such a batch from all the others, it adds the lowest of their indexes to
+//	   its known vector.
 //
-// Having applied a transaction is not enough to know it, because its result depends on what the
-// replica held. For example, a delete leaves no tombstone on a replica that had not received the
-// document yet, and that replica still needs the tombstone from another replica.
+// A replica cannot add a transaction as soon as it has applied it, because the result depends on
+// what the replica held. For example, a delete leaves no tombstone on a replica that had not
+// received the document yet, and that replica still needs the tombstone from another replica.
 
 // SetAppliedTransactions records that every replica has applied the cluster-wide transactions that
-// v covers. It must not be called before the cluster is at state.DurabilityVersion.
+// v covers. It must not be called before the cluster version has reached state.DurabilityVersion.
 func (s *Set) SetAppliedTransactions(v changevector.Vector) {
 	text := v.String()
 	s.mu.Lock()

@@ -24,10 +24,13 @@ import (
 type conflict struct {
 	id       string
 	versions []docstore.Version
-	vector   string // merged vector of the versions, which the resolving write expects
+	// merged change vector of the versions; the resolving write fails if the document no longer has
+	// it
+	vector string
 }
 
-// Database is a *database.DB, or a wrapper that runs a check before each write.
+// Database is a *database.DB, or a wrapper that confirms before each write that this node still
+// owns the task.
 type Database interface {
 	Store() *bundle.Store
 	View(read func(*storage.ReadTx) error) error
@@ -41,13 +44,16 @@ type Resolver struct {
 	DB     Database
 	Config *Configuration
 
-	// After is the etag of the last version examined. An unresolved conflict is not examined again
-	// until it gets a new version.
+	// After is the etag of the last conflicting version that Pass has examined. An unresolved
+	// conflict is not examined again until it gets a new version.
 	After int64
 }
 
-// Pass examines the conflicts that have new versions, and returns the number that it resolved. A
-// failing script does not end the pass; the returned error describes the first failure.
+// Pass examines the conflicts that have new versions, and returns the number that it resolved. If a
+// conflict has no script, or the script fails or returns nothing, the latest version wins, provided
+// that the configuration allows that. Otherwise the conflict remains.
+//
+// A failing script does not end the pass; the returned error describes the first failure.
 func (r *Resolver) Pass(ctx context.Context) (count int64, firstErr error) {
 	for {
 		next, etag, err := r.nextConflict()
@@ -74,8 +80,8 @@ func (r *Resolver) Pass(ctx context.Context) (count int64, firstErr error) {
 	}
 }
 
-// nextConflict returns the conflict that has the next version after r.After, and that version's
-// etag. It returns nil if there is none.
+// nextConflict finds the conflicting version with the lowest etag above r.After, and returns its
+// conflict and that etag. It returns nil if there is no such version.
 func (r *Resolver) nextConflict() (c *conflict, etag int64, err error) {
 	err = r.DB.View(func(tx *storage.ReadTx) error {
 		for v, err := range r.DB.Store().VersionsSince(tx, r.After) {
@@ -102,8 +108,8 @@ func (c *conflict) loadVersions(tx storage.Tx, store *docstore.Store) error {
 		}
 		merged = changevector.Merge(merged, vector)
 		v.Data, v.Extensions = bytes.Clone(v.Data), docstore.Extensions{}
-		// Use the time by which the version ranks, because a new counter or a refresh changes
-		// LastModified but does not make the body newer.
+		// Use the time of the user's write that the version derives from. A new counter or a
+		// refresh changes LastModified, but does not make the body newer.
 		v.LastModified = docstore.RankTime(&v)
 		c.versions = append(c.versions, v)
 	}
@@ -112,9 +118,10 @@ func (c *conflict) loadVersions(tx storage.Tx, store *docstore.Store) error {
 	return nil
 }
 
-// dropObsolete removes the versions whose body a user has replaced in another version. Replicas
-// merge most such versions on arrival, but keep a version that an earlier conflict resolution wrote
-// if it outranks the user's write.
+// dropObsolete removes each version whose body a user has since replaced, in a write that is among
+// the other versions (see docstore.IsObsolete). Replicas eliminate most obsolete versions when they
+// arrive. They keep one if an earlier conflict resolution wrote it and it counts as newer than the
+// user's write.
 func (c *conflict) dropObsolete() {
 	for i := len(c.versions) - 1; i >= 0; i-- {
 		replaces := func(other docstore.Version) bool { return docstore.IsObsolete(&c.versions[i], &other) }
@@ -175,7 +182,8 @@ func setDefaultCollection(data jsondoc.Doc, collection string) (jsondoc.Doc, err
 	return jsondoc.Parse(append(append(text, metadata...), "}}"...))
 }
 
-// write replaces all versions with data. If data is empty, it deletes the document.
+// write replaces all versions with data. If data is empty, it deletes the document. If the document
+// has changed since c was loaded, write does nothing and returns nil.
 func (r *Resolver) write(ctx context.Context, c *conflict, data jsondoc.Doc) error {
 	var cmd database.Command = &database.Put{
 		In: docstore.Put{ID: c.id, Expected: docstore.At(c.vector), Data: data, Automatic: true},
@@ -201,8 +209,8 @@ func (c *Configuration) conflictScript(conflict *conflict) string {
 	return ""
 }
 
-// latestVersion returns the most recently modified version. Ties are broken by change vector, so
-// all nodes choose the same one.
+// latestVersion returns the version with the highest LastModified. Ties are broken by change
+// vector, so all nodes choose the same one.
 func latestVersion(versions []docstore.Version) *docstore.Version {
 	best := &versions[0]
 	for i := range versions {
@@ -214,10 +222,12 @@ func latestVersion(versions []docstore.Version) *docstore.Version {
 	return best
 }
 
-// deleteResult is the value that a script returns to delete the document.
+// deleteResult is the value that a script returns to delete the document. Scripts know it as the
+// variable resolveToTombstone.
 const deleteResult = `{"@delete":true}`
 
-// scriptPrelude declares the variables that scripts use. It takes exactly one line.
+// scriptPrelude declares the variables that scripts use, and is prepended to each script. It must
+// be exactly one line, which adjustErrorPosition subtracts from line numbers.
 const scriptPrelude = "const docs = args.docs, hasTombstone = args.hasTombstone, resolveToTombstone = args.resolveToTombstone;\n"
 
 func compile(engine *script.Engine, text string) (*script.Program, error) {

@@ -15,8 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
-// addConflict puts a document in conflict with an older version. An empty text makes that version a
-// delete.
+// addConflict adds a conflicting version to the existing document id. The version has the JSON body
+// text, or is a delete if text is empty. It is dated 1970, so it is never the latest version.
 func addConflict(t *testing.T, db *databasetest.DB, id, text string) {
 	t.Helper()
 	v := docstore.Version{
@@ -35,7 +35,10 @@ func addConflict(t *testing.T, db *databasetest.DB, id, text string) {
 	}
 }
 
-// Adding a counter later does not make a version's body the latest one, not even as scripts see it.
+// Adding a counter later does not make a version's body the latest one, not even in the
+// @last-modified that scripts see. The conflicting version is built as if it had received a
+// counter: its LastModified is later than the local version's, but its Origin, the write of its
+// body, is earlier.
 func TestPass_ComparesModificationTimesOfBodies(t *testing.T) {
 	engine := script.New(script.Options{})
 	defer engine.Close()

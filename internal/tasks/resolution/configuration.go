@@ -19,8 +19,8 @@ type Configuration struct {
 // Script resolves the conflicts of a collection.
 type Script struct{ Script string }
 
-// Parse parses a configuration. It returns nil if there is none, in which case the latest version
-// wins.
+// Parse parses a configuration, and drops the collections whose script is empty. It returns nil if
+// text is empty or null, in which case the latest version wins.
 func Parse(text []byte) (*Configuration, error) {
 	if len(text) == 0 || string(text) == "null" {
 		return nil, nil
@@ -48,7 +48,8 @@ func (c *Configuration) Check(engine *script.Engine) error {
 }
 
 // KeptConflicts returns which conflicts a replica must keep, instead of resolving them when it
-// receives a concurrent version.
+// receives a concurrent version: those in collections with a script, or all of them if
+// ResolveToLatest is false. If c is nil, it returns nil, and no conflicts are kept.
 func (c *Configuration) KeptConflicts() *docstore.KeptConflicts {
 	if c == nil {
 		return nil

@@ -2,9 +2,12 @@
 // collection, or in favor of the latest version.
 //
 // Start at Resolver.Pass (apply.go). If the latest version wins, a replica resolves the conflict as
-// soon as it receives a concurrent version (see Apply in package docstore), because all replicas
-// reach the same result without coordination. A script gives no such guarantee. Conflicts in
-// collections with a script are therefore kept, and one node resolves them with a write that
-// replaces all versions. That write ranks just above those versions, so it loses to a later write
-// by a user (docstore.Origin).
+// soon as it receives a concurrent version (see docstore.Store.Apply), because all replicas reach
+// the same result without coordination. A script gives no such guarantee. Conflicts in collections
+// with a script are therefore kept, and one node resolves them with a write that replaces all
+// versions.
+//
+// When that write meets a concurrent version, it does not compete with the time at which it was
+// made. It counts as only just newer than the versions that it replaced, so it loses to a later
+// write by a user (see docstore.Origin).
 package resolution

@@ -12,11 +12,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// dueBatchMax limits the due series that are looked up before they are processed. Each takes a few
-// hundred bytes.
+// dueBatchMax limits how many series with due work Apply lists in one read transaction before it
+// processes them. Each listed series takes a few hundred bytes of memory.
 const dueBatchMax = 1024
 
-// Database is a *database.DB, or a wrapper that runs a check before each write.
+// Database is a *database.DB, or a wrapper that confirms before each write that this node still
+// owns the task.
 type Database interface {
 	Store() *bundle.Store
 	View(read func(*storage.ReadTx) error) error

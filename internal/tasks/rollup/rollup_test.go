@@ -31,7 +31,8 @@ func must(t rapid.TB, err error) {
 // baseTime is a full hour, so that frames (the intervals that a policy aggregates) start at it.
 var baseTime = time.Date(2024, 5, 6, 7, 0, 0, 0, time.UTC)
 
-// testDB is a test database with one document and a fake clock.
+// testDB is a test database with a fake clock and one document, users/1. The tests write its time
+// series "HR". The rollups of a policy are in a series named after both, such as "HR@ByTen".
 type testDB struct {
 	*databasetest.DB
 	t rapid.TB
@@ -44,6 +45,7 @@ func openTestDB(t rapid.TB) *testDB {
 	return db
 }
 
+// changeSeries applies the appends and deletes of in to the series "HR".
 func (db *testDB) changeSeries(in bundle.SeriesChange) {
 	db.t.Helper()
 	in.ID, in.Name = "users/1", "HR"
@@ -56,6 +58,7 @@ func (db *testDB) apply(config *timeseries.Configuration) {
 	must(db.t, err)
 }
 
+// read returns all entries of the named series, or nil if it does not exist.
 func (db *testDB) read(name string) (list []timeseries.Entry) {
 	db.t.Helper()
 	db.MustView(func(tx *storage.ReadTx) error {
@@ -79,6 +82,8 @@ func (db *testDB) wantEntries(name string, want []timeseries.Entry) {
 	}
 }
 
+// parseConfig returns a configuration for the collection Users. rawRetention is the JSON for the
+// retention time of raw entries, and policies is a comma-separated list of results of policyJSON.
 func parseConfig(t rapid.TB, rawRetention string, policies string) *timeseries.Configuration {
 	t.Helper()
 	config, err := timeseries.ParseConfiguration(fmt.Appendf(nil,
@@ -93,13 +98,14 @@ func policy(name string, aggregation, retention int) string {
 	return fmt.Sprintf(`{"Name":%q,"AggregationTime":%s,"RetentionTime":%s}`, name, seconds(aggregation), seconds(retention))
 }
 
+// foreverJSON is the retention time that keeps entries forever.
 const forever = `{"Value":2147483647,"Unit":"None"}`
 
 func toInstant(at time.Time) timeseries.Instant { return timeseries.InstantOf(at) }
 
-// bruteForce aggregates all entries ever written, frame by frame, into first, last, minimum,
-// maximum, sum and count. It includes the frames that are complete at until and do not end before
-// from.
+// bruteForce aggregates all entries ever written, frame by frame, into rollup entries with six
+// values: first, last, minimum, maximum, sum and count. It includes the frames that end after from
+// and are complete at until. frameLength is in milliseconds, the unit of timeseries.Instant.
 func bruteForce(written map[timeseries.Instant]float64, frameLength timeseries.Instant, from, until timeseries.Instant) (want []timeseries.Entry) {
 	for _, at := range slices.Sorted(maps.Keys(written)) {
 		start, v := at-at%frameLength, written[at]
@@ -129,7 +135,9 @@ func TestApply_EqualsBruteForce(t *testing.T) {
 			return toInstant(db.Now().Add(-time.Duration(retention) * time.Second))
 		}
 		roundUp := func(at, length timeseries.Instant) timeseries.Instant { return (at + length - 1) / length * length }
-		// drawWritable draws a time whose frames retention has not touched yet.
+		// drawWritable draws a time that is recent enough for its rollups to be recomputed:
+		// retention has removed no raw entry from its 10-second frame, and no ByTen entry from its
+		// 60-second frame.
 		drawWritable := func(t *rapid.T, name string) timeseries.Instant {
 			from := max(roundUp(retentionCutoff(rawRetention), 10_000), roundUp(retentionCutoff(byTenRetention), 60_000))
 			return from + timeseries.Instant(rapid.IntRange(0, 70).Draw(t, name))*1000
@@ -213,7 +221,8 @@ func TestApply_RemovesRollupsOfDeletedSeries(t *testing.T) {
 }
 
 // An imported series comes with rollups that were computed elsewhere. Changes to the series update
-// those rollups, even if the changes precede the first pass.
+// those rollups, even if they are made before the first call of Apply. The rollup of the frame at
+// second 0 stays, because the imported series had no raw entries in that frame.
 func TestApply_RemovesRollupsOfSeriesDeletedBeforeFirstPass(t *testing.T) {
 	db := openTestDB(t)
 	defer db.MustClose()
@@ -255,8 +264,9 @@ func TestApply_RollsUpManyFramesInBatches(t *testing.T) {
 	}
 }
 
-// Segments whose entries were all deleted, and which precede the first expired entry, are removed
-// even if that needs several transactions.
+// A series is stored in segments, each of which holds many entries. Here almost all entries are
+// deleted, which leaves many dead segments before the first entry that expires. Retention must
+// remove all of them, even if that needs several transactions.
 func TestApply_RemovesManyDeadSegments(t *testing.T) {
 	db := openTestDB(t)
 	defer db.MustClose()

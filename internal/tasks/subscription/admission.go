@@ -71,7 +71,10 @@ func decideAdmission(newcomer, incumbent Strategy) admissionResult {
 	return admitRefuse
 }
 
-// admit accepts a worker, puts it on standby, or refuses it.
+// admit creates a worker and accepts it, puts it on standby, or refuses it with an error. A worker
+// on standby is connected, but gets no batches until promoteStandbyLocked accepts it. A worker that
+// takes over also starts on standby, at the front, so that the current worker has takeOverWait to
+// acknowledge its batch.
 func (r *run) admit(opts WorkerOptions, kind workerKind) (*Worker, error) {
 	hub := r.hub
 	opts.Strategy, opts.MaxDocs = cmp.Or(opts.Strategy, OpenIfFree), min(cmp.Or(opts.MaxDocs, BatchDocsDefault), BatchDocsMax)
@@ -118,7 +121,9 @@ func (r *run) admit(opts WorkerOptions, kind workerKind) (*Worker, error) {
 	return w, nil
 }
 
-// incumbentLocked returns the worker against whose strategy new workers are checked, or nil.
+// incumbentLocked returns the worker against whose strategy new workers are checked: the worker
+// that is about to take over if there is one, and otherwise the first accepted worker. It returns
+// nil if there is neither.
 func (r *run) incumbentLocked() *Worker {
 	switch {
 	case r.isTakeOverPendingLocked():
@@ -129,8 +134,8 @@ func (r *run) incumbentLocked() *Worker {
 	return nil
 }
 
-// isTakeOverPendingLocked reports whether the current worker is about to be replaced. It then gets
-// no further batch.
+// isTakeOverPendingLocked reports whether a TakeOver worker is waiting to replace the current
+// worker. If so, the current worker gets no further batch.
 func (r *run) isTakeOverPendingLocked() bool {
 	return len(r.standby) > 0 && r.standby[0].opts.Strategy == TakeOver
 }
@@ -140,9 +145,10 @@ func (r *run) acceptLocked(w *Worker) {
 	close(w.admitted)
 }
 
-// promoteStandbyLocked accepts the first standby worker if the subscription is free. Otherwise it
-// ends the current worker in two cases: that worker is being taken over and has no batch in flight,
-// or it is exclusive and has missed its visibility timeout.
+// promoteStandbyLocked accepts the first standby worker if no worker is accepted. Otherwise it ends
+// the current worker in two cases: that worker is being taken over and has no sent batch to
+// acknowledge, or it is exclusive and has missed its visibility timeout. Ending a worker calls
+// promoteStandbyLocked again, which then accepts the standby worker.
 func (r *run) promoteStandbyLocked() {
 	if len(r.standby) == 0 || r.err != nil {
 		return
@@ -157,14 +163,15 @@ func (r *run) promoteStandbyLocked() {
 	case r.isTakeOverPendingLocked() && (w.delivery == nil || w.delivery.sentAt.IsZero()):
 		w.endLocked(r.takenOverError(r.standby[0]))
 	case w.overdue && w.opts.Strategy != Concurrent:
-		// otherwise a hung worker would keep its standby waiting forever
+		// Otherwise a hung worker would keep the standby workers waiting forever.
 		w.endLocked(&ClosedError{
 			Name: r.def.Name, Reason: "the worker missed the visibility timeout, and another one was waiting", CanReconnect: true,
 		})
 	}
 }
 
-// replace ends a worker that did not acknowledge its batch within takeOverWait.
+// forceTakeOver runs takeOverWait after newcomer has connected. It ends the worker old, even if old
+// has not acknowledged its batch yet, unless newcomer has left in the meantime.
 func (r *run) replace(old, newcomer *Worker) {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()

@@ -18,6 +18,8 @@ type pendingConnect struct {
 	done   chan struct{}
 }
 
+// connectAsync calls Connect in a new goroutine, and returns once that call has finished or
+// blocked.
 func (ft *fakeTask) connectAsync(ctx context.Context, s subscription.Strategy) *pendingConnect {
 	pending := &pendingConnect{done: make(chan struct{})}
 	go func() {
@@ -29,6 +31,8 @@ func (ft *fakeTask) connectAsync(ctx context.Context, s subscription.Strategy) *
 	return pending
 }
 
+// String returns the outcome of the call so far: "waits", "accepted", "in use", or the text of
+// another error.
 func (c *pendingConnect) String() string {
 	synctest.Wait()
 	select {
@@ -45,6 +49,7 @@ func (c *pendingConnect) String() string {
 	return "accepted"
 }
 
+// wantConnects checks that each call has the outcome want; see pendingConnect.String.
 func wantConnects(t *testing.T, want string, connects ...*pendingConnect) {
 	t.Helper()
 	for _, pending := range connects {
@@ -110,6 +115,8 @@ func TestConnect_StandbysAreFirstComeFirstServed(t *testing.T) {
 	})
 }
 
+// A TakeOver worker is accepted as soon as the current worker acknowledges its batch, or after
+// takeOverWait (2 seconds) if it does not.
 func TestConnect_TakeOverWaitsForBatchInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)
@@ -216,6 +223,8 @@ func TestRun_EndsWorkersWithReason(t *testing.T) {
 	})
 }
 
+// A subscription with a webhook refuses other workers. Neither Hub.Drop nor Hub.Ack affects the
+// webhook, and its batches have no visibility timeout. An error from the webhook ends the run.
 func TestWebhook_IsTheOnlyWorker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		workers, webhookErr := make(chan *subscription.Worker), make(chan error)
@@ -233,7 +242,7 @@ func TestWebhook_IsTheOnlyWorker(t *testing.T) {
 		w := &worker{Worker: <-workers, t: t}
 		wantConnects(t, "in use", task.connectAsync(t.Context(), subscription.TakeOver))
 
-		// An unreachable target counts against no document.
+		// An unreachable receiver is not a failed delivery, so no document becomes a dead letter.
 		for range 3 {
 			w.wantBatch("a b").Report(errors.New("target is down"))
 			advanceTime(time.Minute)

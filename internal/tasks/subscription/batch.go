@@ -3,12 +3,12 @@ package subscription
 import "time"
 
 // Batch is a set of documents that is sent to a worker at once. It must not be modified. The memory
-// of its items is reused once it has been acknowledged and the worker calls Next.
+// of its items is reused after the worker has acknowledged the batch and called Next again.
 type Batch struct {
 	ID    string // unique among all batches of the database
 	Items []Item
-	// These fields hold the JSON objects for the official clients' messages of the same names. Each
-	// is nil if there is nothing to send.
+	// These fields hold the included documents, counters and time series. Each is the JSON object
+	// that the official clients expect under the field's name, or nil if there is nothing to send.
 	Includes, CounterIncludes, IncludedCounterNames, TimeSeriesIncludes []byte
 }
 
@@ -17,7 +17,9 @@ type Item struct {
 	ID, ChangeVector string
 	Data             []byte // JSON, including @metadata
 	Exception        string // set if the query's script failed for this document; Data then has only the metadata
-	Try              int    // delivery attempt of this version as far as the owner knows, starting at 1
+	// number of this delivery of this version, from 1; a new owner knows only the failures in a
+	// stored retry
+	Try int
 }
 
 // Failure identifies a document of a batch that a worker could not process.

@@ -48,14 +48,14 @@ func BenchmarkCatchUp(b *testing.B) {
 	}
 }
 
-// BenchmarkCommitToWorker measures the latency from the start of an in-memory write until Next
-// returns the document.
+// BenchmarkCommitToWorker measures the latency from the start of a write, on an in-memory file
+// system, until Next returns the document.
 func BenchmarkCommitToWorker(b *testing.B) {
 	n := newDefaultNode(b)
 	w := n.startOrders(options{}).connect(workerOptions{})
 	var latencies []time.Duration
 	for b.Loop() {
-		w.wantBatch("") // leaves a request pending
+		w.wantBatch("") // leaves a request for a batch pending, so that the dispatcher is already watching the feed
 		start := time.Now()
 		n.put("a")
 		w.nextWithin(time.Minute)

@@ -19,6 +19,7 @@ func NewBudget(bytes int64) *Budget { return &Budget{Budget: memory.NewBudget(by
 // grantBatch reserves the memory for one batch, and returns its size in bytes.
 func (b *Budget) grantBatch() int { return b.Grant(batchBytesMin, batchBytesMax) }
 
+// getBuffer returns an empty buffer from the pool, or nil if the pool has none.
 func (b *Budget) getBuffer() []byte {
 	if p, ok := b.buffers.Get().(*[]byte); ok {
 		return (*p)[:0]
@@ -26,7 +27,8 @@ func (b *Budget) getBuffer() []byte {
 	return nil
 }
 
-// recycle returns a buffer to the pool. The buffer must no longer be in use.
+// recycle returns a buffer to the pool, unless it has grown to more than twice batchBytesMax. The
+// buffer must no longer be in use.
 func (b *Budget) recycle(buffer []byte) {
 	if cap(buffer) > 0 && cap(buffer) <= 2*batchBytesMax {
 		b.buffers.Put(&buffer)

@@ -92,6 +92,8 @@ func TestWorker_GetsNothingFromAnOwnerThatWasReplaced(t *testing.T) {
 	})
 }
 
+// A worker with CloseWhenNoDocsLeft is not closed while another worker has a batch in flight,
+// because that batch may return to the queue.
 func TestWorker_ClosesWhenNoDocsAreLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)
@@ -192,7 +194,8 @@ func TestConcurrent_DeliversEachDocumentAndKeyToOneWorkerAtATime(t *testing.T) {
 		three.wantBatch("c") // this worker gets only its share of the ordering keys
 		one.wantBatch("a")
 
-		// Documents that were confirmed while an older batch was in flight are not delivered again.
+		// Documents that were confirmed while an older batch was in flight are not delivered again
+		// after a failover.
 		n.put("e:w")
 		task.connectConcurrent(10).wantBatch("e").ack()
 		task.failOver()
@@ -200,8 +203,9 @@ func TestConcurrent_DeliversEachDocumentAndKeyToOneWorkerAtATime(t *testing.T) {
 	})
 }
 
-// The position has space for the documents that were confirmed while an older batch was in flight,
-// however many unmatched documents are between them.
+// The position lists individually the documents that were confirmed while an older batch was in
+// flight, and its size is limited. Unmatched documents must not use up that space, however many
+// there are; see queue.addUnmatched.
 func TestConcurrent_KeepsOutOfOrderAcksDespiteManyUnmatchedDocuments(t *testing.T) {
 	if testing.Short() {
 		t.Skip("stores 40,000 documents")
@@ -248,6 +252,9 @@ func TestConcurrent_FourWorkersAreOverThreeTimesAsFastAsOne(t *testing.T) {
 	})
 }
 
+// Ten workers each take a batch of 100 KiB documents, and never acknowledge it. A batch is granted
+// a quarter of the free budget, so the first one has three documents. The last finds the budget
+// used up, and must still get one document.
 func TestBudget_StalledWorkersDoNotStopOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		budget := subscription.NewBudget(1 << 20)
@@ -270,6 +277,8 @@ func TestBudget_StalledWorkersDoNotStopOthers(t *testing.T) {
 	})
 }
 
+// Each case gives the starting point, the IDs and the limit to pass to Try, and the expected result
+// in the form "IDs; Scanned Complete".
 func TestTry_ReturnsMatchesWithoutAdvancing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)

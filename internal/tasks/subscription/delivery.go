@@ -12,15 +12,18 @@ import (
 
 // delivery tracks a batch from when it is filled until it is confirmed or returned to the queue.
 type delivery struct {
-	batch     *Batch
-	buffer    []byte   // backs the batch's items
-	entries   []*entry // owned by the dispatcher
-	worker    *Worker
+	batch   *Batch
+	buffer  []byte   // backs the batch's items
+	entries []*entry // owned by the dispatcher
+	worker  *Worker
+	// confirmed is closed when the batch has been acknowledged and the position has been saved.
 	confirmed chan struct{}
 
 	// The fields below are guarded by Hub.mu, and do not change once there is an outcome.
-	sentAt   time.Time   // monotonic; zero until Next returns the batch
-	deadline time.Time   // monotonic; zero until Next returns the batch
+	sentAt time.Time // monotonic; zero until Next returns the batch
+	// when the visibility timeout expires; monotonic; zero until Next returns the batch, or if
+	// there is no timeout
+	deadline time.Time
 	timer    *time.Timer // nil if there is no visibility timeout
 	result
 }
@@ -52,10 +55,13 @@ func (r *run) markSent(d *delivery) bool {
 	return true
 }
 
+// expire runs when the visibility timer of d fires. It returns the batch to the queue, marks the
+// worker as overdue, and halves the size of its next batch if it is paced (see Worker.isPaced).
 func (r *run) expire(d *delivery) {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
-	if d.outcome != inFlight || time.Now().Before(d.deadline) { // the deadline was extended just as the timer fired
+	// the batch is already settled, or its deadline was extended just as the timer fired
+	if d.outcome != inFlight || time.Now().Before(d.deadline) {
 		return
 	}
 	w := d.worker
@@ -63,6 +69,7 @@ func (r *run) expire(d *delivery) {
 	r.settleLocked(d, result{outcome: timedOut, reason: w.describe() + " did not acknowledge within the visibility timeout"})
 }
 
+// extend implements Hub.Extend.
 func (r *run) extend(batchID string, by time.Duration) error {
 	if by < 0 || by > ExtendMax {
 		return &InvalidError{Name: r.def.Name, Reason: fmt.Sprintf("a batch can be extended by 0 to %v, not by %v", ExtendMax, by)}
@@ -101,13 +108,15 @@ func (r *run) ackAndWait(ctx context.Context, w *Worker, batchID string, failed 
 }
 
 // acknowledge settles a batch as acknowledged, and returns the delivery whose confirmation to wait
-// for. It returns nil, nil if the batch was already confirmed.
+// for. w is the acknowledging worker, or nil for Hub.Ack. It returns nil, nil if the batch was
+// already confirmed.
 func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*delivery, error) {
 	r.hub.mu.Lock()
 	defer r.hub.mu.Unlock()
 	d := r.deliveries[batchID]
-	// A webhook's batch can be acknowledged only by that webhook: permission to acknowledge does
-	// not imply permission to affect what a webhook receives.
+	// The batch must have been sent, and to w. A nil w may acknowledge the batch of any worker
+	// except a webhook: a client that is allowed to call Hub.Ack must not be able to affect what a
+	// webhook receives.
 	if d == nil || d.sentAt.IsZero() || d.worker != w && (w != nil || d.worker.kind == kindWebhook) {
 		switch {
 		case slices.Contains(r.confirmedIDs, batchID):
@@ -125,8 +134,9 @@ func (r *run) acknowledge(w *Worker, batchID string, failed []Failure) (*deliver
 	return d, nil
 }
 
-// indexFailures returns the failures by folded ID. Every ID must be in the batch, because a
-// document with a mistyped ID would otherwise count as a success.
+// indexFailures returns the failures by case-folded document ID (see foldID). Every ID must be in
+// the batch. Otherwise a mistyped ID would go unnoticed, and the document that has failed would
+// count as handled.
 func (r *run) indexFailures(b *Batch, failed []Failure) (map[string]Failure, error) {
 	if len(failed) == 0 {
 		return nil, nil
@@ -153,7 +163,10 @@ func (r *run) indexFailures(b *Batch, failed []Failure) (map[string]Failure, err
 	return byID, nil
 }
 
-// settleLocked sets the result of a batch unless it already has one, and notifies the dispatcher.
+// settleLocked sets the result of a batch unless it already has one, and hands the batch to the
+// dispatcher, which applies the result to the queue. The delivery of an acknowledged batch
+// continues until confirmLocked. Any other delivery ends here, and the reason in res is added to
+// the recent errors.
 func (r *run) settleLocked(d *delivery, res result) {
 	if d.outcome != inFlight {
 		return
@@ -165,7 +178,9 @@ func (r *run) settleLocked(d *delivery, res result) {
 	r.settled = append(r.settled, d)
 	r.wakeDispatcher()
 	w := d.worker
-	if res.outcome != timedOut { // after a timeout, the batch may still be in transit to the worker
+	// release the batch's share of the budget, except after a timeout: it may still be in transit
+	// to the worker
+	if res.outcome != timedOut {
 		w.setHeldBytesLocked(0)
 	}
 	if res.outcome == acknowledged {
@@ -178,7 +193,8 @@ func (r *run) settleLocked(d *delivery, res result) {
 	r.finishLocked(d)
 }
 
-// confirmLocked notifies the worker of an acknowledged batch that the position has been saved.
+// confirmLocked notifies the worker of an acknowledged batch that the position has been saved, and
+// ends the delivery. delivered is the number of the batch's documents that were handled.
 func (r *run) confirmLocked(d *delivery, delivered int64) {
 	r.delivered += delivered
 	r.history.delivered += delivered
@@ -192,7 +208,8 @@ func (r *run) confirmLocked(d *delivery, delivered int64) {
 	r.wakeDispatcher() // a worker with CloseWhenNoDocsLeft may be waiting for this batch
 }
 
-// finishLocked ends a delivery, so that its worker can get the next batch.
+// finishLocked ends a delivery, so that its worker can get the next batch. A polling worker gets
+// only one batch, so it ends too.
 func (r *run) finishLocked(d *delivery) {
 	w := d.worker
 	delete(r.deliveries, d.batch.ID)
@@ -204,17 +221,20 @@ func (r *run) finishLocked(d *delivery) {
 	r.promoteStandbyLocked()
 }
 
-// nextBatchSize returns the size of a concurrent worker's next batch, given its current size and
-// the time that it took for docs documents. The batch should take pacedBatchDuration, and at most
-// half the visibility timeout if there is one. It grows at most fourfold each time.
+// nextBatchSize returns the size of a concurrent worker's next batch, given its current batch size
+// and the time that it took for its last batch, which had docs documents. The next batch should
+// take pacedBatchDuration, and at most half the visibility timeout if there is one. The size grows
+// at most fourfold each time.
 func nextBatchSize(size, docs int, elapsed, timeout time.Duration) int {
 	perDoc := max(elapsed/time.Duration(docs), time.Microsecond)
 	next := int(pacedBatchDuration / perDoc)
-	// a partial batch is a poor measure, because the round trip may dominate its time
+	// A batch that was not full is a poor measure, because the round trip may dominate its time. If
+	// it was fast enough, do not shrink the size because of it.
 	if docs < size && elapsed < pacedBatchDuration {
 		next = max(next, size)
 	}
-	// A handler may have a fixed cost per batch, so slowness alone never makes batches tiny.
+	// The worker's code may have a fixed cost per batch, so slowness alone never shrinks a batch
+	// below pacedDocsMin. Only the visibility timeout does.
 	next = min(max(next, pacedDocsMin), 4*size, BatchDocsMax)
 	if timeout > 0 {
 		next = int(min(int64(next), max(int64(timeout/2/perDoc), 1)))
@@ -222,7 +242,8 @@ func nextBatchSize(size, docs int, elapsed, timeout time.Duration) int {
 	return next
 }
 
-// foldID returns the case-folded form in which IDs are compared.
+// foldID returns the case-folded form in which document IDs are compared. An ASCII ID without
+// capital letters is already in that form, and is returned without an allocation.
 func foldID(id string) string {
 	for i := range len(id) {
 		if c := id[i]; c >= 0x80 || 'A' <= c && c <= 'Z' {

@@ -22,9 +22,11 @@ type dispatcher struct {
 	cursor *feed.Cursor
 	queue  *queue
 	saver  *saver
-	term   uint64
+	// term is this node's term as the task's owner. Batch IDs begin with it, so that they differ
+	// between owners.
+	term uint64
 
-	positionDirty bool      // the cursor's position may be ahead of the task's
+	positionDirty bool      // the cursor may have advanced since its position was last passed to the task
 	advancedAt    time.Time // when the dispatcher last passed the position to the task; monotonic
 }
 
@@ -50,9 +52,10 @@ func (r *run) dispatch(ctx context.Context) error {
 	}
 	stop(nil)
 	saving.Wait()
-	// Advance the position once more, to speed up a planned move of the task. By now the position's
-	// change vector covers the last rows, so the next owner need not wait for individually listed
-	// versions. If this fails, the previous position is just as safe.
+	// Pass the position to the task once more, to speed up a planned move of the task. The previous
+	// position may list the last handled rows individually (see package feed), and the next owner
+	// would have to wait for those versions. By now the position's change vector covers them. If
+	// this fails, the previous position is just as safe.
 	_ = d.saver.advance()
 	return context.Cause(ctx)
 }
@@ -135,8 +138,9 @@ func (d *dispatcher) collect() (settled []*delivery, req batchRequest) {
 	return settled, req
 }
 
-// isPaced reports whether the size of the worker's batches adapts to its speed. If the first
-// concurrent worker took the largest possible batch, several workers would be no faster than one.
+// isPaced reports whether the size of the worker's batches adapts to its speed (see nextBatchSize).
+// That is the case for connected workers with the strategy Concurrent: if the first of them took
+// the whole backlog in one batch, several workers would be no faster than one.
 func (w *Worker) isPaced() bool { return w.kind == kindConnected && w.opts.Strategy == Concurrent }
 
 // applyResults passes the results of batches to the queue, and hands the acknowledged batches to
@@ -171,12 +175,14 @@ func (d *dispatcher) flushEffects(ctx context.Context) error {
 	return nil
 }
 
+// advance passes the cursor's position to the task, which saves it asynchronously.
 func (d *dispatcher) advance() error {
 	d.positionDirty, d.advancedAt = false, time.Now()
 	return d.saver.advance()
 }
 
-// assign hands a batch to its worker, or releases it if the worker has left in the meantime.
+// assign gives a batch its ID and hands it to its worker. If the worker has left in the meantime,
+// the batch returns to the queue.
 func (d *dispatcher) assign(del *delivery) {
 	w := del.worker
 	del.batch.ID = fmt.Sprintf("%d-%d", d.term, d.hub.nextID.Add(1))
@@ -197,8 +203,9 @@ func (d *dispatcher) assign(del *delivery) {
 	notify(w.wake)
 }
 
-// closeIdleWorker ends a worker that has set CloseWhenNoDocsLeft. served is the worker whose
-// request has just found no documents.
+// handleEmptyFill is called when fill has found no documents for the worker served. It updates
+// stallReason, and ends a worker that has set CloseWhenNoDocsLeft. A polling worker is ended at
+// once. Any other worker is ended only if no document is unread, in flight or waiting for a retry.
 func (d *dispatcher) closeIdleWorker(served *Worker) error {
 	isDrained := d.queue.count == 0 && !d.isPartial && d.cursor.CaughtUp()
 	// Advance first, so that the status shows the final position once the worker has ended.
@@ -212,8 +219,9 @@ func (d *dispatcher) closeIdleWorker(served *Worker) error {
 	if d.stallReason = ""; d.queue.isPaused() {
 		d.stallReason = fmt.Sprintf("%d documents are waiting for a retry, so no new ones are read", len(d.queue.stored))
 	}
-	// Workers queued after served may have made their requests after the snapshot was taken, so
-	// they need their own fill before they can be ended.
+	// Only served may be ended now. Another worker may have made its request after the snapshot was
+	// taken, and must not miss documents written in between. It is moved to the front instead, to
+	// get a fill of its own.
 	i := slices.IndexFunc(d.requesting, func(w *Worker) bool {
 		return w.opts.CloseWhenNoDocsLeft && (w.kind == kindPolling || isDrained && len(d.deliveries) == 0)
 	})
@@ -228,8 +236,9 @@ func (d *dispatcher) closeIdleWorker(served *Worker) error {
 	return nil
 }
 
-// wait blocks until there may be work. It watches the database only if a worker's request is
-// unserved.
+// wait blocks until there may be work. hasRequest means that a worker is waiting for a batch; only
+// then does wait also watch the database for new rows and for changed records. It returns an error
+// only if watching the feed fails.
 func (d *dispatcher) wait(ctx context.Context, hasRequest bool) error {
 	d.queue.shrink()
 	var timeout <-chan time.Time

@@ -3,14 +3,35 @@
 // The user documentation is docs/subscriptions.md.
 //
 // Start at Hub (hub.go), which holds all subscriptions of one open database. Hub.Run serves one
-// subscription while this node holds its task. Hub.Connect admits a Worker (admission.go), which
-// receives a Batch from Next and acknowledges it with Ack (worker.go, delivery.go).
+// subscription while this node holds its task; the state of that call is a run (run.go).
+// Hub.Connect admits a Worker (admission.go), which receives a Batch from Next and acknowledges it
+// with Ack (worker.go, delivery.go).
 //
 // The queue (queue.go, selection.go, settle.go) decides when each document may be sent, and what
 // happens to a document that fails. It has no clock, goroutine or database, so tests can drive it
 // with a model. The dispatcher (dispatch.go) is the loop around it: it fills batches from the
 // change feed (fill.go), and stores retries and dead letters in the database (retries.go). The
 // saver (save.go) saves the position, and then confirms the acknowledgements to the workers.
+//
+// # Terms
+//
+//   - A row is a document version, a delete or a revision that the cursor (feed.Cursor) has read
+//     from the change feed. It is open until the dispatcher closes it, either as done (handled) or
+//     as dropped (superseded by a newer version, a retry or a dead letter).
+//   - The position is the subscription's progress, which is saved in the cluster state so that the
+//     next owner can resume there. It cannot pass an open row, so it has to list individually each
+//     later row that is done.
+//   - A batch is in flight from when it is assigned to a worker until it is settled, that is, until
+//     its outcome is known: acknowledged, lost, timed out and so on. An acknowledged batch is
+//     confirmed once a position that covers it has been saved.
+//   - The visibility timeout is the time that a worker has to acknowledge a batch before its
+//     documents are delivered again.
+//   - A retry is a failed document that waits for another delivery. A dead letter has failed too
+//     often, and waits for a user. Both are stored as records in the database (package deadletter).
+//   - The ordering key of a document is the value at the subscription's OrderBy path. Documents
+//     with the same key are delivered in order, and to one worker at a time.
+//
+// # Concurrency
 //
 // Until its first worker connects, a subscription has only the goroutine of Run, which sleeps. That
 // goroutine then becomes the dispatcher, and the saver runs in a second one. While a worker is

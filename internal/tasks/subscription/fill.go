@@ -26,8 +26,8 @@ type batchBuilder struct {
 	progressed bool // the queue or the cursor has advanced, so another attempt may find more
 }
 
-// fill returns a batch for a worker. If there is none, progressed reports whether it is worth
-// trying again immediately.
+// fill builds a batch for the worker in req. If it finds no documents to send, del is nil, and
+// progressed reports whether it is worth trying again immediately.
 func (d *dispatcher) fill(ctx context.Context, req batchRequest) (del *delivery, progressed bool, err error) {
 	budget := d.hub.opts.Budget
 	builder := &batchBuilder{dispatcher: d, itemBuffer: itemBuffer{buffer: budget.getBuffer()}, startedAt: time.Now(), bytesMax: budget.grantBatch()}
@@ -53,7 +53,10 @@ func (d *dispatcher) fill(ctx context.Context, req batchRequest) (del *delivery,
 	return del, true, nil
 }
 
-// build selects the documents of the batch, and returns its includes.
+// build selects the documents of the batch, and returns its includes. It first brings the queue up
+// to date with the retries in the snapshot. It then takes the entries that are already queued, and
+// after them new rows from the feed. If the includes are too large, the batch is settled as
+// rejected and b.items is left empty.
 func (b *batchBuilder) build(ctx context.Context, req batchRequest) (includes query.BatchIncludes, err error) {
 	if err := b.syncRetries(b.tx); err != nil {
 		return includes, err
@@ -88,8 +91,8 @@ func (b *batchBuilder) build(ctx context.Context, req batchRequest) (includes qu
 	return includes, err
 }
 
-// isExhausted reports whether the builder has reached its limit of bytes, rows or time. It is never
-// true before the first row.
+// isExhausted reports whether the builder has reached its limit of bytes, rows or time. The time
+// limit applies only after some progress, so that no attempt is in vain.
 func (b *batchBuilder) isExhausted() bool {
 	return len(b.buffer) >= b.bytesMax || b.rows >= fillRowsMax || b.progressed && time.Since(b.startedAt) >= fillTimeMax
 }
@@ -121,8 +124,9 @@ func (b *batchBuilder) takeWaiting() error {
 	return nil
 }
 
-// readFeed reads more rows from the feed until hasEnough reports true. Before the selection has
-// begun, it only adds rows to the queue.
+// readFeed reads more rows from the feed until hasEnough reports true, the builder is exhausted,
+// the queue accepts no more, or the cursor stops. While b.selection is nil, it adds the rows only
+// to the queue, not to the batch.
 func (b *batchBuilder) readFeed(hasEnough func() bool) error {
 	q := b.queue
 	isDone := func() bool { return hasEnough() || b.isExhausted() || !q.mayRead() }
@@ -148,7 +152,9 @@ func (b *batchBuilder) readFeed(hasEnough func() bool) error {
 	return nil
 }
 
-// addRow processes a row from the feed.
+// addRow evaluates the query for a row from the feed. It queues a matching row, and also adds it to
+// the batch if the selection admits it. A row that is already stored as a retry or dead letter is
+// skipped.
 func (b *batchBuilder) addRow(r *feed.Row) error {
 	if isStored, err := b.clearOutdated(b.tx, r); err != nil || isStored {
 		return err
@@ -169,7 +175,9 @@ func (b *batchBuilder) addRow(r *feed.Row) error {
 	return nil
 }
 
-// take adds an admitted entry to the batch. Its item is at the end of buffer.
+// take adds an entry that the selection has admitted to the batch. Its item is at the end of
+// buffer. If the query's script has failed for the document and the subscription has a retry limit,
+// take counts a failed delivery instead of sending the item.
 func (b *batchBuilder) take(e *entry, buffer []byte, r *feed.Row, match query.Match) {
 	if match.Exception != "" && b.options.Retries > 0 {
 		b.undo(buffer)

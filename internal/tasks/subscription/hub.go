@@ -25,8 +25,8 @@ type Options struct {
 	Logger     *slog.Logger                // nil disables logging
 
 	Budget *Budget // shared by all hubs of the node; if nil, this hub gets its own 64 MiB
-	// ConnectionsMax limits the workers of all subscriptions, including standbys; 0 means
-	// ConnectionsDefault.
+	// ConnectionsMax limits the workers of all subscriptions, including those on standby but not
+	// webhooks; 0 means ConnectionsDefault.
 	ConnectionsMax int
 
 	// Webhook acts as the only worker of a subscription that has a webhook, until ctx is canceled.
@@ -57,15 +57,17 @@ type Task interface {
 // Hub serves all subscriptions of one open database on this node. It is safe for concurrent use.
 // Subscription names are case-insensitive.
 type Hub struct {
-	opts    Options
-	nextID  atomic.Uint64 // counter for batch and worker IDs
+	opts   Options
+	nextID atomic.Uint64 // counter for batch and worker IDs
+	// running counts the calls of Run that Close waits for.
 	running sync.WaitGroup
 
-	mu          sync.Mutex // guards the fields below, and the marked fields of run, Worker and delivery
-	closed      bool
-	runs        map[uint64]*run     // by subscription ID
-	histories   map[uint64]*history // by subscription ID; kept across runs
-	changed     chan struct{}       // closed and replaced when a run starts, and by Close
+	mu        sync.Mutex // guards the fields below, and the marked fields of run, Worker and delivery
+	closed    bool
+	runs      map[uint64]*run     // by subscription ID
+	histories map[uint64]*history // by subscription ID; kept across runs
+	changed   chan struct{}       // closed and replaced when a run starts, and by Close
+	// connections is the number of workers that count against Options.ConnectionsMax.
 	connections int
 }
 
@@ -99,7 +101,8 @@ func (h *Hub) broadcastLocked() {
 }
 
 // Connect admits a worker, which the caller must close. It blocks while the worker is on standby,
-// and while this node owns the subscription but has not claimed it yet. ctx limits only that wait.
+// and while the subscription is assigned to this node but Run has not started yet. ctx limits only
+// that wait.
 //
 // Connect returns a *NotFoundError, *InUseError, *ClosedError, *NotOwnerError or *InvalidError, or
 // ctx.Err().
@@ -151,8 +154,8 @@ func (h *Hub) Poll(ctx context.Context, name string, o WorkerOptions) (*Batch, e
 	return batch, err
 }
 
-// Ack is like Worker.Ack, for whichever worker has the batch. It can also return the errors of
-// Connect.
+// Ack is like Worker.Ack, for whichever worker has the batch, unless that worker is a webhook. It
+// can also return the errors of Connect.
 func (h *Hub) Ack(ctx context.Context, name, batchID string, failed []Failure) error {
 	r, err := h.lookupBatchRun(name, batchID)
 	if err != nil {

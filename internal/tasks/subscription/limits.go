@@ -20,8 +20,8 @@ const (
 	// TryDocsMax limits the results of Hub.Try.
 	TryDocsMax = 1024
 
-	// readAheadMax limits the documents that are read past the oldest unhandled document, because
-	// the position has to list each of them that is handled.
+	// readAheadMax limits the documents that are queued after the oldest open row. The position
+	// cannot pass that row, and has to list individually each later document that is handled.
 	readAheadMax = 16_384
 	// retriesPauseThreshold is the number of documents waiting for a retry, or blocked by one, at
 	// which no new documents are read. Each takes about 300 bytes of memory.
@@ -41,20 +41,23 @@ const (
 	budgetDefault = 64 << 20
 
 	// pacedDocsMin is the size of a concurrent worker's first batch. Later batches are sized to
-	// keep it busy for pacedBatchDuration.
+	// keep it busy for pacedBatchDuration, but are normally no smaller than the first (see
+	// nextBatchSize).
 	pacedDocsMin       = 16
 	pacedBatchDuration = 500 * time.Millisecond
 	// fillTimeMax limits the time spent reading one snapshot, and fillRowsMax the feed rows read
-	// from it. Acknowledgements wait during that time.
+	// from it. The dispatcher processes no acknowledgements during that time.
 	fillTimeMax = 200 * time.Millisecond
 	fillRowsMax = 2 * readAheadMax
-	// advanceInterval is how often the position advances over rows that no worker acknowledges.
+	// advanceInterval is how often the position is passed to the task when no acknowledgement
+	// causes that, for example while the feed has only documents that do not match.
 	advanceInterval = 250 * time.Millisecond
 	// recheckInterval is the minimum time between two comparisons of the retries in memory with the
 	// database, where users can discard them.
 	recheckInterval = time.Second
-	// arrivalWait is how long a retry waits for a document that this replica lacks, since
-	// replication may deliver the retry record before the document.
+	// arrivalWait is how long after its failure a retry is kept although this replica lacks its
+	// document, since replication may deliver the retry record before the document. After that, the
+	// document counts as deleted.
 	arrivalWait = time.Minute
 	// writesMax limits the retries and dead letters in one transaction, so that other writers are
 	// not starved.
@@ -64,7 +67,8 @@ const (
 
 	// takeOverWait is how long a worker that is being replaced may take to acknowledge its batch.
 	takeOverWait = 2 * time.Second
-	// claimWait is how long a worker waits for this node to claim a subscription that it owns.
+	// claimWait is how long a connecting worker waits for this node to claim the task of a
+	// subscription that is assigned to it, and to call Hub.Run.
 	claimWait = 10 * time.Second
 	// leaderWait replaces claimWait while the cluster has no leader. It is enough for one
 	// successful election.

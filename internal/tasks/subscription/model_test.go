@@ -22,8 +22,9 @@ var (
 // version is a version of a document in the model, with its delivery state.
 type version struct {
 	row
+	// matches is true if the subscription's query selects the version.
 	matches   bool
-	throws    bool // the script fails for it
+	throws    bool // the query's script fails for it
 	handled   bool // a worker has acknowledged it
 	confirmed bool // a save has followed the acknowledgement
 	wasDead   bool // it was a dead letter, so later entries of its key may have overtaken it
@@ -44,10 +45,12 @@ type queueModel struct {
 	current  map[string]*version
 	records  map[deadletter.Key]deadletter.Entry
 
-	q             *queue
-	readPos       int64          // the cursor's read position
-	closed, saved map[int64]bool // rows that the position has passed, in memory and in the cluster
-	batches       [][]*entry
+	q       *queue
+	readPos int64 // the cursor's read position
+	// etags of the closed rows: as the cursor has them now, and as of the last saved position
+	closed, saved map[int64]bool
+	// batches holds the batches in flight, at most four.
+	batches [][]*entry
 }
 
 // The model covers several workers, writes while batches are in flight, failures, lost workers, and
@@ -90,6 +93,7 @@ func (m *queueModel) failf(format string, args ...any) {
 	m.t.Fatalf("-seed=%d: %s", m.seed, fmt.Sprintf(format, args...))
 }
 
+// step performs one random action.
 func (m *queueModel) step() {
 	switch roll := m.rand.IntN(100); {
 	case roll < 35:
@@ -121,13 +125,18 @@ func (m *queueModel) write() {
 	m.versions, m.current[v.id] = append(m.versions, v), v
 }
 
+// isInFeed reports whether the feed still has v: either v is the current version of its document,
+// or the subscription delivers revisions.
 func (m *queueModel) exists(v *version) bool { return m.opts.revisions || m.current[v.id] == v }
 
+// lookupRecord returns the retry or dead letter for exactly the version v, if there is one.
 func (m *queueModel) lookupRecord(v *version) (deadletter.Entry, bool) {
 	record, ok := m.records[m.q.recordKey(v.id, v.vector)]
 	return record, ok && record.ChangeVector == v.vector
 }
 
+// failOver starts over with a new queue, like a new owner, which knows only the saved position and
+// the stored records.
 func (m *queueModel) failOver() {
 	m.q, m.readPos, m.closed, m.batches = newQueue(m.opts), 0, maps.Clone(m.saved), nil
 	for _, v := range m.versions {
@@ -174,6 +183,7 @@ func (m *queueModel) fill(size, workers int) {
 	}
 }
 
+// read mirrors batchBuilder.readFeed. If sel is nil, it adds the rows only to the queue.
 func (m *queueModel) read(sel *selection, enough func() bool) {
 	q := m.q
 	for !enough() && q.mayRead() {
@@ -216,11 +226,16 @@ func (m *queueModel) countCase(caseName string, happened bool) {
 	}
 }
 
+// shareGroup reports whether two rows have the same document or the same ordering key.
 func shareGroup(a, b row) bool { return a.id == b.id || a.key != "" && a.key == b.key }
 
+// checkBatch checks a new batch. It must be within the limits, and share no document or ordering
+// key with another batch in flight. Each of its entries must be deliverable now, and must not
+// overtake an unhandled older version with the same document or ordering key.
 func (m *queueModel) checkBatch(batch []*entry, size int) {
-	// Beyond the read-ahead limit, the queue may hold the entries of four batches of ten: retries
-	// in flight that have become stale no longer count as stored.
+	// The entries that are not stored as retries must fit the read-ahead limit, with one exception:
+	// a retry that becomes stale in flight stays in the queue, but no longer counts as stored. At
+	// most four batches of ten are in flight.
 	if len(batch) > size || m.q.count-len(m.q.stored) > m.opts.readAheadMax+4*10 {
 		m.failf("a limit is exceeded: %d documents in a batch of at most %d, and %d in the queue", len(batch), size, m.q.count)
 	}
@@ -248,7 +263,7 @@ func (m *queueModel) checkBatch(batch []*entry, size int) {
 }
 
 // settle ends batch i with the given outcome. Each document of an acknowledged batch fails with
-// probability 1/oneIn; 0 means never.
+// probability 1/failOneIn; 0 means never.
 func (m *queueModel) settle(i int, batchOutcome outcome, oneIn int) {
 	batch := m.batches[i]
 	m.batches = slices.Delete(m.batches, i, i+1)
@@ -273,6 +288,8 @@ func (m *queueModel) settle(i int, batchOutcome outcome, oneIn int) {
 	m.flush()
 }
 
+// flush mirrors dispatcher.flushEffects, and checks the records and the rows that the queue reports
+// as done.
 func (m *queueModel) flush() {
 	pending := m.q.takeEffects()
 	for key, record := range pending.writes {
@@ -300,6 +317,8 @@ func (m *queueModel) flush() {
 	}
 }
 
+// save saves the position, and checks that it passes no matching version that is neither handled
+// nor stored as a record.
 func (m *queueModel) save() {
 	m.saved = maps.Clone(m.closed)
 	for _, v := range m.versions {

@@ -31,7 +31,8 @@ type (
 	failure       = subscription.Failure
 )
 
-// node is a Hub on a real database, with a fake cluster and fake tasks.
+// node is a Hub on a real database. It also implements subscription.Cluster, as node A of a fake
+// cluster with the nodes A and B.
 type node struct {
 	t   testing.TB
 	db  *databasetest.DB
@@ -47,6 +48,8 @@ func newDefaultNode(t testing.TB) *node {
 	return newNode(t, nil, subscription.Options{})
 }
 
+// newNode returns a node whose Hub has the options o. scripts may be nil if no query needs the
+// script engine.
 func newNode(t testing.TB, scripts *script.Engine, o subscription.Options) *node {
 	t.Helper()
 	s, err := state.DecodeState([]byte(`{"Version":1,"Index":1,"ClusterID":"c","Nodes":[{"Tag":"A","URL":"http://a"}],"TopologyEtag":1}`))
@@ -123,11 +126,15 @@ func numberField(i int) string { return fmt.Sprintf(`"N":%d`, i) }
 // fakeTask implements subscription.Task, and controls the subscription's run.
 type fakeTask struct {
 	*node
-	def  state.Subscription
+	def state.Subscription
+	// stop cancels the run that start has begun, and returns the error of Hub.Run.
 	stop func() error
 
-	mu                  sync.Mutex
-	position, saved     string
+	mu sync.Mutex
+	// position is the last position passed to Advance, and saved is its value at the last
+	// successful Save.
+	position, saved string
+	// handled is the sum of the arguments of Count.
 	handled             int64
 	saveErr, confirmErr error
 }
@@ -196,7 +203,8 @@ func (ft *fakeTask) failOver() {
 	ft.start()
 }
 
-// wantRecords checks the retries and dead letters, each given as "id state tries".
+// wantRecords checks the stored retries and dead letters. Each is given as its document ID, its
+// state and its number of failed deliveries, such as "a Retrying 1" or "a Dead 2".
 func (ft *fakeTask) wantRecords(want ...string) {
 	ft.t.Helper()
 	synctest.Wait()
@@ -297,6 +305,8 @@ func batchIDs(b *subscription.Batch) string {
 	return strings.Join(ids, " ")
 }
 
+// wantError checks that err has the type E and that its message contains text, and returns it as an
+// E.
 func wantError[E error](t testing.TB, err error, text string) E {
 	t.Helper()
 	e, ok := errors.AsType[E](err)

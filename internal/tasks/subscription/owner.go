@@ -49,7 +49,9 @@ func closingError(name string) error {
 	return &ClosedError{Name: name, Reason: "the database is closing", CanReconnect: true}
 }
 
-// awaitRun returns the run of a subscription, waiting for it if this node is about to start it.
+// awaitRun returns the run that serves the current definition of a subscription. If the
+// subscription is assigned to this node but has no such run yet, it waits for up to claimWait, or
+// leaderWait if the cluster has no leader.
 func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 	timeout := time.NewTimer(claimWait)
 	defer timeout.Stop()
@@ -58,8 +60,9 @@ func (h *Hub) awaitRun(ctx context.Context, name string) (*run, error) {
 		s, changed := h.opts.Cluster.Changed()
 		def, err := h.lookupOwned(s, name)
 		if _, notOwner := errors.AsType[*NotOwnerError](err); err != nil && !notOwner && !caughtUp {
-			// Workers give up permanently on this error, so catch up first: the subscription may
-			// just have been created or enabled through another node.
+			// A worker does not reconnect if the subscription is missing or disabled, so first make
+			// sure that this node's cluster state is current: the subscription may just have been
+			// created or enabled through another node.
 			if err := h.catchUp(ctx, name); err != nil {
 				return nil, err
 			}
@@ -129,7 +132,8 @@ func (h *Hub) lookupBatchRun(name, batchID string) (*run, error) {
 }
 
 // endError returns the error for the workers of def when its run cannot continue. cause is the
-// failure, if there was one.
+// failure, if there was one. A change in the cluster state, such as a deleted, disabled, moved or
+// edited subscription, takes precedence over cause.
 func (h *Hub) endError(def state.Subscription, cause error) error {
 	retryable := func(reason string) error { return &ClosedError{Name: def.Name, Reason: reason, CanReconnect: true} }
 	s, _ := h.opts.Cluster.Changed()

@@ -11,7 +11,11 @@ import (
 
 // queueOptions holds the parts of a definition that a queue needs, and its limits.
 type queueOptions struct {
-	revisions                    bool // a newer row of a document does not supersede an older one
+	// the subscription delivers revisions, so a newer row of a document does not supersede an older
+	// one
+	revisions bool
+	// triesMax is the number of failed deliveries after which an entry becomes a dead letter; 0
+	// means no limit. It is the subscription's option Retries.
 	retries                      int
 	retryAfter, retryAfterMax    time.Duration
 	readAheadMax, pauseThreshold int
@@ -36,11 +40,14 @@ type queue struct {
 	count    int                       // number of entries that are not removed
 	inFlight int                       // number of entries in flight
 
-	nextSeq int // sequence number for the next feed row that becomes an entry
+	nextSeq int // sequence number for the next feed row that becomes an entry; used to measure the read-ahead
 	// sequence number of the oldest open entry as of the last compact, or nextSeq if there is none
 	oldestOpenSeq int
 	readTo        int64 // all feed rows up to this etag have been read
-	round         int64 // number of the current pass over the entries, so that marks on groups never need clearing
+	// round numbers the passes over the entries, such as the selection of one batch. A pass marks
+	// an orderGroup by storing its number there, so that starting a new round invalidates all
+	// marks.
+	round int64
 }
 
 // row is the queue's view of a document, a delete or a revision.
@@ -53,6 +60,8 @@ type row struct {
 // entry is a row that is waiting for delivery or in flight.
 type entry struct {
 	row
+	// seq is the entry's sequence number among the rows that were queued from the feed. It is used
+	// only while the entry is open.
 	seq    int
 	groups [2]*orderGroup // the group of its document, and the group of its ordering key if it has one
 
@@ -63,7 +72,7 @@ type entry struct {
 	removed  bool
 
 	due    time.Time // earliest time of the next delivery
-	tries  int       // failed deliveries that count against this entry's retry limit
+	tries  int       // failed deliveries, which count against queueOptions.triesMax
 	sends  int       // number of times it was sent to a worker
 	losses int       // number of those sends that were never acknowledged
 	// limit on the size of its batch while it is suspected of causing lost batches; 0 means none
@@ -78,16 +87,18 @@ type orderGroup struct {
 	inFlight     int    // number of entries in flight
 	sentRound    int64  // the round that selected the entries in flight
 	blockedRound int64  // the last round in which an entry was held back, which also holds back later ones
-	newest       *entry // for a document's group, its latest entry
+	newest       *entry // for a document's group, its latest entry; nil once that entry is removed
 }
 
 // effects accumulates the consequences of the queue's decisions until the dispatcher takes them.
 type effects struct {
 	done []int64 // etags of handled rows
-	// etags of rows superseded by a newer version, a retry or a dead letter; valid once writes are
-	// applied
+	// dropped holds the etags of rows that are superseded by a newer version, a retry or a dead
+	// letter. They may be passed to the cursor only after the records in the field writes have been
+	// stored.
 	dropped []int64
-	writes  map[deadletter.Key]*deadletter.Entry // a nil value deletes the record
+	// retries and dead letters to store; a nil value deletes the record
+	writes map[deadletter.Key]*deadletter.Entry
 }
 
 func newQueue(opts queueOptions) *queue {
@@ -115,13 +126,13 @@ func (q *queue) mayRead() bool { return !q.isReadAheadFull() && !q.isPaused() }
 func (q *queue) isReadAheadFull() bool { return q.nextSeq-q.oldestOpenSeq >= q.readAheadMax }
 
 // isPaused reports whether reading is paused because too many retries are waiting. Reading
-// continues while some retries are ahead of the feed, because those cannot be sent until the feed
-// reaches them.
+// continues while some retries have etags beyond q.readTo, because those cannot be sent until the
+// feed has been read that far (see selection.admits).
 func (q *queue) isPaused() bool {
 	return len(q.stored) >= q.pauseThreshold && !q.unsorted && q.entries[len(q.entries)-1].etag <= q.readTo
 }
 
-// add queues a feed row for delivery.
+// add queues a feed row for delivery. The row supersedes an older version of its document.
 func (q *queue) add(r row) *entry {
 	q.readTo = r.etag
 	q.supersedeDocument(r.id)
@@ -151,8 +162,9 @@ func (q *queue) skip(etag int64) {
 	q.readTo, q.dropped = etag, append(q.dropped, etag)
 }
 
-// markCaughtUp records that the feed has no more rows up to etag, and reports whether a retry was
-// waiting for that.
+// markCaughtUp records that the feed has no more rows up to etag. It reports whether that may have
+// made a retry sendable, since a retry is held back until the feed has been read up to its own
+// etag.
 func (q *queue) markCaughtUp(etag int64) bool {
 	prevReadTo := q.readTo
 	q.readTo = etag
@@ -170,7 +182,7 @@ func (q *queue) supersedeDocument(id string) {
 }
 
 // supersede abandons an entry whose document was changed or deleted. An entry in flight is only
-// marked stale.
+// marked stale, and is removed when its batch is settled.
 func (q *queue) supersede(e *entry) {
 	q.unstore(e)
 	if e.inFlight {
@@ -192,12 +204,14 @@ func (q *queue) complete(e *entry) {
 	q.remove(e)
 }
 
-// loadRetry adds a retry that is stored in the database. r is the row's current state.
+// loadRetry adds a retry that is stored in the database, with its number of failed deliveries and
+// the time of its next one. r is the row's current state. If the same version is already queued,
+// that entry becomes the retry. An entry for another version is abandoned.
 func (q *queue) loadRetry(r row, tries int, due time.Time) {
 	key := q.recordKey(r.id, r.vector)
 	e := q.stored[key]
 	if group := q.docs[key.ID]; e == nil && group != nil && !q.revisions {
-		e = group.newest // the row was read before its retry was replicated here
+		e = group.newest // the row may have been read from the feed before its retry was replicated here
 	}
 	if e != nil && e.vector != r.vector {
 		q.discardRetry(e)

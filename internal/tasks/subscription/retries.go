@@ -19,20 +19,24 @@ import (
 // before it reads again, so any difference comes from a user or a previous owner. Dead letters are
 // not kept in memory.
 type retrySync struct {
+	// list holds the subscription's records.
 	list         deadletter.List
-	snapshotAt   time.Time // when the last snapshot was taken
+	snapshotAt   time.Time // when fill took its last snapshot of the database
 	syncedTo     int64     // the last etag of that snapshot
 	hasRecords   bool      // the list had records in that snapshot
-	isPartial    bool      // some stored retries are not in the queue
-	needsRecheck bool      // the queue may have retries that were discarded
+	isPartial    bool      // the database may have retries that are not in the queue, and that recheck must load
+	needsRecheck bool      // the queue may have retries whose records were removed, for example by a user
 	checkedAt    time.Time // time of the last recheck; monotonic
 	clearedTo    int64     // the records of documents deleted up to this etag have been cleared
 
-	// closed by the first write to the list, or to the source, after that snapshot
+	// These channels are closed by the first write after that snapshot: listWritten by a write of a
+	// record, and sourceWritten by a write to the subscribed collection.
 	listWritten, sourceWritten <-chan struct{}
 }
 
-// syncRetries updates the retries in the queue to match a snapshot.
+// syncRetries updates the retries in the queue to match the snapshot tx. It loads the records
+// written since the previous snapshot. Finding removed records takes a lookup for every queued
+// retry, so it leaves that to recheck, which runs at most once per recheckInterval.
 func (d *dispatcher) syncRetries(tx storage.Tx) error {
 	store, since := d.hub.opts.DB.Store(), d.syncedTo
 	isEmpty, err := d.list.IsEmpty(tx)
@@ -99,14 +103,15 @@ func (d *dispatcher) recheck(tx storage.Tx) error {
 	return nil
 }
 
-// loadRecord passes a record to the queue, or schedules its removal if its document was changed or
-// deleted.
+// loadRecord passes a retry record to the queue, or schedules its removal if its document was
+// changed or deleted. For a dead letter, it only drops the queued retry of the same document, if
+// there is one.
 func (d *dispatcher) loadRecord(tx storage.Tx, record *deadletter.Entry) error {
 	q := d.queue
 	key := q.recordKey(record.ID, record.ChangeVector)
 	e := q.stored[key]
 	switch {
-	case record.Revision != q.revisions: // the record predates a change of the query
+	case record.Revision != q.revisions: // the query was changed to or from revisions after the record was written
 		if !record.Dead {
 			q.scheduleWrite(record.Key(), nil)
 		}
@@ -128,7 +133,7 @@ func (d *dispatcher) loadRecord(tx storage.Tx, record *deadletter.Entry) error {
 	case ok && r.ChangeVector == record.ChangeVector:
 		q.loadRetry(d.queueRow(&r), record.Tries, record.NextTry)
 	case ok && isOlder(r.ChangeVector, record.ChangeVector), !ok && e == nil && isRecent:
-		d.isPartial = true // its document has not been replicated here yet
+		d.isPartial = true // the failed version has not been replicated here yet, so let recheck try again
 	default:
 		if e != nil {
 			q.discardRetry(e)
@@ -138,11 +143,11 @@ func (d *dispatcher) loadRecord(tx storage.Tx, record *deadletter.Entry) error {
 	return nil
 }
 
-// loadRecordRow returns the current row for a failed document.
+// loadRecordRow returns the current row for the document of a record, and whether there is one.
 //
-// The position has already passed a delete that waits for a retry, so its tombstone may be purged,
-// or the document may have changed in another collection. Such a delete is delivered as it was
-// recorded, unless the document has been recreated.
+// If the failed change was a delete, the position has already passed it. Its tombstone may
+// therefore have been purged, or the ID may since have been used in another collection. Such a
+// delete is delivered as the record describes it, unless the document has been recreated.
 func (d *dispatcher) loadRecordRow(tx storage.Tx, record *deadletter.Entry) (feed.Row, bool, error) {
 	r, ok, err := d.cursor.GetVersion(tx, record.ID, record.ChangeVector)
 	if err != nil || !record.Deleted || record.Revision || ok && !r.Deleted {
@@ -156,8 +161,8 @@ func (d *dispatcher) loadRecordRow(tx storage.Tx, record *deadletter.Entry) (fee
 	return r, true, nil
 }
 
-// loadEntryRow returns the row of an entry that may be sent. ok is false if the row has changed or
-// its retry was discarded; the queue has then been updated.
+// loadEntryRow reads the row of an entry that is about to be sent. ok is false if the row has
+// changed or its retry was discarded; the entry has then been removed from the queue.
 func (d *dispatcher) loadEntryRow(tx storage.Tx, e *entry) (r feed.Row, ok bool, err error) {
 	if !e.stored {
 		if r, ok, err = d.cursor.Get(tx, e.id, e.etag); err == nil && (!ok || r.Etag != e.etag) {
@@ -178,8 +183,9 @@ func (d *dispatcher) loadEntryRow(tx storage.Tx, e *entry) (r feed.Row, ok bool,
 	return r, ok, err
 }
 
-// clearOutdated schedules the removal of the record for r's document if it refers to an earlier
-// version. If the record refers to this version or a later one, it skips the row and returns true.
+// clearOutdated compares a feed row with the record for its document, if there is one. If the
+// record refers to this version or a later one, clearOutdated makes the queue skip the row, and
+// returns true. Otherwise the record is outdated, and its removal is scheduled.
 func (d *dispatcher) clearOutdated(tx storage.Tx, r *feed.Row) (isStored bool, err error) {
 	if !d.hasRecords {
 		return false, nil

@@ -50,7 +50,9 @@ func TestRetries_BackOffUntilDocumentBecomesDeadLetter(t *testing.T) {
 	})
 }
 
-// fakeReplicas is a feed.Replicas whose progress the test controls.
+// fakeReplicas is a feed.Replicas whose progress the test controls. The field replicated is the
+// etag that the other replica has reached. To let that replica catch up for good, the test sets it
+// to math.MaxInt64 and closes caughtUp.
 type fakeReplicas struct {
 	replicated atomic.Int64
 	caughtUp   chan struct{}
@@ -103,7 +105,8 @@ func TestRetries_AreUnlimitedByDefault(t *testing.T) {
 }
 
 func TestRetries_EndWhenDocumentIsChangedOrDeleted(t *testing.T) {
-	for retries := 1; retries <= 2; retries++ { // first with dead letters, then with retries
+	// with a limit of 1, the failed documents become dead letters; with 2, retries
+	for retries := 1; retries <= 2; retries++ {
 		synctest.Test(t, func(t *testing.T) {
 			n := newDefaultNode(t)
 			n.put("changed", "deleted")
@@ -195,7 +198,9 @@ func TestRetries_OfManyDeadLettersAreLoadedIncrementally(t *testing.T) {
 	})
 }
 
-// The official clients' workers can report a failure only by disconnecting.
+// The official clients' workers can report a failure only by disconnecting. Here a worker
+// disconnects whenever its batch has o/41. The subscription must isolate that document by halving
+// the batches, and make it a dead letter.
 func TestRetries_FindThePoisonDocumentOfLostBatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)
@@ -214,7 +219,8 @@ func TestRetries_FindThePoisonDocumentOfLostBatches(t *testing.T) {
 			t.Errorf("%d documents were handled, after %d crashes; want 99 after at most 10", task.handled, crashes)
 		}
 
-		// One restart creates no dead letter, and without Retries no number of restarts does.
+		// A single disconnect creates no dead letter, and without the option Retries no number of
+		// disconnects does.
 		n.put("a")
 		once := n.create("once", "from Orders where id() = 'a'", options{Retries: 1}).start()
 		once.connect(workerOptions{}).wantBatch("a").Close()
@@ -254,6 +260,9 @@ func TestVisibilityTimeout_RedeliversBatchToAnotherWorker(t *testing.T) {
 	})
 }
 
+// Each "a" in a batch is another revision of that document. A failure reported for "a" counts
+// against its oldest revision in the batch, and the later ones are redelivered after it. They are
+// handled once the oldest has become a dead letter.
 func TestRevisions_AreDeliveredInOrderAndFailIndividually(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newDefaultNode(t)

@@ -16,14 +16,14 @@ type run struct {
 	def  state.Subscription
 	task Task
 	wake chan struct{} // wakes the dispatcher; capacity 1
-	// ending is closed when the run is canceled.
+	// ending is closed when the run is canceled. Its workers are ended only later, in run.end.
 	ending   <-chan struct{}
 	afterEnd func(func()) (stop func() bool) // like context.AfterFunc, for when ending is closed
 	cancel   context.CancelFunc
-	ended    chan struct{} // closed when err is set
+	ended    chan struct{} // closed when the workers have been ended and err is set
 
 	// The fields below are guarded by Hub.mu.
-	err          error // the error that ended the workers
+	err          error // the error with which the workers were ended; nil until then
 	history      *history
 	workers      []*Worker            // accepted workers
 	standby      []*Worker            // workers waiting to be accepted, in order
@@ -31,14 +31,15 @@ type run struct {
 	deliveries   map[string]*delivery // by batch ID, until confirmed or returned to the queue
 	settled      []*delivery          // deliveries whose results the dispatcher has not applied yet
 	confirmedIDs []string             // IDs of the most recently confirmed batches
-	delivered    int64
-	stallReason  string // why no new documents are read
+	// delivered is the number of documents that were handled and confirmed during this run.
+	delivered   int64
+	stallReason string // why no new documents are read; empty if reading is not paused
 }
 
 // Run serves a subscription until ctx is canceled, and returns the number of acknowledged
-// documents. It is the task's long-running pass, so only one call runs at a time per subscription.
-// When it returns, its workers end with an error that gives the reason. It may be called again
-// after an error.
+// documents. Package job calls it as the work of the subscription's task, so only one call runs at
+// a time per subscription. When it returns, its workers end with an error that gives the reason. It
+// may be called again after an error.
 func (h *Hub) Run(ctx context.Context, def state.Subscription, task Task) (delivered int64, err error) {
 	runCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -47,7 +48,9 @@ func (h *Hub) Run(ctx context.Context, def state.Subscription, task Task) (deliv
 		deliveries: map[string]*delivery{}, afterEnd: func(f func()) func() bool { return context.AfterFunc(runCtx, f) },
 	}
 	if !h.register(r) {
-		<-ctx.Done() // the task is about to stop; returning now would only start another pass
+		// the hub is closed, so the task is about to stop; returning now would only cause another
+		// call of Run
+		<-ctx.Done()
 		return 0, nil
 	}
 	defer h.running.Done()
@@ -69,7 +72,8 @@ func (h *Hub) Run(ctx context.Context, def state.Subscription, task Task) (deliv
 	return r.end(err), err
 }
 
-// register adds r to the hub. It returns false if the hub is closed.
+// register adds r to the hub, and gives it the history of the subscription's earlier runs. It
+// returns false if the hub is closed.
 func (h *Hub) register(r *run) bool {
 	s, _ := h.opts.Cluster.Changed()
 	h.mu.Lock()

@@ -25,9 +25,11 @@ type saver struct {
 // ackedBatch is an acknowledged batch whose rows are already closed in the cursor.
 type ackedBatch struct {
 	delivery *delivery
-	handled  int64
+	// handled is the number of the batch's documents that the worker has handled successfully.
+	handled int64
 }
 
+// add queues acknowledged batches for the next save.
 func (s *saver) add(acks []ackedBatch) {
 	if len(acks) == 0 {
 		return
@@ -75,10 +77,12 @@ func (s *saver) loop(ctx context.Context) error {
 	}
 }
 
-// save saves the position for acks. It first waits for replication, for two reasons: only then does
-// the position have a change vector to display, and only then may an owner on another replica skip
-// a failed document, whose retry record it needs. Replication has had the worker's processing time
-// to catch up, so the wait is usually short.
+// save saves a position that covers acks. It first waits until another replica has the closed rows
+// and the records written for them, for two reasons. Only then does the position contain a change
+// vector for those rows, which users see as the subscription's progress. And only then may a new
+// owner on another replica skip a failed document, because that owner needs the document's retry
+// record. Replication has had the worker's processing time to catch up, so the wait is usually
+// short.
 func (s *saver) save(ctx context.Context, acks []ackedBatch) error {
 	if err := s.cursor.AwaitReplication(ctx); err != nil {
 		return err

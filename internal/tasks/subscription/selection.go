@@ -15,7 +15,7 @@ type selection struct {
 	round    int64
 	now      time.Time
 	size     int // maximum number of documents
-	keysLeft int // number of further ordering keys that the batch may take
+	keysLeft int // number of additional ordering keys that the batch may still take
 	entries  []*entry
 }
 
@@ -36,7 +36,9 @@ func (q *queue) newSelection(now time.Time, size, workers int) *selection {
 func (q *queue) waitingCount() int { return q.count - q.inFlight }
 
 // fairBatchSize returns the batch size for one of the given number of workers once the feed is
-// exhausted. Batches shrink toward the end of a backlog, so that all workers finish together.
+// exhausted. It is an equal share of the waiting entries, so batches shrink toward the end of a
+// backlog, and all workers finish together. To avoid tiny batches, it is at least pacedDocsMin, or
+// an equal share of all queued entries if that is less.
 func (q *queue) fairBatchSize(workers int) int {
 	return max(ceilDiv(q.waitingCount(), workers), min(ceilDiv(q.count, workers), pacedDocsMin), 1)
 }
@@ -58,8 +60,14 @@ func (s *selection) waiting() iter.Seq[*entry] {
 	}
 }
 
-// admits reports whether e may join the batch. If it may not, later entries of its groups are
-// blocked too.
+// admits reports whether e may join the batch. That requires all of the following:
+//   - No earlier entry of its document or ordering key was held back in this round.
+//   - The batch is still smaller than e.batchSizeMax, if that is set.
+//   - If e is a retry, it is due.
+//   - Neither its document nor its ordering key is in flight in another batch.
+//   - Its ordering key is already in this batch, or the batch may take another key.
+//
+// If e may not join, admits also blocks the later entries of its groups for this round.
 func (s *selection) admits(e *entry) bool {
 	ok := !e.isBlocked(s.round) && (e.batchSizeMax == 0 || len(s.entries) < e.batchSizeMax)
 	// A retry waits until the feed has reached its etag, because an older row with the same key may
@@ -91,7 +99,8 @@ func (s *selection) take(e *entry) {
 	s.entries = append(s.entries, e)
 }
 
-// fail records a failed delivery for an admitted entry that cannot be sent.
+// fail records a failed delivery for an admitted entry that is not sent, because the query's script
+// has failed for it. If the entry becomes a retry, it blocks the later entries of its groups.
 func (s *selection) fail(e *entry, message string) {
 	if s.q.fail(e, s.now, Failure{Error: message}); !e.removed {
 		e.block(s.round)

@@ -18,14 +18,15 @@ const (
 	released                    // returned to the queue without blaming any document
 	lost                        // the worker disconnected
 	timedOut                    // the visibility timeout expired
-	rejected                    // some document makes the batch impossible to send
+	rejected                    // the batch was not sent, because one of its documents makes the includes too large
 )
 
 // result is an outcome with its details.
 type result struct {
 	outcome outcome
-	failed  map[string]Failure // by folded ID
-	reason  string
+	failed  map[string]Failure // the failures that the worker has reported, by case-folded document ID
+	// reason describes why the batch was lost, timed out or was rejected.
+	reason string
 }
 
 // settle applies the result of a batch, and returns the number of handled documents.
@@ -56,9 +57,10 @@ func (q *queue) settle(batch []*entry, r result, now time.Time) (handled int64) 
 	return 0
 }
 
-// acknowledge completes the entries of an acknowledged batch. An entry that follows a failed one in
-// one of its groups is redelivered after it, whatever the worker did with it, and the failure is
-// not counted against it.
+// acknowledge completes the entries of an acknowledged batch, except for those that have failed. To
+// keep the order, an entry that follows a failed entry of the same document or ordering key stays
+// queued, and is redelivered after the failed one. That happens whatever the worker has reported
+// for the later entry, and does not count as a failed delivery of it.
 func (q *queue) acknowledge(batch []*entry, failed map[string]Failure, now time.Time) (handled int64) {
 	q.round++
 	for _, e := range batch {
@@ -80,10 +82,14 @@ func (q *queue) acknowledge(batch []*entry, failed map[string]Failure, now time.
 	return handled
 }
 
-// requeueSuspect requeues an entry of an unacknowledged batch. It is unknown which document caused
-// the failure, so the entries are sent in batches of half the size each time, until the culprit is
-// alone. The first loss does not trigger this bisection, because workers restart routinely. Without
-// a retry limit, a disconnect never counts against an entry.
+// requeueSuspect requeues an entry of a batch that was lost, timed out or was rejected. It is
+// unknown which document caused that, so the entries are sent in batches of half the size each
+// time, until the culprit is alone. The first loss or timeout does not start this bisection,
+// because workers restart routinely.
+//
+// Once the entry is alone in its batch, a rejection counts as a failed delivery. So does a timeout
+// or a repeated loss, but only if the subscription has a retry limit. Without a retry limit, a
+// disconnect is ignored altogether, and does not start the bisection either.
 func (q *queue) requeueSuspect(e *entry, batchSize int, r result, now time.Time) {
 	if r.outcome == lost && q.retries == 0 {
 		return
@@ -99,7 +105,8 @@ func (q *queue) requeueSuspect(e *entry, batchSize int, r result, now time.Time)
 	}
 }
 
-// fail counts a failed delivery, and turns the entry into a retry or a dead letter.
+// fail counts a failed delivery, and turns the entry into a retry. If the entry has reached
+// q.triesMax, it becomes a dead letter instead, and leaves the queue.
 func (q *queue) fail(e *entry, now time.Time, failure Failure) {
 	e.tries++
 	e.sends = max(e.sends, e.tries)
@@ -119,7 +126,8 @@ func (q *queue) backoff(tries int) time.Duration {
 	return retry.Backoff{Min: q.retryAfter, Max: q.retryAfterMax}.Delay(tries)
 }
 
-// store schedules a write of the entry to the database, so that the position can pass it.
+// store schedules a write of the entry's retry record to the database, and closes its row, so that
+// the position can pass it. It returns the record, which the caller may still modify.
 func (q *queue) store(e *entry, now time.Time, message string) *deadletter.Entry {
 	key := q.recordKey(e.id, e.vector)
 	record := &deadletter.Entry{
@@ -154,9 +162,10 @@ func (q *queue) scheduleWrite(key deadletter.Key, record *deadletter.Entry) {
 	q.writes[key] = record
 }
 
-// spillBlocked stores the entries that are blocked by a retry, once they prevent the feed from
-// being read further. Otherwise one failing key would stall all others for the duration of its
-// backoff.
+// spillBlocked makes room when the read-ahead is full. Entries that are blocked by an earlier retry
+// keep their rows open, and so stop the feed from being read further. spillBlocked stores them in
+// the database as retries with no failed delivery, which closes their rows. Otherwise one failing
+// ordering key would stall all others for the duration of its backoff.
 func (q *queue) spillBlocked(now time.Time) {
 	if q.compact(); !q.isReadAheadFull() || len(q.stored) == 0 {
 		return

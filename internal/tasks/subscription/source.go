@@ -10,7 +10,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// source turns feed rows into items according to a definition.
+// source turns feed rows into batch items, according to a subscription's query and options.
 type source struct {
 	options state.SubscriptionOptions
 	matcher *query.Matcher
@@ -21,10 +21,15 @@ func (s source) feedSource() feed.Source {
 	return feed.Source{Collection: s.matcher.Collection(), Revisions: s.matcher.Revisions(), Deletes: s.options.Deletes}
 }
 
-// appendItem appends the item for a row if the row is to be delivered.
+// appendItem appends the JSON for a row to dst if the row is to be delivered, which the OK field of
+// the returned Match reports.
 //
-// A delayed document is skipped even if it is already due. The upcoming refresh rewrites it, and
-// that write is delivered. The document is thus delivered once, and takes no memory while it waits.
+// A delete is delivered only with the option Deletes and, for a subscription to all documents, only
+// if its collection belongs to the subscription.
+//
+// With the option Delayed, a document that has a @refresh date is skipped, even if that date has
+// passed. The upcoming refresh rewrites the document without the date, and that write is delivered.
+// The document is thus delivered once, and takes no memory while it waits.
 func (s source) appendItem(dst []byte, matches *query.MatchBatch, r *feed.Row) ([]byte, query.Match, error) {
 	switch {
 	case r.Deleted && (!s.options.Deletes || s.matcher.Collection() == "" && !s.matcher.CoversCollection(r.Collection)),
@@ -39,7 +44,8 @@ func (s source) appendItem(dst []byte, matches *query.MatchBatch, r *feed.Row) (
 	return matches.Append(dst, &r.Document)
 }
 
-// queueRow returns the queue's view of a feed row.
+// queueRow returns the queue's view of a feed row. A delete has an ordering key only if the row
+// includes the previous version. A key longer than keyBytesMax is replaced by its hash.
 func (s source) queueRow(r *feed.Row) row {
 	var key string
 	switch {
@@ -63,15 +69,18 @@ type itemBuffer struct {
 	ends   []int // end offset of each item in buffer
 }
 
-// add keeps the item that was just appended to buffer.
+// add keeps an item. The argument buffer is b.buffer with the item's JSON appended, as appendItem
+// returns it.
 func (b *itemBuffer) add(buffer []byte, r *feed.Row, match query.Match, try int) {
 	b.buffer, b.ends = buffer, append(b.ends, len(buffer))
 	b.items = append(b.items, Item{ID: r.ID, ChangeVector: r.ChangeVector, Exception: match.Exception, Try: try})
 }
 
-// undo discards the item that was just appended to buffer.
+// undo discards the item that appendItem has appended to b.buffer to produce the argument buffer.
+// It keeps the capacity that the append may have added.
 func (b *itemBuffer) undo(buffer []byte) { b.buffer = buffer[:len(b.buffer)] }
 
+// batch returns the finished batch, whose items point into b.buffer.
 func (b *itemBuffer) batch(includes query.BatchIncludes) *Batch {
 	start := 0
 	for i, end := range b.ends {

@@ -27,9 +27,11 @@ type WorkerStatus struct {
 	Strategy          Strategy
 	Protocol, Address string
 	ConnectedAt       time.Time
-	InFlight          int
-	Delivered         int64
-	Waiting           bool // the worker is on standby
+	// InFlight is the number of documents in the worker's current batch.
+	InFlight int
+	// Delivered is the number of documents that the worker has handled since it connected.
+	Delivered int64
+	Waiting   bool // the worker is on standby
 }
 
 // RecentError is an error that occurred on this node.

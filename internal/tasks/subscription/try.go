@@ -28,10 +28,12 @@ type dryRunner struct {
 	complete bool
 }
 
-// Try returns up to limit items that a subscription would deliver. It examines the documents in ids
-// or, if there are none, the feed from the starting point from, as accepted by feed.Start. It works
-// on any replica, changes no position, and stops searching after tryTimeout. It returns the errors
-// of query.NewMatcher and feed.Start.
+// Try is a dry run: it returns up to limit items that a subscription with the given query and
+// options would deliver. It examines the documents in ids. If ids is empty, it reads the feed
+// instead, and the argument from is the starting point, in a form that feed.Start accepts.
+//
+// Try works on any replica and changes no position. It takes a new snapshot every fillTimeMax, and
+// stops searching after tryTimeout. It returns the errors of query.NewMatcher and feed.Start.
 func (h *Hub) Try(ctx context.Context, queryText string, o state.SubscriptionOptions, from string, ids []string, limit int) (*DryRun, error) {
 	db := h.queryDatabase()
 	matcher, err := query.NewMatcher(queryText, query.MatcherOptions{OrderBy: o.OrderBy, Scripts: db.Scripts})

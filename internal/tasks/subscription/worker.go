@@ -7,6 +7,7 @@ import (
 	"time"
 )
 
+// workerKind says how a worker was created, which determines its visibility timeout and lifetime.
 type workerKind int
 
 const (
@@ -22,9 +23,10 @@ type Worker struct {
 	opts        WorkerOptions
 	kind        workerKind
 	connectedAt time.Time
-	admitted    chan struct{}
-	done        chan struct{} // closed when err is set
-	wake        chan struct{} // signals that delivery has changed; capacity 1
+	// admitted is closed when the worker is accepted, and so is no longer on standby.
+	admitted chan struct{}
+	done     chan struct{} // closed when err is set
+	wake     chan struct{} // signals that the field delivery has changed; capacity 1
 
 	// The fields below are guarded by Hub.mu.
 	err           error
@@ -34,7 +36,7 @@ type Worker struct {
 	overdue       bool        // the last batch timed out, and the worker has not asked for another since
 	heldBytes     int         // bytes of the budget that the worker holds
 	spare         []byte      // buffer of an acknowledged batch, recycled by the next call of Next
-	batchSize     int         // size of the next batch, for a concurrent worker
+	batchSize     int         // size of the next batch; used only if isPaced
 	delivered     int64
 	reportedError string // the last error passed to Report
 }
@@ -55,7 +57,8 @@ func (w *Worker) Err() error {
 
 // Next returns the next batch, which is never empty. It blocks until there are documents and the
 // previous batch has been confirmed or has timed out. If it returns ctx.Err(), nothing is lost, and
-// it may be called again. Any other error is the result of Err.
+// it may be called again. Any other error means that the worker has ended, and is the same as that
+// from Worker.Err.
 func (w *Worker) Next(ctx context.Context) (*Batch, error) {
 	for {
 		d, err := w.requestBatch()
@@ -81,7 +84,9 @@ func (w *Worker) Next(ctx context.Context) (*Batch, error) {
 }
 
 // requestBatch returns the worker's batch if one is ready to be sent. If the worker has no batch at
-// all, it requests one from the dispatcher.
+// all, it requests one from the dispatcher, and returns nil. The call shows that the worker is
+// alive and has finished with its previous batch, so it also clears overdue and recycles that
+// batch's buffer.
 func (w *Worker) requestBatch() (*delivery, error) {
 	r := w.run
 	r.hub.mu.Lock()
@@ -101,13 +106,17 @@ func (w *Worker) requestBatch() (*delivery, error) {
 	return nil, nil
 }
 
-// Confirm returns nil if this node still holds the subscription, and otherwise ends the worker.
-// Next calls it for each batch. A caller that resends a batch later must call it first.
+// Confirm checks that this node still owns the subscription's task (see job.Task.Confirm); it is
+// unrelated to the confirmation of an acknowledged batch. If the check fails, Confirm ends the
+// worker and returns the reason. Next calls it for each batch. A caller that resends a batch later
+// must call it first.
 func (w *Worker) Confirm(ctx context.Context) error {
 	r := w.run
 	confirmCtx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer r.afterEnd(cancel)() // otherwise a partitioned node would block here until the partition ends
+	// give up when the run ends; otherwise a partitioned node would block here until the partition
+	// heals
+	defer r.afterEnd(cancel)()
 	err := r.task.Confirm(confirmCtx)
 	if err == nil || ctx.Err() != nil {
 		return ctx.Err()
@@ -122,9 +131,9 @@ func (w *Worker) Confirm(ctx context.Context) error {
 // Ack acknowledges a batch as handled, except for the failed documents, which are retried later. It
 // returns once no later owner would deliver the handled documents again.
 //
-// It returns a *BatchExpiredError if the batch is no longer in flight, and an *InvalidError if
-// failed is invalid, in which case the batch stays in flight. If it returns the result of Err or
-// ctx.Err(), the batch may or may not have been confirmed.
+// It returns a *BatchExpiredError if the batch is no longer in flight, and an *InvalidError if the
+// argument failed is invalid, in which case the batch stays in flight. If it returns ctx.Err() or
+// the error that has ended the worker, the batch may or may not have been confirmed.
 func (w *Worker) Ack(ctx context.Context, batchID string, failed []Failure) error {
 	return w.run.ackAndWait(ctx, w, batchID, failed)
 }
@@ -138,8 +147,9 @@ func (w *Worker) Release(batchID string) {
 	}
 }
 
-// Report shows in the status why the worker makes no progress, for example because its target is
-// down. It counts against no document. A nil err clears the report.
+// Report shows in the status why the worker makes no progress, for example because the receiver of
+// a webhook is down. The error is not a failed delivery of any document. A nil err clears the
+// report.
 func (w *Worker) Report(err error) {
 	w.run.task.Report(err)
 	w.run.hub.mu.Lock()
@@ -150,8 +160,8 @@ func (w *Worker) Report(err error) {
 	}
 }
 
-// Close ends the worker. A batch that it has received but not acknowledged counts as lost, and goes
-// to the next worker.
+// Close ends the worker. A batch that it has received but not acknowledged goes to the next worker.
+// That batch counts as lost (see queue.requeueSuspect), unless the worker is a webhook.
 func (w *Worker) Close() {
 	r := w.run
 	r.hub.mu.Lock()

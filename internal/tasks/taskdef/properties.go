@@ -14,7 +14,8 @@ import (
 // Properties holds the properties of a JSON object.
 type Properties map[string]json.RawMessage
 
-// DecodeProperties decodes a definition that the cluster has already validated.
+// DecodeProperties decodes a definition that the cluster has already validated. If text is not a
+// JSON object after all, the result is empty, but not nil.
 func DecodeProperties(text []byte) Properties {
 	var props Properties
 	if json.Unmarshal(text, &props) != nil || props == nil {
@@ -24,7 +25,8 @@ func DecodeProperties(text []byte) Properties {
 }
 
 // Take removes a property and decodes it into value. The name is case-insensitive, as in
-// encoding/json.
+// encoding/json. If there is no such property, value is unchanged. If the property has the wrong
+// JSON type, Take returns a *state.InvalidCommandError.
 func (p Properties) Take(name string, value any) error {
 	for _, key := range slices.Sorted(maps.Keys(p)) {
 		if !strings.EqualFold(key, name) {

@@ -16,19 +16,23 @@ var SecretProperties = []string{"CertificateWithPrivateKey", "CertificatePasswor
 
 // Task is the parsed form of an ongoing task as a client sent it.
 type Task struct {
-	Kind, Name       string
-	ID               uint64
-	Definition       json.RawMessage   // see state.OngoingTask
-	Secrets          map[string]string // by property name
+	Kind, Name string
+	ID         uint64
+	Definition json.RawMessage   // the remaining properties, with secrets masked; see state.OngoingTask
+	Secrets    map[string]string // the values of the SecretProperties, by property name
+	// ConnectionString is the name of the task's connection string.
 	ConnectionString string
 	Disabled         bool
-	Mentor           string
-	Pinned           bool
+	// Mentor is the tag of the node on which the task should run; empty means any member. Clients
+	// call it MentorNode. It is unrelated to the mentor of a replica.
+	Mentor string
+	// Pinned means that the task runs only on the node Mentor.
+	Pinned bool
 }
 
-// Parse parses a task of the given kind as official clients send it, without an envelope such as
-// "Watcher". Unknown properties remain in the definition. Any error is a
-// *state.InvalidCommandError.
+// Parse parses a task of the given kind as official clients send it. Some requests wrap the task in
+// another object, for example under the property "Watcher"; the caller must remove that wrapper.
+// Unknown properties remain in the definition. Any error is a *state.InvalidCommandError.
 func Parse(kind string, text []byte) (Task, error) {
 	kindInfo, ok := state.FindOngoingKind(kind)
 	if !ok {

@@ -17,15 +17,17 @@ const backupHeldDefault = 1_000_000
 // next.
 type Cleaner struct {
 	DB *database.DB
-	// BackupHeldMax limits the deletion markers retained for an incremental logical backup. Beyond
-	// it, the next backup is a full one. The default is 1,000,000.
+	// BackupHeldMax limits the tombstones and other deletion markers that are retained because a
+	// backup task needs them for its next incremental logical backup. Beyond the limit they are
+	// released, and that task's next backup is a full one. 0 means 1,000,000.
 	BackupHeldMax int64
 
 	previousEtag int64 // the last etag at the previous pass
 }
 
 // Pass removes the tombstones that existed at the previous pass and that all consumers of the
-// change feed have seen. It returns their number.
+// change feed have seen, and returns their number. It first unregisters as consumers the backup
+// tasks that exceed BackupHeldMax.
 func (c *Cleaner) Pass(ctx context.Context) (removed int, err error) {
 	var last int64
 	if err := c.DB.View(func(tx *storage.ReadTx) (err error) {

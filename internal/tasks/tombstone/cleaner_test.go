@@ -11,7 +11,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/tombstone"
 )
 
-// A tombstone is kept for at least one full interval.
+// A tombstone survives the first pass after its delete, and is removed by the second. It is
+// therefore kept for at least one full interval between passes.
+//
+// The tests apply empty index definitions first, because until then the database does not know
+// which indexes need its tombstones.
 func TestCleaner_RemovesTombstonesOfPreviousPass(t *testing.T) {
 	db := databasetest.Open(t, time.Unix(1_700_000_000, 0))
 	defer db.MustClose()

@@ -1,8 +1,11 @@
 // Package tombstone purges the tombstones of deleted documents once they are no longer needed.
 //
-// A delete leaves a tombstone. Indexes use it to remove the document's entries, and a save uses it
-// to detect that a document that it has read was deleted. Package job runs a Cleaner every few
-// minutes. Each pass removes only the tombstones that already existed at the previous pass and that
-// all consumers of the change feed have seen. A reader of a snapshot taken in between therefore
-// still finds all tombstones newer than its snapshot.
+// A delete leaves a tombstone. Indexes use it to remove the document's entries. When a client saves
+// changes that depend on what it has read, the tombstone also reveals that such a document was
+// deleted in the meantime.
+//
+// Package job runs a Cleaner every few minutes. Each pass removes only the tombstones that already
+// existed at the previous pass and that all consumers of the change feed have seen. A reader whose
+// snapshot was taken after the previous pass therefore still finds all tombstones newer than its
+// snapshot.
 package tombstone

@@ -17,13 +17,16 @@ import (
 // Position records where a backup ends, with everything that the next incremental backup needs to
 // know. The zero value is the position before a full backup.
 type Position struct {
-	Replica   string // ID of the replica that Etag refers to
-	Etag      int64
-	Values    uint64 `json:",omitempty"` // Raft index up to which compare-exchange values were backed up
-	Revisions bool   `json:",omitempty"` // the database had revisions
+	Replica string // ID of the replica that Etag refers to
+	Etag    int64
+	Values  uint64 `json:",omitempty"` // Raft index up to which compare-exchange values were backed up
+	// the database had revisions, so the next incremental backup must list which of them remain
+	Revisions bool `json:",omitempty"`
 	// Hidden lists the lower-case IDs of deleted documents that still had counters, time series or
-	// attachments. No backup contains those extensions, and they become visible again without a new
-	// etag if the document is recreated. Overflow indicates that there were too many IDs to list.
+	// attachments. No backup contains those extensions. If such a document is recreated, they
+	// become visible again without a new etag, so the next incremental backup needs this list to
+	// find them. Overflow indicates that there were too many IDs to list; the next backup must then
+	// be a full one.
 	Hidden   []string `json:",omitempty"`
 	Overflow bool     `json:",omitempty"`
 }
@@ -42,11 +45,12 @@ type Header struct {
 	Version     int
 	Replica     string
 	Incremental bool  `json:",omitempty"`
-	After       int64 `json:",omitempty"` // etag of the previous backup
+	After       int64 `json:",omitempty"` // Etag of the previous backup; this one has the changes after it
 	Etag        int64
 	Known       string // change vector of all writes that the replica had
 	// DecisionID is the ID under which the database's cluster-wide transactions appear in change
-	// vectors. It is empty if there were none.
+	// vectors. It is empty if there were none. The names DecisionID and Decision are part of the
+	// file format.
 	DecisionID string `json:",omitempty"`
 	Decision   int64  `json:",omitempty"` // Raft index of the last cluster-wide transaction
 
@@ -60,8 +64,8 @@ type BackupOptions struct {
 	After         Position // position of the previous backup; zero for a full backup
 	Compression   dump.Compression
 	Subscriptions Subscriptions // nil if there are none
-	// Begin is called once the snapshot is chosen, and returns the destination of the file. Backup
-	// returns its error.
+	// Begin is called once the snapshot is chosen, and returns the writer for the file. If it
+	// fails, Backup returns its error.
 	Begin func(tx *storage.ReadTx, h *Header) (io.Writer, error)
 }
 
@@ -128,6 +132,7 @@ func allItems() dump.Options {
 	return o
 }
 
+// begin fills in b.position and b.header from the snapshot that is being backed up.
 func (b *backupState) begin(tx storage.Tx, db *database.DB, clusterTxID string) error {
 	store := db.Store()
 	stats, err := store.Stats(tx)
@@ -138,7 +143,8 @@ func (b *backupState) begin(tx storage.Tx, db *database.DB, clusterTxID string) 
 	if err != nil {
 		return err
 	}
-	authored, err := changevector.Parse(stats.ChangeVector) // includes writes under earlier IDs of these files
+	// also covers the writes that these files received under earlier database IDs
+	authored, err := changevector.Parse(stats.ChangeVector)
 	if err != nil {
 		return fmt.Errorf("change vector of the database: %w", err)
 	}
@@ -155,7 +161,8 @@ func (b *backupState) begin(tx storage.Tx, db *database.DB, clusterTxID string) 
 }
 
 // backupSources returns the sources of a backup. Unlike the sources of an export, they read in etag
-// order, and tombstones come before conflicts, because a conflict may consist only of deletes.
+// order. Tombstones come before conflicts: if a conflict consists only of deletes, the first of
+// them is written as a tombstone, and a restore adds the other versions to it.
 func (e *exporter) backupSources() []source {
 	return []source{
 		{dump.DatabaseRecord, e.exportRecord},
@@ -176,7 +183,8 @@ func (e *exporter) backupSources() []source {
 }
 
 // checkSnapshot returns a *SnapshotLostError if tx differs from the snapshot that the backup began
-// with. A newer snapshot is acceptable if nothing was written in between.
+// with. A newer snapshot is acceptable if nothing was written in between. For an ordinary export,
+// which may change snapshots, it always returns nil.
 func (e *exporter) checkSnapshot(tx *storage.ReadTx) error {
 	if e.backup == nil || e.longRead.Moves == 0 {
 		return nil

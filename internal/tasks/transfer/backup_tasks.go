@@ -11,9 +11,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 )
 
-// encodeBackupTasks returns the database's own backup tasks in the clients' format, with their
-// secrets masked, or nil if it has none. It omits any opaque record field of the same name, which
-// never runs and may contain plaintext credentials.
+// encodeBackupTasks returns the database's backup tasks, except for server-wide ones, in the
+// clients' format and with their secrets masked. It returns nil if there are none.
+//
+// The database record may also have an uninterpreted field named state.RecordBackups. That field is
+// not exported, because its tasks never run and may contain plaintext credentials.
 func encodeBackupTasks(d *state.Database) ([]byte, error) {
 	var list []backupdef.Task
 	for _, b := range d.Backups {
@@ -35,7 +37,8 @@ func encodeBackupTasks(d *state.Database) ([]byte, error) {
 }
 
 // importBackupTasks creates the backup tasks in list. They are disabled, have no secrets even if
-// the file has some, and lack an operator's approval.
+// the file has some, and lack an operator's approval. A task that is invalid or conflicts with an
+// existing one is skipped with a note.
 func (imp *importer) importBackupTasks(ctx context.Context, list jsondoc.Value, note func(format string, args ...any)) error {
 	if list.Kind() != jsondoc.Array {
 		return &dump.ShapeError{Msg: state.RecordBackups + " of the database record are no array"}

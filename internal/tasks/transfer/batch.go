@@ -15,18 +15,20 @@ import (
 type batch struct {
 	entries   []entry
 	sizeBytes int
-	counts    [dump.Unknown + 1]Counts // items read since the previous batch
+	counts    [dump.Unknown + 1]Counts // counts of the items read since the previous batch, indexed by dump.Kind
 	notes     []string
 	mark      dump.Mark // the marker after the last item
 	progress  dump.Progress
 	file      fileState
 }
 
-// entry is one item that was read. At most one of command, exchange (a compare-exchange write),
-// clusterOp and problem is set; none is set if there is nothing to do.
+// entry is one item that was read, with the action that imports it. At most one of command,
+// exchange (a compare-exchange write), clusterOp and problem is set; none is set if there is
+// nothing to do.
 type entry struct {
-	kind      dump.Kind
-	position  dump.Position
+	kind     dump.Kind
+	position dump.Position
+	// ordinal is the index of the item in the file, from 0.
 	ordinal   int64
 	id        string    // used in problem reports
 	startMark dump.Mark // the marker at the start of the item
@@ -36,10 +38,12 @@ type entry struct {
 	isDuplicate  bool // an earlier document of the file had the same ID
 	noCollection bool // the document has no collection
 
-	command   database.Command
-	exchange  *values.ExchangeWrite
-	guardID   string       // ID of a document that also needs an atomic guard
-	clusterOp func() error // proposes commands to the cluster
+	command  database.Command
+	exchange *values.ExchangeWrite
+	// ID of a document whose atomic guard must be created (see committer.restoreGuards); may be
+	// empty
+	guardID   string
+	clusterOp func() error // proposes commands to the cluster; runs in the committer's goroutine
 	problem   *Problem
 
 	done bool // the item has been written
@@ -55,6 +59,7 @@ func (b *batch) note(format string, args ...any) {
 	}
 }
 
+// add appends a copy of e to the batch, unless e has neither an action nor a problem.
 func (b *batch) add(e *entry) {
 	if e.command == nil && e.exchange == nil && e.guardID == "" && e.clusterOp == nil && e.problem == nil {
 		return
@@ -70,8 +75,9 @@ func (b *batch) add(e *entry) {
 	b.entries = append(b.entries, *e)
 }
 
-// setProblem records err as the item's problem. It returns false if the item is not at fault, in
-// which case the import cannot continue.
+// setProblem records err as the item's problem, and cancels the entry's action. It returns false if
+// err was not caused by this item, for example because the file cannot be read, in which case the
+// import cannot continue.
 func (e *entry) setProblem(item *dump.Item, err error) bool {
 	message := err.Error()
 	if itemErr, ok := errors.AsType[*dump.ItemError](err); ok {

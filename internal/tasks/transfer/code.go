@@ -11,8 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index"
 )
 
-// importCode adds analyzers or sorters to the database. As with indexes, any that cannot run on
-// this server are skipped.
+// importCode adds analyzers or sorters to the database. object is the property of the imported
+// database record that maps their names to their definitions. As with indexes, any that cannot run
+// on this server are skipped with a note.
 func (imp *importer) importCode(ctx context.Context, kind state.CodeKind, object jsondoc.Value, note func(format string, args ...any)) error {
 	if object.Kind() != jsondoc.Object {
 		return &dump.ShapeError{Msg: string(kind) + " of the database record are no object"}

@@ -23,6 +23,7 @@ type committer struct {
 	tally    tally
 	outcomes outcomeCounter
 	file     fileState
+	// mark is the marker up to which everything has been written.
 	mark     dump.Mark
 	progress dump.Progress
 }
@@ -41,7 +42,8 @@ func startCommitter(ctx context.Context, imp *importer) *committer {
 	return c
 }
 
-// errStopped signals to the reader that the committer has exited. The cause is in committer.err.
+// errStopped signals to the reading goroutine that the committer has exited. The cause is in
+// committer.err.
 var errStopped = errors.New("the import was stopped")
 
 // submit waits for the previous batch to be written, and hands over the next one.
@@ -99,8 +101,10 @@ func (c *committer) commit(ctx context.Context, b *batch) error {
 	return nil
 }
 
-// restoreGuards creates the atomic guards that entries need. It runs before their documents are
-// written, because a guard without a document is harmless if the import stops in between.
+// restoreGuards creates the atomic guards that entries need. An atomic guard is a compare-exchange
+// value that exists for each document that a cluster-wide transaction has written (see
+// values.GuardPrefix). The guards are created before their documents, because a guard without a
+// document is harmless if the import stops in between.
 func (c *committer) restoreGuards(ctx context.Context, entries []entry) error {
 	var guards []values.MissingGuard
 	for i := range entries {
@@ -147,8 +151,8 @@ func (c *committer) recordProblem(e *entry) error {
 	return nil
 }
 
-// writeBatch writes the entries that can be written in bulk. After an error caused by an item, the
-// rest is left for writeOne.
+// writeBatch writes the entries that can be written in bulk: database commands and compare-exchange
+// values. After an error caused by an item, the rest is left for writeOne.
 func (c *committer) writeBatch(ctx context.Context, entries []entry) error {
 	var commands, exchanges []*entry
 	for i := range entries {
@@ -174,7 +178,8 @@ func (c *committer) writeBatch(ctx context.Context, entries []entry) error {
 	return nil
 }
 
-// writeOne finishes a single item, and records its problem if it has one.
+// writeOne writes an entry that writeBatch has not written, or records its problem. It returns an
+// error only if the import must stop.
 func (c *committer) writeOne(ctx context.Context, e *entry) (err error) {
 	switch {
 	case e.done:
@@ -204,6 +209,8 @@ func (c *committer) writeOne(ctx context.Context, e *entry) (err error) {
 	return c.recordProblem(e)
 }
 
+// writeCommands runs the database commands of entries in one transaction, so either all of them
+// take effect or none does.
 func (c *committer) write(ctx context.Context, entries []*entry) error {
 	if c.importer.options.DryRun {
 		return c.dryRunWrite(entries)

@@ -14,17 +14,22 @@ import (
 // contentTracker tracks the attachment contents that an import has read so far. They are written to
 // the database first, and later documents refer to them by hash.
 type contentTracker struct {
-	chunks  dump.ChunkDecoder
-	upload  *database.Upload // the content being read, or nil
-	hash    string           // hash of the content being read, as given in the file
+	chunks dump.ChunkDecoder
+	upload *database.Upload // the content being read, or nil
+	hash   string           // hash of the content being read, as given in the file
+	// pending holds the contents that have been read completely, and that flushContents has not
+	// written yet.
 	pending []*bundle.Content
-	// also pending, but embedded in a document of the file, and used only by that document
+	// inline is like pending, for the contents that are embedded in a document of the file. Only
+	// that document uses them, so they are not added to the map stored.
 	inline       []*bundle.Content
-	pendingBytes int // total size of the pending contents
+	pendingBytes int // bytes of pending and inline that are still in memory
 
-	localHashes map[blob.Hash]blob.Hash // local hashes, by the hash that another database system assigned
+	// maps the hashes that another database system assigned to this server's hashes of the same
+	// contents
+	localHashes map[blob.Hash]blob.Hash
 
-	mu     sync.Mutex // guards stored, which commands read while more contents arrive
+	mu     sync.Mutex // guards stored, which the committer reads through find while more contents arrive
 	stored map[blob.Hash]storedContent
 }
 
@@ -42,7 +47,7 @@ func (c *contentTracker) find(h blob.Hash) (bundle.Content, bool) {
 	return bundle.Content{Number: stored.number, Length: stored.length, Hash: h}, ok
 }
 
-// importChunk imports one chunk of a content.
+// importChunk imports one chunk of an attachment content. A dry run only counts the content.
 func (imp *importer) importChunk(ctx context.Context, item *dump.Item) error {
 	c := &imp.contents
 	chunk, err := c.chunks.Decode(item.Doc)
@@ -64,7 +69,7 @@ func (imp *importer) importChunk(ctx context.Context, item *dump.Item) error {
 		c.upload, c.hash = imp.uploads.Begin(), chunk.Hash
 		imp.batch.counts[dump.Attachments].ReadCount++
 	}
-	if c.upload == nil { // the content's first chunk was invalid
+	if c.upload == nil { // the content's first chunk was invalid, so its other chunks are dropped
 		return err
 	}
 	if writeErr := c.upload.Write(ctx, chunk.Data); writeErr != nil {
@@ -75,10 +80,14 @@ func (imp *importer) importChunk(ctx context.Context, item *dump.Item) error {
 			return lastErr
 		}
 	}
-	return err // may refer to the previous content, if that was incomplete
+	// a valid chunk can come with an error from Decode, which reports that the previous content was
+	// incomplete
+	return err
 }
 
-// finishContent completes the current content, and queues it to be written with others.
+// finishContent completes the current content, and queues it to be written with others. It checks
+// the content against the hash in the file. If foreignHash is set, that hash was computed by
+// another database system and cannot be checked, so it is recorded in localHashes instead.
 func (imp *importer) finishContent(ctx context.Context, foreignHash bool) error {
 	c := &imp.contents
 	content, err := c.upload.Finish(ctx)
@@ -101,7 +110,8 @@ func (imp *importer) finishContent(ctx context.Context, foreignHash bool) error 
 	return imp.addPending(ctx, &content)
 }
 
-// addPending counts a newly pending content, and flushes the pending contents if there are enough.
+// countPending counts a content that the caller has just added to pending or inline, and flushes
+// the pending contents if there are enough.
 func (imp *importer) addPending(ctx context.Context, content *bundle.Content) error {
 	c := &imp.contents
 	imp.batch.counts[dump.Attachments].WrittenCount++

@@ -15,7 +15,9 @@ import (
 )
 
 // An import that is interrupted by a power cut, and resumed on the surviving files from its last
-// reported marker, gives the same result as an uninterrupted one.
+// reported marker, gives the same result as an uninterrupted one. The test records the disk
+// operations of one uninterrupted import, and the number of operations before each report. It then
+// simulates power cuts at evenly spaced operations.
 func TestImport_SurvivesPowerCut(t *testing.T) {
 	tiertest.SkipUnderRace(t)
 	crashImages := 60
@@ -63,6 +65,8 @@ func TestImport_SurvivesPowerCut(t *testing.T) {
 }
 
 // Rows without IDs are stored once, whether the import resumes from its last marker or starts over.
+// The test simulates a power cut at every disk operation from the first report on; with -short,
+// only at and just before each report.
 func TestImport_DuplicatesNoRowAfterPowerCut(t *testing.T) {
 	file, o := "a,b\n"+strings.Repeat("1,x\n2,y\n1,x\n", 4), parseOptions(t, "source=p.csv&collection=P")
 	disk := memfs.New(memfs.Record())

@@ -12,7 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// In another cluster, dead letters would be attributed to whichever subscription has the same ID.
+// Neither an export nor an import copies dead letters, because in another cluster they would be
+// attributed to whichever subscription has the same ID. To get a file with a dead letter, the test
+// changes the collection of the exported order.
 func TestTransfer_SkipsDeadLetters(t *testing.T) {
 	db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
 	put(t, db, "@failed-deliveries/7/a", `{"@metadata":{"@collection":"@failed-deliveries"}}`)

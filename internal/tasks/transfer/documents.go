@@ -8,14 +8,17 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// This file has the sources of documents, revisions, tombstones and conflicts.
+// This file has the sources (see the type source) that export documents, revisions, tombstones and
+// conflicts.
 
 // documentWalker iterates over documents, like eachDocument. It may visit only a subset.
 type documentWalker func(kind dump.Kind, each func(tx *storage.ReadTx, d *docstore.Document) (done bool, err error)) error
 
-// eachDocument calls visit for every document that passes the filter. A document in conflict is
-// represented by its main version. The documents come in ID order, so each is visited once even if
-// it is written concurrently.
+// eachDocument calls visit for every document that passes the filter, except for those in
+// bookkeeping collections (see docstore.IsBookkeeping). kind is the kind of item that visit adds to
+// the batch. A document in conflict is represented by one of its versions (see
+// docstore.MainVersion). The documents come in ID order, so each is visited once even if it is
+// written concurrently.
 //
 // If visit returns done == false, the current batch ends, and the next batch starts with the same
 // document.
@@ -148,8 +151,8 @@ func (e *exporter) exportTombstones() error {
 	})
 }
 
-// exportConflicts writes the versions of documents in conflict, except those already written as
-// documents.
+// exportConflicts writes the versions of documents in conflict, except for the version of each that
+// was already written as the document itself (see docstore.MainVersion).
 func (e *exporter) exportConflicts() error {
 	after := ""
 	return e.walk(dump.Conflicts, func(tx *storage.ReadTx) (more bool, err error) {
@@ -159,7 +162,9 @@ func (e *exporter) exportConflicts() error {
 			}
 			main := docstore.MainVersion(versions)
 			if e.backup != nil {
-				main = max(main, 0) // if all versions are deletes, the first was written as a tombstone
+				// if all versions are deletes, the backup has already written the first as a
+				// tombstone
+				main = max(main, 0)
 			}
 			for i := range versions {
 				if i == main && e.filter.Kinds.Has(dump.Documents) {

@@ -11,8 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// dryRunWrite replaces write in a dry run. It validates the documents, and compares them with those
-// in the database.
+// dryRunWrite replaces writeCommands in a dry run. It validates the documents and, if the import
+// has a database, compares them with those in it. If the server would generate a document's ID, the
+// number 1 is appended to the ID prefix to get an ID to validate.
 func (c *committer) dryRunWrite(entries []*entry) error {
 	for _, e := range entries {
 		if cmd, ok := e.command.(*database.Restore); ok {

@@ -21,9 +21,12 @@ type ExportOptions struct {
 	Form      dump.Format
 	Columns   []string // CSV columns as they appear in the header; empty means all fields of the documents
 	Delimiter byte     // CSV delimiter; 0 means a comma
-	Now       time.Time
+	// Now is the time that decides which documents have expired.
+	Now time.Time
 
-	Spreadsheet *dump.SpreadsheetOptions // only Decimal is used; nil selects the exact CSV form
+	// if set, CSV is written for spreadsheets, and only its Decimal is used; nil writes CSV that
+	// imports without loss
+	Spreadsheet *dump.SpreadsheetOptions
 
 	Subscriptions Subscriptions // nil if there are none
 }
@@ -83,7 +86,7 @@ func (e *exporter) run(w io.Writer, sources []source) (_ Report, err error) {
 	return e.currentReport("Export completed."), err
 }
 
-// source writes all items of one kind.
+// source exports all items of one kind from the database to the file.
 type source struct {
 	kind   dump.Kind
 	export func() error
@@ -121,8 +124,9 @@ type exporter struct {
 	cluster      Cluster
 	options      ExportOptions
 	filter       *dump.Filter
-	// ownerFilter is filter without its restriction of kinds. It selects the documents whose
-	// extensions are exported.
+	// ownerFilter is the field filter without its restriction of kinds. It selects the documents
+	// that are visited, so that their extensions can be exported even if the documents themselves
+	// are not.
 	ownerFilter      *dump.Filter
 	transform        *transform
 	longRead         *database.LongRead
@@ -141,7 +145,8 @@ type exporter struct {
 
 // exportBatch holds the encoded items from one read of the database, in order.
 type exportBatch struct {
-	text    []byte
+	text []byte
+	// ends holds the end offset of each item in text.
 	ends    []int
 	scanned int // number of items examined
 }
@@ -164,9 +169,9 @@ func (b *exportBatch) reset() {
 	b.text, b.ends, b.scanned = b.text[:0], b.ends[:0], 0
 }
 
-// walk calls next until it reports no more items, and writes the batch after each call. Under
-// memory pressure, the export may move to a newer snapshot between calls, so next must resume from
-// a key.
+// walk calls the function next until it reports no more items. Each call fills e.batch, which walk
+// then writes. Under memory pressure, the export may move to a newer snapshot between calls, so
+// next cannot keep an iterator open. It must remember the last ID or etag, and resume after it.
 func (e *exporter) walk(kind dump.Kind, next func(tx *storage.ReadTx) (more bool, err error)) error {
 	for more := true; more; {
 		if err := e.ctx.Err(); err != nil {
@@ -190,7 +195,8 @@ func (e *exporter) walk(kind dump.Kind, next func(tx *storage.ReadTx) (more bool
 	return nil
 }
 
-// writeBatch writes the items of the current batch.
+// writeBatch writes the items of the current batch, after passing documents through the transform
+// script. For attachments, it writes e.pendingContents instead.
 func (e *exporter) writeBatch(kind dump.Kind) error {
 	if kind == dump.Attachments {
 		return e.writeContents()

@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// This file has the sources of document extensions: attachments, counters and time series.
+// This file has the sources (see the type source) that export document extensions: attachments,
+// counters and time series.
 
 // exportAttachments writes each distinct attachment content of the documents once. It includes the
 // contents of revisions if revisions are exported.
@@ -29,7 +30,7 @@ func (e *exporter) exportAttachments(walk documentWalker) error {
 }
 
 // queueContents queues the attachment contents of a document, to be written after the current
-// batch.
+// batch. It skips contents that this file or an earlier backup of the chain already has.
 func (e *exporter) queueContents(tx *storage.ReadTx, d *docstore.Document) error {
 	list, err := attachment.ParseList(d.Extensions.Attachments)
 	if err != nil {
@@ -48,7 +49,8 @@ func (e *exporter) queueContents(tx *storage.ReadTx, d *docstore.Document) error
 		if err != nil {
 			return err
 		}
-		if !ok || b.References > 1 { // only shared contents can occur again
+		// to save memory, remember only the contents that may occur again because they are shared
+		if !ok || b.References > 1 {
 			if len(e.exportedContents) >= contentsMax && e.backup == nil {
 				return &dump.TooLargeError{What: "different attachments in one file (export some collections at a time)", Max: contentsMax}
 			}
@@ -104,8 +106,8 @@ func (e *exporter) exportCounters(walk documentWalker) error {
 	})
 }
 
-// addDocumentCounters adds the counters of a document whose groups were written after the given
-// etag.
+// addDocumentCounters adds to the batch the counters of a document that may have changed after the
+// given etag. Counters are stored in groups, and have the etag of their group.
 func (e *exporter) addDocumentCounters(tx *storage.ReadTx, d *docstore.Document, after int64) error {
 	chunk := item.Counters{Owner: newOwner(d)}
 	for c, err := range e.db.Store().Counters(tx, d.ID) {
@@ -131,9 +133,12 @@ func newOwner(d *docstore.Document) item.Owner {
 	return item.Owner{ID: d.ID, Collection: d.Collection}
 }
 
-// seriesPosition records how far the time series of one document have been written.
+// seriesPosition records how far the time series of one document have been written, so that the
+// next batch can continue there.
 type seriesPosition struct {
-	id       string // document ID
+	id string // document ID
+	// name is the series that is being written. Its entries in the range from the field from to the
+	// field to remain to be written.
 	name     string
 	from, to timeseries.Instant
 }
@@ -194,6 +199,8 @@ func (e *exporter) addSeriesRange(tx *storage.ReadTx, d *docstore.Document, pos 
 	return true, nil
 }
 
+// addEntries adds a chunk of time series entries to the batch as one item. Toward the batch's limit
+// of examined items, 16 entries count as one.
 func (e *exporter) addEntries(chunk *item.Series) {
 	e.tally.counts[dump.TimeSeries].ReadCount++
 	e.batch.scanned += chunk.Len() / 16
@@ -201,7 +208,8 @@ func (e *exporter) addEntries(chunk *item.Series) {
 }
 
 // exportDeletedRanges writes the deleted ranges of time series. They precede the entries in a dump,
-// because entries in a range may have been written again.
+// because entries may have been added to a range after it was deleted, and an import must not
+// delete those.
 func (e *exporter) exportDeletedRanges() error {
 	after := int64(0)
 	return e.walk(dump.TimeSeriesDeletedRanges, func(tx *storage.ReadTx) (more bool, err error) {

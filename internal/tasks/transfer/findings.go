@@ -23,11 +23,12 @@ type FileReport struct {
 	Columns []dump.Column   `json:",omitempty"`
 	// Preview holds the first documents of a dry run as they would be stored, including their IDs.
 	Preview []json.RawMessage `json:",omitempty"`
-	// SuggestedCollection is a collection name for the documents that have no collection.
-	// SuggestedID is a field that looks like a key.
+	// SuggestedCollection is a collection name, derived from the file name, for the documents that
+	// have no collection. SuggestedID is a field that looks like a key, and could provide the IDs.
 	SuggestedCollection string `json:",omitempty"`
 	SuggestedID         string `json:",omitempty"`
-	// ID prefix that separates the keys in SuggestedID from the keys of other collections
+	// SuggestedIDPrefix is the ID prefix to use with SuggestedID, so that its values do not collide
+	// with the keys of other collections.
 	SuggestedIDPrefix string `json:",omitempty"`
 }
 
@@ -59,9 +60,10 @@ var (
 	firstColumnKeyPattern = regexp.MustCompile(`(?i:[ _-](id|key|code|no|number))$|[a-z](Id|ID|Key|Code|No|Number)$`)
 )
 
-// checkKeyCandidates examines a document without an ID for a field that could serve as the ID. Only
-// a dry run searches for one, because following the advice after a real import would store the file
-// twice.
+// checkKeyCandidates examines a document without an ID for a field that could serve as the ID, so
+// that the report can suggest it. Only a dry run searches for one: after a real import, importing
+// again with the suggested field would store every document twice. A real import only checks for a
+// field "id" or "_id" (see sourceKeys.checkUnusedKey).
 func (f *findings) checkKeyCandidates(doc jsondoc.Doc) {
 	if !f.dryRun {
 		f.foreign.checkUnusedKey(doc)
@@ -90,14 +92,14 @@ func (f *findings) checkKeyCandidates(doc jsondoc.Doc) {
 	})
 }
 
-// addPreview adds a document to the preview.
+// addPreview adds a document to the preview of a dry run, unless the preview is full.
 func (f *findings) addPreview(id string, doc jsondoc.Doc) {
 	if !f.dryRun || f.previewFull {
 		return
 	}
 	doc, err := jsondoc.Set(doc, []string{"@metadata", "@id"}, jsondoc.AppendString(nil, id))
 	if err != nil {
-		return // the import reports the problem
+		return // the committer's validation of the document reports the problem
 	}
 	if f.previewBytes += len(doc.Text()); f.previewBytes <= previewBytesMax {
 		f.preview = append(f.preview, slices.Clone(doc.Text()))
@@ -105,8 +107,8 @@ func (f *findings) addPreview(id string, doc jsondoc.Doc) {
 	f.previewFull = len(f.preview) == previewCount || f.previewBytes > previewBytesMax
 }
 
-// fileState is a copy of what the reader knows about the file so far, safe to pass to the
-// committer.
+// fileState is a copy of what the reading goroutine knows about the file so far, safe to pass to
+// the committer.
 type fileState struct {
 	FileReport
 	notes, warnings []string

@@ -15,9 +15,12 @@ import (
 // This file supports imports from other database systems, beyond the conversions that package dump
 // makes. See docs/adr/0090-other-databases.md.
 
-// sourceKeys records how the original keys of a file's documents were treated.
+// sourceKeys records what became of the keys that the documents had in the system that wrote the
+// file, so that the report can point out keys that got a prefix, lack one, or were not used.
 type sourceKeys struct {
-	prefix, example string // prefix and value of the first key that is unique only within its table
+	// the first key that is unique only within its table, such as 1, and the ID prefix that it was
+	// given
+	prefix, example string
 	field           string // "id" or "_id", if the first document without an ID has that field
 	checked         bool
 }
@@ -28,8 +31,9 @@ func (k *sourceKeys) recordLocalKey(prefix, key string) {
 	}
 }
 
-// checkUnusedKey examines the first document that gets a generated ID for a key field. Plain JSON
-// does not reveal that a database wrote it, but users expect their keys to be kept.
+// checkUnusedKey records whether the first document that gets a generated ID has a field "id" or
+// "_id". Plain JSON does not reveal that a database wrote it, so that field is not used as the ID.
+// Users expect their keys to be kept, though, so the report mentions it.
 func (k *sourceKeys) checkUnusedKey(doc jsondoc.Doc) {
 	if k.checked {
 		return
@@ -98,7 +102,8 @@ func (imp *importer) attachInline(ctx context.Context, list []dump.Attachment, r
 		}
 	}
 	restored.SkipAttachments = false
-	// the contents are flushed before their batch is submitted
+	// the Content values are complete by the time that this runs, because submitBatch flushes them
+	// first
 	restored.Contents = func(h blob.Hash) (bundle.Content, bool) { return *byHash[h], true }
 	return nil
 }

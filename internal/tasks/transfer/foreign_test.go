@@ -16,6 +16,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
+// importString imports the text file with the default dump.Options and without a cluster.
 func importForeign(t *testing.T, db *database.DB, file string, o transfer.ImportOptions) (transfer.Report, error) {
 	t.Helper()
 	o.Options = dump.DefaultOptions()
@@ -34,6 +35,10 @@ func documentEtag(t *testing.T, db *database.DB, id string) (etag int64) {
 	return etag
 }
 
+// A key such as 1 is unique only within its MongoDB collection, so it gets a prefix. An ObjectId is
+// globally unique, and becomes the ID as it is. Each case gives a file, the options, and a
+// substring of the import's error, notes and warnings; "<nil>" matches if there is no error. All
+// cases import into the same database.
 func TestImport_PrefixesKeysFromOtherDatabases(t *testing.T) {
 	db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
 	check := func(file string, o transfer.ImportOptions, want string) {
@@ -64,6 +69,10 @@ func TestImport_PrefixesKeysFromOtherDatabases(t *testing.T) {
 	check(`{"id":1}`, transfer.ImportOptions{}, `with "id" as the ID field`)
 }
 
+// ravenDump is a RavenDB dump with one attachment of two chunks, to which a document and a revision
+// refer by a hash that is not its SHA-256. couchDump has a CouchDB document with three inline
+// attachments, two of which have the content "hi", and a design document, which is skipped. At the
+// end, the test counts how often certain strings occur in an export of the database.
 func TestImport_StoresForeignAttachments(t *testing.T) {
 	db := openDB(t, memfs.New(memfs.WithoutCrashes()), "db1", database.StorageOptions{})
 	hash := func(content string) string {
@@ -128,7 +137,8 @@ func TestDryRun_RefusesKeysThatDifferInCase(t *testing.T) {
 }
 
 // A text column that starts with nulls is not reported, because setting its type explicitly would
-// turn each null into a string.
+// turn each null into a string. The cells of column a are large, so that the rows from which the
+// types are inferred end before the first word in column b.
 func TestRetypedColumns_IgnoresTextColumnWithLeadingNulls(t *testing.T) {
 	file := "a,b\n" + strings.Repeat(strings.Repeat("x", 1<<20)+",null\n", 4) + "x,word\n"
 	if columns, err := transfer.RetypedColumns(t.Context(), strings.NewReader(file), dump.ReadOptions{}); err != nil || len(columns) > 0 {

@@ -45,6 +45,8 @@ type importTarget struct {
 	missedAttachment bool // an attachment was skipped because its content was missing
 }
 
+// newTarget opens a database on fsys. values is a cluster from newEmptyCluster; it may be nil if
+// the test reads no compare-exchange values or identities.
 func newTarget(t testing.TB, fsys vfs.FS, values *cluster.Cluster) *importTarget {
 	t.Helper()
 	db, err := database.Open(database.Options{
@@ -65,7 +67,9 @@ func must(t testing.TB, err error) {
 	}
 }
 
-// fakeCluster is a transfer.Cluster that starts empty and records the commands proposed to it.
+// fakeCluster is a transfer.Cluster that records the effects of the commands proposed to it in its
+// maps. Reads do not see those effects: Record returns an empty record, and ViewValues reads from
+// the real but empty cluster in the field values.
 type fakeCluster struct {
 	values     *cluster.Cluster
 	exchanges  map[string]string
@@ -122,7 +126,8 @@ func newEmptyCluster(t testing.TB) *cluster.Cluster {
 	return c
 }
 
-// importFile imports a file. Documents without an ID take it from their field n.
+// importFile imports all kinds of items from a file. A document without an ID gets "made/" followed
+// by the value of its field n.
 func (tg *importTarget) importFile(file io.Reader, o transfer.ImportOptions) (transfer.Report, error) {
 	return tg.importWithReports(file, o, ignoreReport)
 }
@@ -163,7 +168,8 @@ func (tg *importTarget) contents() []string {
 	return append(lines, fmt.Sprint(tg.cluster.exchanges, tg.cluster.identities, tg.cluster.record))
 }
 
-// sampleDump returns an export with a few items of each type.
+// sampleDump returns an export with a few items of most kinds. The fake cluster has no identities
+// or compare-exchange values to export, so one of each is added to the text.
 func sampleDump(t testing.TB, values *cluster.Cluster) []byte {
 	t.Helper()
 	source := newTarget(t, memfs.New(memfs.WithoutCrashes()), values)
@@ -200,9 +206,9 @@ func sampleDump(t testing.TB, values *cluster.Cluster) []byte {
 
 var errReset = errors.New("connection reset")
 
-// importWithResumes imports a file whose first transfer breaks off at breakOffset, and then resumes
-// repeatedly, each time getting past one more invalid item. It returns the error of the last
-// import.
+// importWithResumes imports a file whose reader fails at breakOffset the first time. It then
+// resumes repeatedly with the whole file, each time getting past one more invalid item. It returns
+// the error of the last import.
 func (tg *importTarget) importWithResumes(file []byte, o transfer.ImportOptions, breakOffset int) error {
 	tg.t.Helper()
 	_, err := tg.importFile(io.MultiReader(bytes.NewReader(file[:breakOffset]), readerFunc(func([]byte) (int, error) { return 0, errReset })), o)
@@ -230,6 +236,9 @@ func (tg *importTarget) importWithResumes(file []byte, o transfer.ImportOptions,
 // FuzzImport checks, for any file, that each item is either stored or reported with its position,
 // and that the database stays consistent. An import that is interrupted, and that stops at each
 // problem, must produce the same database as an uninterrupted one.
+//
+// Besides the file, the fuzzer chooses the dump.Format (0 detects it), the offset at which the
+// reader fails, and a batch size of 1 to 8 items.
 func FuzzImport(f *testing.F) {
 	values := newEmptyCluster(f)
 	file := sampleDump(f, values)
@@ -267,9 +276,10 @@ func FuzzImport(f *testing.F) {
 			t.Errorf("uninterrupted import returns %v, resumed import %v", err, resumedErr)
 		}
 		if uninterrupted.missedAttachment || resumed.missedAttachment {
-			// Skip the comparison. If a document occurs twice, the uninterrupted import can delete
-			// a content together with its only owner, while the resumed import reads that content
-			// again.
+			// Skip the comparison, because the databases may rightly differ. If a document occurs
+			// twice, its second version can remove the only reference to an attachment content,
+			// which deletes the content. The uninterrupted import then lacks it for later items,
+			// while the resumed import reads it again.
 			return
 		}
 		if diff := cmp.Diff(uninterrupted.contents(), resumed.contents()); diff != "" {
@@ -291,7 +301,9 @@ func wantAllAccountedFor(t testing.TB, tg *importTarget, file []byte, o transfer
 	}
 	for kind, c := range report.Items {
 		if kind == dump.Attachments.String() {
-			continue // missing attachments count as skipped, independently of the number of contents
+			// attachments that lack their content count as skipped without having been read, so
+			// these counts need not add up
+			continue
 		}
 		if c.WrittenCount+c.SkippedCount > c.ReadCount || c.ReadCount > c.WrittenCount+c.SkippedCount+c.ErroredCount {
 			t.Errorf("the counts of %s do not add up: %+v", kind, c)

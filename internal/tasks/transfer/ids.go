@@ -12,9 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// The parts of a derived ID, which has the form <prefix><hash of file name and collection>-<row
-// number>-<hash of row>. Changing any of them would duplicate the rows of an import that is
-// repeated after an upgrade.
+// The parts of a derived ID, which a row without an ID gets if the import knows the file's name. It
+// has the form <prefix><hash of file name and collection>-<row number>-<hash of row>. Changing any
+// of these constants would duplicate the rows of an import that is repeated after an upgrade.
 const (
 	idAlphabet  = "0123456789abcdefghjkmnpqrstvwxyz" // Crockford's base 32, because IDs are case-insensitive
 	idFileChars = 4
@@ -34,8 +34,13 @@ type idAssigner struct {
 	seen map[uint64]uint32
 }
 
-// assignID gives a document of a plain file its collection and its ID. If the server is to generate
-// the ID, e.id is only its prefix.
+// assignID gives a document of a plain file its collection and its ID. The ID is the first of these
+// that applies:
+//   - the value of the field IDProperty, unless the document has an @id of its own
+//   - the key that the document had in another database system
+//   - the document's own @id
+//   - a derived ID (see derivedID), if the file's name is known
+//   - an ID that the server will generate, in which case e.id is only its prefix
 func (imp *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err error) {
 	opts := &imp.options
 	doc = item.Doc
@@ -53,7 +58,7 @@ func (imp *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err e
 			return nil, err
 		}
 		e.id = opts.IDPrefix + key
-	case item.LocalID: // another table may have the same keys
+	case item.LocalID: // the key is unique only within its table, so it needs the collection's prefix
 		prefix := opts.generatedPrefix(collection)
 		imp.findings.foreign.recordLocalKey(prefix, e.id)
 		e.id = prefix + e.id
@@ -70,8 +75,8 @@ func (imp *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err e
 		return doc, nil
 	}
 	var otherCase bool
-	// Only a dry run rejects keys that differ only in case here. A real import detects them in the
-	// database.
+	// Keys from another database system may differ only in case, which IDs cannot. Only a dry run
+	// rejects such keys here. A real import detects them when it writes to the database.
 	if e.isDuplicate, otherCase = imp.ids.isDuplicate(e.id); otherCase && item.ForeignID && opts.DryRun {
 		return nil, &docstore.InvalidIDError{
 			ID: e.id, Reason: "IDs are case-insensitive, and an earlier one in the file differs only in case; take the IDs from another field",
@@ -84,7 +89,8 @@ func (imp *importer) assignID(item *dump.Item, e *entry) (doc jsondoc.Doc, err e
 func extractKey(doc jsondoc.Doc, path string) (string, error) {
 	v, ok := doc.Root().Path(path)
 	if !ok {
-		v, _ = doc.Root().Field(path) // a column name with a dot, such as "Order No."
+		// the name may contain a dot without being a path, such as the column "Order No."
+		v, _ = doc.Root().Field(path)
 	}
 	text := v.Str()
 	if v.Kind() == jsondoc.Number {
@@ -96,7 +102,10 @@ func extractKey(doc jsondoc.Doc, path string) (string, error) {
 	return text, nil
 }
 
-// generatedPrefix returns the prefix for IDs that do not come from the file.
+// generatedPrefix returns the prefix for generated and derived IDs, and for keys that are unique
+// only within their table. That is IDPrefix if it is set, and otherwise the collection's name in
+// lower case and a slash. There is no default for a collection whose name is empty or begins with
+// @.
 func (o *ImportOptions) generatedPrefix(collection string) string {
 	if o.IDPrefix != "" || collection == "" || strings.HasPrefix(collection, "@") {
 		return o.IDPrefix
@@ -135,8 +144,8 @@ func uncompressedName(name string) string {
 	return strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".zst")
 }
 
-// isDuplicate records id, and reports whether the file has had this ID before, and whether it was
-// in a different case.
+// record remembers id, and reports whether the file has had this ID before, and whether it was in a
+// different case then.
 func (a *idAssigner) isDuplicate(id string) (seen, otherCase bool) {
 	hash, exact := xxh3.HashString(strings.ToLower(id)), uint32(xxh3.HashString(id)&math.MaxUint32)
 	first, seen := a.seen[hash]

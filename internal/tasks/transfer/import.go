@@ -15,14 +15,15 @@ import (
 // ImportOptions configures Import.
 type ImportOptions struct {
 	dump.Options
-	Read dump.ReadOptions // the caller sets Form, Compression, Delimiter and TotalBytes
+	Read dump.ReadOptions // how to parse the file; Import itself sets NoIDs
 	// Resume is the marker at which an earlier import of the same file stopped. The zero value
 	// starts at the beginning.
 	Resume dump.Mark
 	// ProblemsMax is the number of invalid items that are tolerated; the import stops at the next
 	// one. SkipCorruptedData removes the limit.
 	ProblemsMax int64
-	Now         time.Time
+	// Now is the time that decides which documents have expired.
+	Now time.Time
 	// DryRun reads and validates the whole file from its beginning, regardless of the number of
 	// problems, and writes nothing. The database may then be nil, unless there is a transform
 	// script.
@@ -34,7 +35,9 @@ type ImportOptions struct {
 	// The fields below apply to plain files, which contain only documents.
 
 	Collection string // for documents that have none
-	IDProperty string // field that provides the ID of documents that have none
+	// field that provides the ID of documents that have no @id; it also overrides keys from other
+	// database systems
+	IDProperty string
 	// IDPrefix is prepended to the values of IDProperty, to keys from other database systems, and
 	// to generated IDs. For generated IDs it defaults to the collection's name and a slash.
 	IDPrefix string
@@ -52,6 +55,7 @@ func Import(ctx context.Context, db *database.DB, c Cluster, file io.Reader, o I
 	return importFile(ctx, db, c, file, o, nil, report)
 }
 
+// importFile implements Import and Restore. restore is nil for an import.
 func importFile(
 	ctx context.Context, db *database.DB, c Cluster, file io.Reader, o ImportOptions, restore *restoreState, report func(Report),
 ) (Report, error) {
@@ -87,7 +91,7 @@ func importFile(
 	if _, wrongMark := errors.AsType[*dump.MarkError](err); wrongMark {
 		return Report{}, fmt.Errorf("%w; import the file without a marker", err)
 	}
-	// The file is in the wrong format, so resuming would not help either.
+	// The file is in the wrong format and no document was read, so resuming would not help either.
 	if _, badFormat := errors.AsType[*dump.FormatError](err); badFormat && imp.file.Report().Read[dump.Documents] == 0 {
 		return Report{}, err
 	}
@@ -120,7 +124,8 @@ type importer struct {
 	stripper  docstore.Stripper
 	restore   *restoreState // nil unless this is a restore
 
-	revisionsConfiguration []byte // applied at the end of the import
+	// the record's revisions configuration, which finishRecord applies at the end of the import
+	revisionsConfiguration []byte
 }
 
 // run reads the file to its end. Each full batch is committed while the next one is read.
@@ -166,8 +171,10 @@ func (imp *importer) submitBatch(ctx context.Context) error {
 	return imp.committer.submit(full)
 }
 
-// resume skips to the marker of an earlier import. It reads again what that import kept in memory:
-// the attachment contents and the revisions configuration.
+// resume skips to the marker of an earlier import. In a dump, it processes the attachment contents
+// and the database record before the marker again, because the rest of the import needs what the
+// earlier one kept in memory: the locations of the contents, and the revisions configuration. It
+// ignores problems before the marker, which the earlier import has reported.
 func (imp *importer) resume(ctx context.Context) error {
 	mark := imp.options.Resume
 	if mark.Items == 0 {
@@ -202,8 +209,8 @@ func (imp *importer) resume(ctx context.Context) error {
 	return nil
 }
 
-// noteUnknown adds notes about the properties and options that this version ignores or may have
-// misinterpreted.
+// noteUnknown adds notes about the file's properties and the options that this version of Rookery
+// does not know.
 func (imp *importer) noteUnknown() {
 	for _, u := range imp.file.Report().Unknown {
 		imp.batch.note("the file has a member %q (%s), which this version does not know", u.Name, u.At)

@@ -19,10 +19,11 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// This file has the sources of backups: the functions that write each kind of item.
+// This file has the sources of backups: the functions that write each kind of item. They write what
+// has changed since the previous backup; for a full backup, that is everything.
 //
-// Some data is deleted without leaving a marker, such as a revision that its policy no longer
-// keeps. An incremental backup therefore does not record what was deleted, but what remains
+// Some data is deleted without leaving a tombstone, such as a revision that its policy no longer
+// keeps. For such data, an incremental backup does not record what was deleted, but what remains
 // wherever something has changed: a document lists its extensions, a changed range of a time series
 // is cleared and written again, and the surviving revisions are listed.
 
@@ -56,7 +57,8 @@ func eachSince[T any](
 
 // eachChanged is the documentWalker of backups. It visits the changed documents in etag order,
 // which preserves their order for subscriptions after a restore. It then visits all documents in
-// conflict, because a restore can change their extensions only by rewriting them.
+// conflict, changed or not, because a restore can change their extensions only by rewriting the
+// documents.
 func (e *exporter) eachChanged(kind dump.Kind, visit func(*storage.ReadTx, *docstore.Document) (bool, error)) error {
 	documents := func(tx storage.Tx, after int64) iter.Seq2[docstore.Document, error] {
 		return e.db.Store().Since(tx, after, 0)
@@ -73,6 +75,7 @@ func (e *exporter) eachChanged(kind dump.Kind, visit func(*storage.ReadTx, *docs
 	})
 }
 
+// eachConflict calls visit with the versions of each document in conflict, in ID order.
 func (e *exporter) eachConflict(kind dump.Kind, visit func(*storage.ReadTx, []docstore.Version) error) error {
 	after := ""
 	return e.walk(kind, func(tx *storage.ReadTx) (more bool, err error) {
@@ -114,8 +117,9 @@ func (e *exporter) mainVersion(tx storage.Tx, versions []docstore.Version) (d do
 	return d, true, nil
 }
 
-// liveDocument returns a document as the backup contains it. If the document is deleted but still
-// has extensions, it is recorded as hidden (see Position.Hidden).
+// liveDocument returns a document as the backup contains it, which for a document in conflict is
+// the result of mainVersion. ok is false if the document is deleted. A deleted document that still
+// has extensions is recorded as hidden (see Position.Hidden).
 func (e *exporter) liveDocument(tx storage.Tx, id string) (d docstore.Document, ok bool, err error) {
 	store := e.db.Store()
 	d, ok, err = store.Get(tx, id)
@@ -143,6 +147,8 @@ func (e *exporter) recordIfHidden(tx storage.Tx, id string) error {
 	return err
 }
 
+// markHidden adds id to the IDs for Position.Hidden. It collects at most one more than hiddenMax,
+// which is enough for Backup to detect the overflow.
 func (b *backupState) markHidden(id string) {
 	if len(b.hidden) <= hiddenMax {
 		b.hidden[string(docstore.Folded(id))] = true
@@ -168,8 +174,8 @@ func (e *exporter) eachRecreated(kind dump.Kind, visit func(*storage.ReadTx, *do
 	})
 }
 
-// isBackedUp reports whether an earlier backup of the chain has the content of an attachment,
-// because the document has had that attachment ever since.
+// isBackedUp reports whether an earlier backup of the chain has the content of an attachment. That
+// is so if the document has had this attachment since before the previous backup.
 func (e *exporter) isBackedUp(tx storage.Tx, id string, a *attachment.Attachment) (bool, error) {
 	if e.sinceEtag() == 0 || e.backup.wasHidden[string(docstore.Folded(id))] {
 		return false, nil
@@ -178,11 +184,15 @@ func (e *exporter) isBackedUp(tx storage.Tx, id string, a *attachment.Attachment
 	if err != nil || !ok || current.Hash != a.Hash || current.Etag > e.sinceEtag() {
 		return false, err
 	}
-	// if the document is deleted, a restore removes the content before a revision can refer to it
+	// The document must also still exist. Otherwise a restore would delete it, and the content with
+	// it, before it restores a revision that refers to that content.
 	_, ok, err = e.liveDocument(tx, id)
 	return ok, err
 }
 
+// exportChangedTombstones writes the tombstones since the previous backup. For each conflict whose
+// versions are all deletes, it also writes the first version as a tombstone; exportConflicts writes
+// the others.
 func (e *exporter) exportChangedTombstones() error {
 	add := func(t *docstore.Tombstone) {
 		e.tally.counts[dump.Tombstones].ReadCount++
@@ -204,7 +214,8 @@ func (e *exporter) exportChangedTombstones() error {
 	})
 }
 
-// recentIDs is a bounded set of recently processed IDs.
+// recentIDs is a set of recently processed IDs. It is cleared when it reaches recentIDsMax, so an
+// ID may be processed more than once.
 type recentIDs map[string]struct{}
 
 // add adds id to the set, and reports whether it was new.
@@ -219,6 +230,8 @@ func (s recentIDs) add(id string) bool {
 	return true
 }
 
+// exportChangedCounters writes the counters that have changed since the previous backup, and all
+// counters of recreated documents (see eachRecreated).
 func (e *exporter) exportChangedCounters() error {
 	seen := recentIDs{}
 	getEtag := func(c *counter.ChangedDocument) int64 { return c.Etag }
@@ -237,8 +250,10 @@ func (e *exporter) exportChangedCounters() error {
 	return e.exportCounters(e.eachRecreated)
 }
 
-// eachSpan calls visit for the time series ranges that may have changed. The series names have
-// their original casing.
+// eachSpan calls visit for each time range of a series that may have changed since the previous
+// backup. There is one such span for each changed segment, the unit in which entries are stored
+// (see seriesstore.ChangedSpan). It skips deleted documents and series. The series names have their
+// original casing.
 func (e *exporter) eachSpan(
 	kind dump.Kind, visit func(*storage.ReadTx, *docstore.Document, *seriesstore.ChangedSpan) (done bool, err error),
 ) error {
@@ -262,6 +277,9 @@ func (e *exporter) eachSpan(
 	})
 }
 
+// exportChangedRanges writes each span that may have changed as a deleted range. A restore thus
+// clears the span, and then fills it with the entries from exportChangedSeries. A full backup has
+// nothing to clear.
 func (e *exporter) exportChangedRanges() error {
 	if e.sinceEtag() == 0 {
 		return nil
@@ -274,8 +292,10 @@ func (e *exporter) exportChangedRanges() error {
 	})
 }
 
-// exportChangedSeries writes the entries in the changed ranges. A full backup writes each series
-// completely at its first segment, because entries are restored faster in time order.
+// exportChangedSeries writes the entries in the changed spans, and all series of recreated
+// documents (see eachRecreated). A full backup instead writes a whole series when it reaches the
+// span of its first segment, and skips its other spans, because entries are restored faster in time
+// order.
 func (e *exporter) exportChangedSeries() error {
 	var pos seriesPosition
 	var etag int64 // etag of the segment that pos belongs to
@@ -295,8 +315,9 @@ func (e *exporter) exportChangedSeries() error {
 	return e.exportSeries(e.eachRecreated)
 }
 
-// exportKeptRevisions writes, for each document that has changed or lost a revision, which of its
-// revisions from earlier backups still exist.
+// exportKeptRevisions writes an item for each document that has changed, or has gained or lost a
+// revision. The item lists which of the document's revisions from earlier backups still exist, as
+// the base64 of their concatenated fingerprints. A restore deletes the others.
 func (e *exporter) exportKeptRevisions() error {
 	if !e.backup.after.Revisions {
 		return nil
@@ -328,7 +349,8 @@ func (e *exporter) exportKeptRevisions() error {
 	})
 }
 
-// revisionFingerprint distinguishes a revision from the other revisions of its document.
+// revisionFingerprint distinguishes a revision from the other revisions of its document. It is the
+// beginning of the SHA-256 hash of the revision's change vector.
 type revisionFingerprint [8]byte
 
 func computeFingerprint(changeVector []byte) revisionFingerprint {

@@ -41,10 +41,11 @@ func (e *exporter) exportIndexes() error {
 	return nil
 }
 
-// prepareIndex prepares the import of an index definition. An index that cannot run here or is
-// locked is skipped: it can be created later, and must not block the import of documents. The
-// definition is compiled later, in putIndex, once all earlier items have been applied, because the
-// index may use an analyzer from the database record.
+// prepareIndex prepares the import of an index definition. If the definition is invalid, cannot run
+// on this server, or would replace a locked index, it is skipped with a note: the index can be
+// created later, and must not block the import of documents. The definition is compiled later, in
+// putIndex, once all earlier items have been applied, because the index may use an analyzer from
+// the database record.
 func (imp *importer) prepareIndex(ctx context.Context, definition jsondoc.Doc, e *entry) error {
 	if imp.options.RemoveAnalyzers {
 		var err error

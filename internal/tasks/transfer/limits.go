@@ -5,8 +5,8 @@ const (
 	// exportBatchBytes is the approximate size of one read of the database: large enough to
 	// amortize its overhead, and small enough to buffer while output is being sent.
 	exportBatchBytes = 1 << 20
-	// exportBatchItemsMax limits the items examined in one read, including those that are filtered
-	// out.
+	// exportBatchItemsMax limits the items examined in one read, including the items that are
+	// filtered out.
 	exportBatchItemsMax = 10_000
 	// batchBytes and batchItemsMax limit one transaction of an import. Larger ones are no faster,
 	// and block other writers longer.
@@ -31,7 +31,8 @@ const (
 	// A duplicate item is harmless.
 	recentIDsMax = 1 << 16
 	// idsSeenMax limits the IDs of a plain file that an import remembers to detect duplicates. They
-	// take about 40 MiB. Duplicates of later IDs count as replaced.
+	// take about 40 MiB. A repetition of an ID that was not remembered is not counted in
+	// Outcomes.DuplicateCount, but like any other write to an existing document.
 	idsSeenMax = 1 << 20
 	// previewCount and previewBytesMax limit the documents that a dry run shows.
 	previewCount    = 20

@@ -13,13 +13,16 @@ import (
 )
 
 // Ongoing tasks are exported and imported without their secrets and positions. Connection strings
-// are never exported or imported, because each environment has its own.
+// are never exported or imported, because each deployment, such as test or production, has its own.
 
-// selectedKind returns the kind of the tasks in a property of the database record, if that property
-// is among the selected parts.
+// selectedOngoingKind returns the kind of the ongoing tasks in a property of the database record.
+// parts lists the parts of the record that the user has selected for the transfer (the option
+// OperateOnDatabaseRecordType). It returns false if the property holds no ongoing tasks or is not
+// selected.
 func selectedKind(property string, parts []string) (state.OngoingKind, bool) {
 	for _, kind := range state.OngoingKinds {
-		// Clients call this part QueueEtl, and older clients have no name for queue sinks.
+		// Clients select queue ETL tasks with the part QueueEtl, which is not the name of their
+		// property. That part also selects queue sinks, for which older clients have no name.
 		isQueue := kind.ConnectionType == "Queue"
 		if kind.RecordProperty == property && (slices.Contains(parts, property) || isQueue && slices.Contains(parts, "QueueEtl")) {
 			return kind, true
@@ -28,8 +31,9 @@ func selectedKind(property string, parts []string) (state.OngoingKind, bool) {
 	return state.OngoingKind{}, false
 }
 
-// appendOngoing appends the properties that hold the database's own ongoing tasks, each preceded by
-// a comma. It omits any opaque record fields of the same names, which may contain plaintext
+// appendOngoing appends a JSON property, preceded by a comma, for each selected kind of ongoing
+// task that the database has. It omits server-wide tasks. It also ignores any uninterpreted fields
+// of the database record with the names of these properties, because those may contain plaintext
 // credentials.
 func appendOngoing(text []byte, d *state.Database, parts []string) []byte {
 	for _, kind := range state.OngoingKinds {

@@ -18,11 +18,13 @@ type Outcomes struct {
 // outcomeCounter counts the outcomes of imported documents. It is owned by the committer.
 type outcomeCounter struct {
 	Outcomes
-	// moved counts the documents that replaced a document in another collection, and noCollection
-	// the documents without a collection.
+	// replacedInOtherCollection counts the documents that replaced a document in another
+	// collection, and noCollection the documents without a collection.
 	moved, noCollection int64
-	firstDuplicate      string
-	firstMoved          string
+	// firstDuplicate and firstInOtherCollection give the ID and line of the first such document,
+	// for the warnings.
+	firstDuplicate string
+	firstMoved     string
 }
 
 func (o *outcomeCounter) count(e *entry, cmd *database.Restore) {

@@ -51,6 +51,7 @@ func (o linesOutput) add(_ dump.Kind, text []byte) error {
 	return o.Add(func(dst []byte) []byte { return append(dst, text...) })
 }
 
+// rowsOutput writes each document as a row of a CSV file.
 type rowsOutput struct {
 	dump.RowWriter
 	empty *dump.EmptyColumns // nil unless the columns were chosen explicitly
@@ -67,8 +68,10 @@ func (o rowsOutput) add(_ dump.Kind, text []byte) error {
 	return o.Add(doc)
 }
 
-// columns returns the requested columns or, by default, all fields that the documents have after
-// filtering and transformation.
+// columns returns the CSV columns: the requested ones or, by default, all fields that the documents
+// have after filtering and transformation. It scans all documents to find those fields. It also
+// scans them for requested columns, if an import could misread some of their values (see
+// valueScanOutput).
 func (e *exporter) columns() (*dump.Columns, error) {
 	if len(e.options.Columns) > 0 {
 		columns, err := dump.NewColumns(e.options.Columns...)
@@ -84,7 +87,8 @@ func (e *exporter) columns() (*dump.Columns, error) {
 	return columns, e.prescan(fieldScanOutput{columns})
 }
 
-// prescan passes all documents to an output that only inspects them.
+// prescan passes all documents to an output that only inspects them, and then resets the counts for
+// the real export.
 func (e *exporter) prescan(out output) error {
 	e.out = out
 	err := e.exportDocuments(e.eachDocument)

@@ -26,10 +26,13 @@ type parameter struct {
 	set        func(value string) (want string)
 }
 
-// SetParameters parses the import parameters described in docs/http.md. values returns the values
-// of a parameter by name. Both the server and the command line, which reads files before the server
-// does, use this method so that they interpret the parameters identically. Any error is a
-// *ParameterError or a *dump.MarkError.
+// SetParameters parses the import parameters described in docs/http.md. The function values looks
+// up a parameter by name. Empty values are ignored, and so are repetitions of a parameter that is
+// not repeatable.
+//
+// Both the server and the command line, which reads files before the server does, use this method
+// so that they interpret the parameters identically. Any error is a *ParameterError or a
+// *dump.MarkError.
 func (o *ImportOptions) SetParameters(values func(name string) []string) (err error) {
 	for _, p := range o.parameters() {
 		for i, value := range values(p.name) {
@@ -114,7 +117,8 @@ func (o *ImportOptions) parameters() []parameter {
 	}
 }
 
-// cutLast splits value at the last equals sign, because a header may contain one.
+// cutAtLastEquals splits a value of the form HEADER=X at the last equals sign, because the header
+// of a column may itself contain one. If there is no equals sign, before is empty.
 func cutLast(value string) (before, after string) {
 	i := strings.LastIndexByte(value, '=')
 	return value[:max(i, 0)], value[i+1:]

@@ -19,8 +19,9 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// prepare fills e with the action that imports item. An error that is the item's fault affects only
-// that item.
+// prepare fills e with the action that imports item. It leaves e without an action if the item is
+// skipped or is an attachment chunk, which is processed at once. An error that is the item's fault
+// (see isItemFault) affects only that item.
 func (imp *importer) prepare(ctx context.Context, item *dump.Item, e *entry) error {
 	e.kind, e.position, e.ordinal = item.Kind, item.At, item.Ordinal
 	counts := &imp.batch.counts[item.Kind]
@@ -85,7 +86,16 @@ func isClusterWide(doc jsondoc.Doc) bool {
 	return strings.Contains(stringField(doc.Root(), "@metadata.@change-vector"), docstore.ClusterTxTag+":")
 }
 
-// prepareDocument prepares the import of a document in the form in which clients load it.
+// prepareDocument prepares the import of a document, which is given in the form in which clients
+// load it, with @metadata.
+//
+// Unless this is a restore, the command has three more properties:
+//   - It compares the document with the stored one, for the report's Outcomes. That is pointless if
+//     the ID is generated.
+//   - A document with a key from another database system must not replace one in another
+//     collection, or one whose ID differs in case (KeepOthers).
+//   - An unchanged body is not written again (SkipUnchanged), provided that the document has no
+//     attachments to import or has them inline.
 func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *entry) (err error) {
 	doc := item.Doc
 	e.id = stringField(doc.Root(), "@metadata.@id")
@@ -130,7 +140,7 @@ func (imp *importer) prepareDocument(ctx context.Context, item *dump.Item, e *en
 		return err
 	}
 	if e.generated {
-		cmd.In.Put.Separator = 0 // the server generates the rest of the ID
+		cmd.In.Put.Separator = 0 // 0 selects the default separator, so that the server generates the rest of the ID
 	}
 	if imp.restore == nil {
 		cmd.Compare, cmd.KeepOthers, cmd.In.Put.SkipUnchanged = !e.generated, item.ForeignID, cmd.In.SkipAttachments || len(item.Attachments) > 0
@@ -255,7 +265,8 @@ func prepareDeletedRange(item jsondoc.Value, e *entry) error {
 	return nil
 }
 
-// decodeSeriesEntry decodes a time series entry as written by item.Series.Add.
+// decodeSeriesEntry decodes a time series entry as written by item.Series.Add: an array of the time
+// in milliseconds, the tag, and one or more values.
 func decodeSeriesEntry(v jsondoc.Value) (entry timeseries.Entry, ok bool) {
 	if v.Kind() != jsondoc.Array || v.Len() < 3 || v.At(1).Kind() != jsondoc.String {
 		return entry, false
@@ -265,7 +276,7 @@ func decodeSeriesEntry(v jsondoc.Value) (entry timeseries.Entry, ok bool) {
 	for i := range entry.Values {
 		value := v.At(i + 2)
 		number, isNumber := value.Float64()
-		if value.Kind() == jsondoc.String { // NaN and the infinities
+		if value.Kind() == jsondoc.String { // JSON has no numbers for NaN and the infinities, so they are strings
 			var err error
 			number, err = strconv.ParseFloat(value.Str(), 64)
 			isNumber = err == nil
@@ -285,12 +296,14 @@ func (imp *importer) prepareIdentity(ctx context.Context, item jsondoc.Value, e 
 	if !strings.HasSuffix(e.id, "|") {
 		e.id += "|"
 	}
-	// only raises the identity, so that no number is issued twice
+	// SeedIdentity never lowers the identity, so no number is issued twice
 	seed := values.SeedIdentity{Name: imp.db.Name(), Identity: e.id, Value: last}
 	e.clusterOp = func() error { return imp.cluster.Propose(ctx, seed) }
 	return nil
 }
 
+// prepareExchange prepares the import of a compare-exchange value. An atomic guard is not copied,
+// but created again for its document (see committer.restoreGuards).
 func (imp *importer) prepareExchange(item jsondoc.Value, e *entry) error {
 	e.id = stringField(item, "Key")
 	value, _ := item.Field("Value")

@@ -19,6 +19,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
+// parseOptions returns the import options for the query string of a request. It sets a batch size
+// of 2, so that even small files need several transactions.
 func parseOptions(t testing.TB, query string) transfer.ImportOptions {
 	t.Helper()
 	params, err := url.ParseQuery(query)
@@ -63,7 +65,8 @@ func wantWarning(t *testing.T, r transfer.Report, part string) {
 	}
 }
 
-// An import that is repeated after an upgrade must find its earlier documents.
+// An import that is repeated after an upgrade must find its earlier documents, so the IDs that this
+// test expects must never change.
 func TestImport_DerivesTheSameIDsInEveryRelease(t *testing.T) {
 	tg := newTargetWithoutCluster(t)
 	tg.importWithParams("source=p.csv&collection=Products", "a,b\n1,x\n1,x\n")
@@ -75,7 +78,9 @@ func TestImport_DerivesTheSameIDsInEveryRelease(t *testing.T) {
 }
 
 // Each case imports two files, each with its parameters, and gives the expected number of documents
-// and the outcomes of the second import.
+// and the outcomes of the second import. A dry run of the second import must predict the same
+// outcomes. Revisions are enabled, so their number shows that unchanged documents were not written
+// again.
 func TestImport_RepeatCreatesNoDuplicates(t *testing.T) {
 	const params = "source=p.csv&collection=P"
 	check := func(first, firstParams, second, secondParams string, documents int64, want transfer.Outcomes) {
@@ -98,7 +103,8 @@ func TestImport_RepeatCreatesNoDuplicates(t *testing.T) {
 	check(broken, params+"&maxErrors=1", file, params, 4, transfer.Outcomes{UnchangedCount: 3})
 	// A spreadsheet has saved the file again.
 	check(file, params, "a;b;\r\n1;\"x\";\r\n1;x;\r\n2;y;\r\n3;z;\r\n", params, 4, transfer.Outcomes{UnchangedCount: 4})
-	// A different file with the same name, the same file under another name, and no name.
+	// Nothing is recognized as a repeat in a different file with the same name, in the same file
+	// under another name, or if the file has no name.
 	check(file, params, "a,b\n7,x\n8,x\n", params, 6, transfer.Outcomes{})
 	check(file, params, file, "source=q.csv&collection=P", 8, transfer.Outcomes{})
 	check(file, "collection=P", file, "collection=P", 8, transfer.Outcomes{})
@@ -142,6 +148,8 @@ func TestImport_OfDumpIsIdempotent(t *testing.T) {
 	}
 }
 
+// The file has four lines: two valid documents, invalid JSON, and an ID that is too long. The field
+// Id repeats a value, so the suggested key is Code.
 func TestImport_DryRunNeedsNoDatabase(t *testing.T) {
 	file := `{"Id":1,"Code":"a"}` + "\n{,}\n" + `{"@metadata":{"@id":"` + strings.Repeat("x", 600) + `"}}` + "\n" + `{"Id":1,"Code":"b"}`
 	dryRunImport := func(query string, file io.Reader) transfer.Report {

@@ -14,7 +14,7 @@ import (
 // never modified after it has been handed out.
 type Report struct {
 	Message string
-	Items   map[string]Counts // by item type, named as in the protocol
+	Items   map[string]Counts // by item type, with the names that clients use, such as "Documents"
 	// Mark is the marker up to which an import has written everything; ImportOptions.Resume
 	// continues from it. It is empty for an export.
 	Mark string `json:",omitempty"`
@@ -40,6 +40,7 @@ type Counts struct {
 	ReadCount    int64 // read from the file or the database
 	WrittenCount int64
 	SkippedCount int64 // excluded by the options, or unsupported by this version
+	// ErroredCount is the number of items that had a Problem.
 	ErroredCount int64
 }
 
@@ -68,8 +69,8 @@ type StoppedError struct {
 	Err    error
 }
 
-// ResumeAdvice separates the cause from the advice in the message of a StoppedError. The command
-// line replaces the advice with its own.
+// ResumeAdvice is the text that follows the cause in the message of a StoppedError, and is itself
+// followed by the marker. The command line cuts the message there, and gives its own advice.
 const ResumeAdvice = " (everything before this point was imported: to continue, send the same file with resume="
 
 func (e *StoppedError) Error() string {

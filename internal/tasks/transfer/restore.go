@@ -31,12 +31,12 @@ type RestoreOptions struct {
 // restoreState is the additional state of an importer that restores a backup.
 type restoreState struct {
 	RestoreOptions
-	header *Header // nil before the first item, and if the file is a plain export
+	header *Header // nil before the first item, and if the file is an ordinary export rather than a backup
 }
 
 // Restore writes one file of a backup chain into a database that has no other writers, and returns
-// the file's header. It stops at the first problem. A plain export is imported instead, and has no
-// header.
+// the file's header. It stops at the first problem. If the file is an ordinary export rather than a
+// backup, Restore imports it and returns a nil header; such a file must be the first of its chain.
 func Restore(ctx context.Context, db *database.DB, file io.Reader, o RestoreOptions, report func(Report)) (*Header, Report, error) {
 	importOpts := ImportOptions{Options: allItems(), Read: dump.ReadOptions{Format: dump.Dump}, Subscriptions: o.Subscriptions}
 	importOpts.SkipRevisionCreation = true
@@ -61,7 +61,8 @@ func Restore(ctx context.Context, db *database.DB, file io.Reader, o RestoreOpti
 	return r.header, result, err
 }
 
-// readHeader reads the backup header from the first item, and checks that it continues the chain.
+// readHeader reads the backup header from the database record, which is the first item, and checks
+// that the file continues the chain. It does nothing if the record has no header.
 func (r *restoreState) readHeader(record jsondoc.Value) error {
 	text, ok := record.Field(headerName)
 	if !ok {
@@ -89,8 +90,10 @@ func (r *restoreState) readHeader(record jsondoc.Value) error {
 	return nil
 }
 
-// finish verifies the item counts, and sets the database's known vector, on which new replicas and
-// subscriptions rely.
+// finish checks that the database has as many documents, revisions and conflicting versions as the
+// header says, unless Keep has selected items. It then restores two values from the header: the
+// known vector, which is the change vector of all writes that the database has and on which new
+// replicas and subscriptions rely, and the last cluster-wide transaction.
 func (r *restoreState) finish(tx *storage.WriteTx, store *bundle.Store) error {
 	h := r.header
 	stats, err := store.Stats(tx)
@@ -113,7 +116,8 @@ func (r *restoreState) finish(tx *storage.WriteTx, store *bundle.Store) error {
 }
 
 // prepareBackupItem is like prepare, for the items of a backup that a restore treats differently
-// from an import. handled is false for all other items.
+// from an import, including the items that RestoreOptions.Keep rejects. handled is false for all
+// other items, and always in an import.
 func (imp *importer) prepareBackupItem(item *dump.Item, e *entry) (handled bool, err error) {
 	r, root := imp.restore, item.Doc.Root()
 	switch {
@@ -162,8 +166,9 @@ func (imp *importer) prepareBackupItem(item *dump.Item, e *entry) (handled bool,
 	return true, err
 }
 
-// verbatimCommand is a database.Command that runs a function with the store in verbatim mode, as a
-// restore requires.
+// verbatimCommand is a database.Command that runs a function with the store in verbatim mode. In
+// that mode, a document keeps its change vector, modification time and flags when its extensions
+// change, as a restore requires.
 type verbatimCommand struct {
 	run       func(*storage.WriteTx, *bundle.Store) error
 	sizeBytes int
@@ -179,7 +184,9 @@ func (c *verbatimCommand) SizeBytes() int { return c.sizeBytes }
 type putVerbatim struct {
 	docstore.Document
 	contents *contentTracker
-	isNew    bool
+	// isNew promises that nothing is stored under the ID, which holds for the first file of a
+	// chain.
+	isNew bool
 }
 
 func (v *putVerbatim) Run(tx *storage.WriteTx, store *bundle.Store) error {
@@ -204,6 +211,8 @@ func (imp *importer) prepareVerbatimDocument(doc jsondoc.Doc, e *entry) {
 	e.command = &putVerbatim{Document: d, contents: &imp.contents, isNew: imp.restore.Previous == nil}
 }
 
+// prepareVerbatimRevision prepares the restore of a revision. Unlike in an import, a missing
+// attachment content is an error.
 func (imp *importer) prepareVerbatimRevision(doc jsondoc.Doc, e *entry) {
 	cmd := imp.newRevisionCommand(doc, e)
 	cmd.In.Verbatim = true
@@ -215,6 +224,8 @@ func (imp *importer) prepareVerbatimRevision(doc jsondoc.Doc, e *entry) {
 	}}
 }
 
+// prepareKeptRevisions prepares a command that deletes the revisions of a document that the item
+// does not list; see exportKeptRevisions.
 func prepareKeptRevisions(item jsondoc.Value, e *entry) error {
 	id := stringField(item, "Id")
 	text, _ := item.Field("Kept")

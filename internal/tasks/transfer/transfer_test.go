@@ -56,6 +56,8 @@ func put(t testing.TB, db *database.DB, id, text string) {
 	}
 }
 
+// uncompressedDumpOptions returns options that export documents, attachments and revisions as an
+// uncompressed dump. These kinds of items need no cluster.
 func plainExportOptions(o dump.Options) transfer.ExportOptions {
 	o.OperateOnTypes, o.CompressionAlgorithm = dump.KindsOf(dump.Documents, dump.Attachments, dump.RevisionDocuments), dump.Plain
 	return transfer.ExportOptions{Options: o, Form: dump.Dump, Now: time.Now()}
@@ -86,8 +88,9 @@ type writerFunc func(p []byte) (int, error)
 
 func (f writerFunc) Write(p []byte) (int, error) { return f(p) }
 
-// A slow client must not block writes. The export continues from a newer snapshot, and the file
-// still has every document.
+// A slow reader of an export must not block writes. When the writes need the memory that the
+// export's snapshot holds, the export continues from a newer snapshot, and the file still has every
+// document.
 func TestExport_MovesToNewerSnapshotUnderWriteLoad(t *testing.T) {
 	tiertest.Medium(t)
 	for _, o := range []database.StorageOptions{{MaxUnflushedBytes: 8 << 20}, {MaxUnflushedBytes: 8 << 20, NoMapping: true}} {

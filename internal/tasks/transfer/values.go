@@ -35,8 +35,12 @@ func (e *exporter) exportIdentities() error {
 	})
 }
 
-// exportCompareExchange writes the compare-exchange values. It omits the atomic guards that
-// transactions wrote, which an import derives from the change vectors of their documents.
+// exportCompareExchange writes the compare-exchange values; an incremental backup writes only the
+// values that have changed since the previous backup.
+//
+// It omits the atomic guards that cluster-wide transactions wrote, because an import derives them
+// from the change vectors of their documents (see isClusterWide). It includes the guards that
+// values.RestoreGuards wrote, which their documents' change vectors do not reflect.
 func (e *exporter) exportCompareExchange() error {
 	return e.exportClusterItems(dump.CompareExchange, func(v *values.View, add func(text []byte) error) error {
 		list, after := v.List(""), uint64(0)
@@ -64,7 +68,8 @@ func (e *exporter) exportCompareExchange() error {
 	})
 }
 
-// exportClusterItems writes the items that read adds from a snapshot of the cluster's values.
+// exportClusterItems calls the function read with a snapshot of the cluster's values, and writes
+// each item that it passes to add.
 func (e *exporter) exportClusterItems(kind dump.Kind, read func(v *values.View, add func(text []byte) error) error) error {
 	err := e.cluster.ViewValues(func(v *values.View) error {
 		return read(v, func(text []byte) error {
@@ -78,9 +83,10 @@ func (e *exporter) exportClusterItems(kind dump.Kind, read func(v *values.View, 
 	return err
 }
 
-// recordParts lists the fields of the database record that this version transfers, by their names
-// in the clients' OperateOnDatabaseRecordType. The compression settings are applied before the
-// documents, and the revisions configuration after them; see finishRecord.
+// recordParts lists the fields of the database record that this version transfers, apart from
+// ongoing tasks (ongoing.go). It uses the names that clients give in the option
+// OperateOnDatabaseRecordType. An import applies the compression settings before the documents, and
+// the revisions configuration after them; see importRecord.
 var recordParts = []string{
 	"DocumentsCompression", "TimeSeries", "Expiration", "Refresh", "Client", "Revisions", string(state.Analyzers),
 	string(state.Sorters), state.RecordBackups,
@@ -119,7 +125,9 @@ func (e *exporter) exportRecord() error {
 	return e.out.add(dump.DatabaseRecord, append(text, '}'))
 }
 
-// putCompareExchange stores compare-exchange values, overwriting existing ones.
+// putCompareExchange stores compare-exchange values, overwriting existing ones. Each write has to
+// give the current index of its value, so putCompareExchange reads the indexes first, and tries
+// again if a value changes in between.
 func (imp *importer) putCompareExchange(ctx context.Context, writes []values.ExchangeWrite) error {
 	for attempt := 0; ; attempt++ {
 		if err := imp.cluster.ViewValues(func(v *values.View) error {
@@ -156,7 +164,8 @@ func (imp *importer) importRecord(ctx context.Context, record jsondoc.Value, not
 				return err
 			}
 		case !known || !slices.Contains(imp.options.OperateOnDatabaseRecordType, name):
-			if value.Len() > 0 || value.Kind() < jsondoc.Array { // an empty object or array is not worth a note
+			// mention scalars, and arrays and objects that are not empty
+			if value.Len() > 0 || value.Kind() < jsondoc.Array {
 				skipped = append(skipped, name)
 			}
 		case name == "Revisions":

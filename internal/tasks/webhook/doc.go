@@ -1,16 +1,16 @@
 // Package webhook posts the batches of a subscription to a URL. It acts as an ordinary worker that
-// runs on the subscription's owner.
+// runs on the subscription's owner. The server at that URL is called the receiver.
 //
 // Start at Run (run.go). sender.go decides what a response means for the documents, post.go makes
 // one request, and sign.go signs it according to https://www.standardwebhooks.com.
 //
 // Only one request is in flight at a time. A receiver that is down stalls the subscription, but
-// does not use up any document's retries.
+// does not count as a failed delivery, so it turns no document into a dead letter.
 //
 // A user who defines a webhook must not be able to read other services through it. Connections are
 // therefore made only through egress.Policy, redirects are not followed, and errors quote nothing
-// from a response except a property that is meant for that purpose. Errors name the receiver only
-// by its host, because the rest of a URL is often a credential.
+// from the body of a response except its Error properties. Errors name the receiver only by its
+// host, because the rest of a URL is often a credential.
 //
 // The package starts no goroutines other than those of net/http.
 package webhook

@@ -18,10 +18,12 @@ type message struct {
 	items []subscription.Item
 }
 
-// newMessage builds a message from some items of a batch, and all of the batch's includes.
+// newMessage builds a message from items, which are all or part of batch, and from all of the
+// batch's includes.
 func (s *sender) newMessage(batch *subscription.Batch, items []subscription.Item) *message {
-	// The message ID is derived only from values that a failover does not change. It contains no
-	// dot, because dots separate the parts of the signed content.
+	// The message ID is derived only from values that a failover does not change, so that the
+	// receiver can recognize a repeated message even if another node sends it. It contains no dot,
+	// because dots separate the parts of the signed content.
 	sum, size := sha256.New(), 256+len(batch.Includes)
 	fmt.Fprintf(sum, "%q%d", s.DatabaseID, s.def.ID)
 	for i := range items {

@@ -21,12 +21,13 @@ import (
 type resultKind uint8
 
 const (
-	resultAccepted    resultKind = iota // 2xx
-	resultRejected                      // 4xx: the documents fail
-	resultGone                          // 410: the receiver wants no more requests
-	resultServerError                   // 500: the receiver ran and failed, possibly because of a document
-	resultUnavailable                   // no response, 3xx, 408, 429 or another 5xx: no document is at fault
-	resultNotSent                       // a secret or a setting of this node prevented the request
+	resultAccepted resultKind = iota // 2xx
+	resultRejected                   // 4xx other than 408, 410 and 429: the documents fail
+	resultGone                       // 410: the receiver wants no more requests
+	// 500, or 2xx with an invalid Failed list: the receiver failed, possibly because of a document
+	resultServerError
+	resultUnavailable // no response, 3xx, 408, 429 or another 5xx: no document is at fault
+	resultNotSent     // a secret or a setting of this node prevented the request
 )
 
 // postResult is the result of one request.
@@ -53,7 +54,8 @@ func (s *sender) post(ctx context.Context, msg *message) postResult {
 	timestamp := strconv.FormatInt(time.Now().Unix(), 10)
 	request.Header = http.Header{
 		"Content-Type": {"application/json"}, "User-Agent": {"Rookery"}, "webhook-id": {msg.id}, "webhook-timestamp": {timestamp},
-		// not sent, but lets net/http retry on a new connection if the receiver closed an idle one
+		// A nil value is not sent, but makes net/http treat the request as idempotent, so that it
+		// retries on a new connection if the receiver has closed an idle one.
 		"Idempotency-Key": nil,
 	}
 	if len(keys) > 0 {
@@ -65,7 +67,7 @@ func (s *sender) post(ctx context.Context, msg *message) postResult {
 	}
 	defer func() { _ = response.Body.Close() }() // nothing more is needed from the body
 	body, err := io.ReadAll(io.LimitReader(response.Body, responseBytesMax+1))
-	if err != nil { // the missing part may have listed failures
+	if err != nil { // not accepted, whatever the status: the unread part of the body may have listed failures
 		return s.classifyError(ctx, msg, err)
 	}
 	return s.classifyResponse(msg, response, body)
@@ -73,6 +75,7 @@ func (s *sender) post(ctx context.Context, msg *message) postResult {
 
 var errTimeout = errors.New("timeout")
 
+// classifyError returns the result for a request that got no complete response.
 func (s *sender) classifyError(ctx context.Context, msg *message, err error) postResult {
 	if refused, ok := errors.AsType[*egress.RefusedError](err); ok {
 		return postResult{kind: resultNotSent, err: fmt.Errorf("cannot call the webhook: %w", refused)}
@@ -81,13 +84,16 @@ func (s *sender) classifyError(ctx context.Context, msg *message, err error) pos
 	if errors.Is(context.Cause(ctx), errTimeout) {
 		reason = fmt.Sprintf("timed out after %v (Webhook.Timeout)", s.timeout)
 	}
-	reason, _, _ = strings.Cut(reason, `"`) // net/http quotes URLs, and whatever a peer sent instead of HTTP
+	// Drop everything from the first quotation mark on. The errors of net/http quote the URL, which
+	// may be a credential, and whatever the peer sent instead of HTTP.
+	reason, _, _ = strings.Cut(reason, `"`)
 	return postResult{
 		kind: resultUnavailable,
 		err:  fmt.Errorf("no response from %s for %s: %s", s.address.Host, msg.describeDocuments(), strings.TrimRight(reason, ": ")),
 	}
 }
 
+// classifyResponse returns the result for a complete response; see resultKind.
 func (s *sender) classifyResponse(msg *message, response *http.Response, body []byte) postResult {
 	status := response.StatusCode
 	result := postResult{kind: resultUnavailable, status: status, retryAfter: parseRetryAfter(response.Header.Get("Retry-After"), time.Now())}
@@ -116,8 +122,9 @@ func (s *sender) classifyResponse(msg *message, response *http.Response, body []
 	return result
 }
 
-// maskURLSecrets masks the parts of the URL that may be credentials in a receiver's message, and
-// truncates the message.
+// maskURLSecrets returns text, an error message from the receiver, with the path and the query
+// values of address masked, because they may be credentials. It truncates the result to
+// reasonBytesMax.
 func maskURLSecrets(text string, address *url.URL) string {
 	parts := []string{address.RawQuery, address.EscapedPath(), address.Path}
 	for _, values := range address.Query() {

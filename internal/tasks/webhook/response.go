@@ -15,9 +15,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/subscription"
 )
 
-// parseFailures parses the Failed property of a 2xx response. Receivers that do not know this
-// property may respond with anything. A list that cannot be understood is an error, though, because
-// ignoring it would acknowledge documents that have failed.
+// parseFailures parses the Failed property of a 2xx response, in which a receiver lists the
+// documents that it could not process:
+//
+//	{"Failed": [{"Id": "orders/1", "Error": "no stock", "RetryAfter": "00:01:00"}]}
+//
+// Receivers that do not know this property may respond with anything, so a body without such an
+// array means that nothing has failed. A list that cannot be understood is an error, though,
+// because ignoring it would acknowledge documents that have failed.
 func parseFailures(body []byte, sent []subscription.Item) ([]subscription.Failure, error) {
 	body = bytes.TrimSpace(body)
 	if !bytes.HasPrefix(body, []byte("{")) || !bytes.Contains(body, []byte(`"Failed"`)) {
@@ -41,7 +46,8 @@ func parseFailures(body []byte, sent []subscription.Item) ([]subscription.Failur
 		if !ok {
 			return nil, errors.New(`each entry of Failed must be {"Id": …, "Error": …} with the ID of a document in the request`)
 		}
-		delay, _ := timespan.Parse(stringField(item, "RetryAfter")) // an invalid value selects the default
+		// a missing or invalid value gives 0, which selects the subscription's backoff
+		delay, _ := timespan.Parse(stringField(item, "RetryAfter"))
 		delay = min(delay, documentRetryAfterMax)
 		failed = append(failed, subscription.Failure{
 			ID: id, Error: cmp.Or(stringField(item, "Error"), "the receiver reported a failure"), RetryAfter: delay,

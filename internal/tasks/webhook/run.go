@@ -15,8 +15,10 @@ import (
 type Options struct {
 	Database   string // the database name, sent to the receiver
 	DatabaseID string // the same on all nodes
-	Policy     egress.Policy
-	Secrets    redact.Source
+	// Policy restricts the addresses to which the webhook may connect.
+	Policy egress.Policy
+	// Secrets provides the signing secrets that the webhook names.
+	Secrets redact.Source
 	// Jitter returns a random number in [0, 1).
 	Jitter func() float64
 }

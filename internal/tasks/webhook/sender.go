@@ -22,11 +22,12 @@ type sender struct {
 	timeout   time.Duration
 
 	worker  Worker
-	backoff time.Duration // the last pause before jitter; reset to 0 by an accepted request
+	backoff time.Duration // length of the last pause, without jitter; reset to 0 by an accepted request
 }
 
-// deliver posts some items of a batch until the receiver has accepted or rejected each one. It
-// returns ctx.Err(), an error of the worker, or a *GoneError.
+// deliver posts items, which are all or part of batch, until the receiver has accepted or rejected
+// each one, and returns those that have failed. The error is ctx.Err(), an error of the worker, or
+// a *GoneError.
 func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items []subscription.Item) ([]subscription.Failure, error) {
 	msg, serverErrors := s.newMessage(batch, items), 0
 	for {
@@ -47,7 +48,9 @@ func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items [
 		case result.kind == resultGone:
 			return nil, &GoneError{Reason: result.err.Error()}
 		case result.kind == resultRejected, result.kind == resultServerError && s.blamesDocuments(items, serverErrors):
-			s.worker.Report(nil) // from here on, the error is recorded with the documents
+			// clear the worker's error, because this one is recorded with the failed documents
+			// instead
+			s.worker.Report(nil)
 			if len(items) == 1 || rejectsSender(result.status) {
 				return msg.failures(result.err), nil
 			}
@@ -59,8 +62,8 @@ func (s *sender) deliver(ctx context.Context, batch *subscription.Batch, items [
 	}
 }
 
-// deliverEach posts the items one by one to find the faulty items, so that the others do not use up
-// a retry.
+// deliverEach posts the items of a rejected message one by one to find the faulty items, so that no
+// failed delivery is counted against the others.
 func (s *sender) deliverEach(
 	ctx context.Context, batch *subscription.Batch, items []subscription.Item,
 ) (failed []subscription.Failure, err error) {
@@ -74,24 +77,28 @@ func (s *sender) deliverEach(
 	return failed, nil
 }
 
-// blamesDocuments reports whether status 500 should count as a failure of the documents.
+// blamesDocuments reports whether status 500 should count as a failure of the documents rather than
+// as an outage of the receiver. That requires a subscription with a retry limit, and a message that
+// has got that status serverErrorsMax times. A message with a document that was delivered before is
+// blamed at once, so that this document does not hold up the others again.
 //
 // The only way to distinguish a bad document from a broken receiver is to send another document.
 // The backoff limits the damage of a wrong guess: only an accepted request resets it, so a receiver
-// that fails every request sees fewer and fewer documents. A document that has failed before is
-// blamed at once, so that it does not hold up the others again.
+// that fails every request sees fewer and fewer documents.
 func (s *sender) blamesDocuments(items []subscription.Item, serverErrors int) bool {
 	return s.def.Retries > 0 &&
 		(serverErrors >= serverErrorsMax || slices.ContainsFunc(items, func(item subscription.Item) bool { return item.Try > 1 }))
 }
 
-// rejectsSender reports whether a status rejects the sender, and so would be the same for every
-// document.
+// rejectsSender reports whether a status rejects the request's credentials or method rather than
+// its documents. Posting the documents one by one would then give the same result for each.
 func rejectsSender(status int) bool {
 	return status == http.StatusUnauthorized || status == http.StatusMethodNotAllowed
 }
 
-// wait reports the failure to the worker, and pauses before the next request.
+// wait reports the failure to the worker, and pauses before the next request: for recheckInterval
+// if the request was not sent, and otherwise for the growing backoff or the receiver's Retry-After,
+// whichever is longer.
 func (s *sender) wait(ctx context.Context, result postResult) error {
 	delay, reported := recheckInterval, result.err
 	if result.kind != resultNotSent {

@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/redact"
 )
 
-// secretPrefix marks a secret as intended for webhooks. No other secret is used as a key, because a
-// signature would let the receiver guess a password offline.
+// secretPrefix begins the value of a secret that is intended for webhooks. A secret without it is
+// never used as a key. Otherwise a user could name any stored secret, such as a password, and then
+// use the signatures to guess it offline.
 const secretPrefix = "whsec_"
 
 // loadSigningKeys returns the keys of the named secrets, ignoring empty names. Secrets are read for

@@ -37,19 +37,26 @@ func (s secrets) Secret(name string) (redact.Value, error) {
 	return redact.Value{}, fmt.Errorf("secret %q does not exist", name)
 }
 
-// fixture runs a webhook with a fake worker and a fake receiver, in a synctest bubble and without a
-// network. It records the events.
+// fixture runs a webhook in a synctest bubble, without a network, and records the events. It plays
+// three roles: the webhook.Worker that supplies the batches, and the receiver's net.Listener and
+// http.Handler.
 type fixture struct {
-	def         state.Subscription
-	options     webhook.Options
-	batches     [][]string // document IDs; a trailing "!" marks a document that has failed before
+	def     state.Subscription
+	options webhook.Options
+	// one-letter document IDs; a trailing "!" marks a document that has failed before, and so has
+	// Try 2
+	batches [][]string
+	// respond writes the receiver's response to a request with the given concatenated document IDs.
+	// If it is nil, the response is an empty 200.
 	respond     func(w http.ResponseWriter, r *http.Request, ids string)
 	fencedAfter time.Duration // when another node takes over the subscription; 0 means never
 
-	conns    chan net.Conn
-	start    time.Time
-	mu       sync.Mutex // guards the fields below
-	events   []string
+	conns  chan net.Conn
+	start  time.Time
+	mu     sync.Mutex // guards the fields below
+	events []string
+	// reported holds the errors passed to Report, and the error and delay of each failure passed to
+	// Ack.
 	reported []string
 	requests []*http.Request
 	bodies   []string
@@ -83,6 +90,9 @@ func newFixture(batches ...[]string) *fixture {
 
 // run runs the webhook for at most an hour, and returns the recorded events. "ab@3" is a request
 // with the documents a and b after 3 seconds, and "ack -b" is an acknowledgement in which b failed.
+//
+// It also checks that no error leaks the signing secret, a token from the URL, or the word
+// "private", which tests put into responses that must not be quoted.
 func (fx *fixture) run(t *testing.T) string {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -103,7 +113,8 @@ func (fx *fixture) run(t *testing.T) string {
 	return strings.Join(fx.events, ", ")
 }
 
-// wantEvents runs the webhook, and checks its events and that the reported errors contain reported.
+// wantEvents runs the webhook and checks its events. The argument reported must occur in the
+// reported errors; if it is empty, there must be no errors.
 func (fx *fixture) wantEvents(t *testing.T, events, reported string) {
 	t.Helper()
 	if got := fx.run(t); got != events {
@@ -249,6 +260,8 @@ func TestRun_SignsRetriesWithSameMessageID(t *testing.T) {
 	}
 }
 
+// Each case posts one batch with the documents a and b. It gives the expected events (see
+// fixture.run), a substring of the reported errors, and the receiver's responses (see respondWith).
 func TestRun_RetriesOrFailsDocumentsByResponse(t *testing.T) {
 	check := func(events, reported string, responses ...string) {
 		t.Helper()
@@ -265,13 +278,14 @@ func TestRun_RetriesOrFailsDocumentsByResponse(t *testing.T) {
 	check("ab@0, ab@1, ack", "each entry of Failed", `200 {"Failed":[{"id":"b"}]}`)
 	check("ab@0, ab@1, ack", "is not JSON of at most", `200 {"Failed":[{"Id":"b","Error":"`+large+`"}]}`)
 	check("ab@0, ab@1, ack", "unexpected EOF", "raw HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n{")
-	// A rejection fails only the documents that are also rejected individually, unless it concerns
-	// the sender.
+	// After a rejection, the documents are posted one by one, and only those that are rejected
+	// again fail. Status 401 would be the same for each, so all fail at once.
 	check("ab@0, a@0, b@0, ack -b", `receiver.test responded with 422 Unprocessable Entity for document "b": no ***, no ***`,
 		"413", "200", `422 {"Error":"no /hooks/path-token, no query-token"}`)
 	check("ab@0, ack -a -b", "401 Unauthorized", "401 private")
 	check(`ab@0, disabled: receiver.test responded with 410 Gone for 2 documents, starting with "a"`, "", "410")
-	// None of these responses uses up a retry.
+	// None of these responses counts as a failed delivery: the same request is repeated after a
+	// pause.
 	check("ab@0, ab@1, ab@3, ab@7, ab@15, ab@31, ack", "next try at 2000-01-01T00:00:31Z", "502 private", "503", "504", "408", "429")
 	check("ab@0, ab@90, ab@92, ack", "429", "429/90", "503/1")
 	check("ab@0, ab@1, ack", "redirects are not followed", "307")
@@ -279,6 +293,10 @@ func TestRun_RetriesOrFailsDocumentsByResponse(t *testing.T) {
 	check("ab@0, ab@1, ack", "no response from receiver.test", "raw private banner\r\n")
 }
 
+// The receiver responds with 500 to every request that contains the document x. If the subscription
+// has a retry limit, x fails after three such responses, or after one if it has failed before. In
+// the last case every request fails, so the backoff keeps growing, and only 6 of 100 documents are
+// given up within an hour.
 func TestRun_FailsDocumentThatAlwaysCausesStatus500(t *testing.T) {
 	newPoisonedFixture := func(retries int, batches ...[]string) *fixture {
 		fx := newFixture(batches...)
@@ -304,6 +322,8 @@ func TestRun_FailsDocumentThatAlwaysCausesStatus500(t *testing.T) {
 	}
 }
 
+// Jitter shortens the pauses of 10 and then 20 seconds by a tenth. The request that is due after 63
+// seconds is not sent, because another node has taken over.
 func TestRun_BacksOffWithJitterUntilFenced(t *testing.T) {
 	fx := newFixture(ids("a")).respondWith("503", "503", "503", "503", "503")
 	fx.def.RetryAfter, fx.def.RetryAfterMax, fx.fencedAfter = 10*time.Second, 20*time.Second, time.Minute

@@ -3,7 +3,8 @@
 //	go run ./test/released/record NAME
 //
 // Run it in the root of the checkout. It takes a few minutes, and needs sh and curl. With -backups,
-// it records small backups of each kind instead.
+// it records small backups of each kind instead. The binary in ROOKERY_BIN makes those backups if
+// that variable is set.
 package main
 
 import (

@@ -35,6 +35,9 @@ func CorruptPages(disk *memfs.FS, seed uint64, share float64) map[page.No]bool {
 	return corrupted
 }
 
+// corruptPage damages p, which is a page of file, in one of six ways. It zeroes the page, flips a
+// bit, overwrites the second half with other bytes of the file as a torn write might, replaces the
+// page with another page, or fills it with random bytes, with or without its page number.
 func corruptPage(random *rand.Rand, p, file []byte) {
 	switch random.IntN(6) {
 	case 0:

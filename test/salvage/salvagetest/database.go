@@ -27,6 +27,7 @@ const (
 )
 
 // Database is an environment with documents, together with the expected results of salvaging it.
+// The keys of all its maps are lowercase document IDs.
 type Database struct {
 	Disk *memfs.FS
 	// Versions holds the JSON of every version that was ever committed, as clients read it, by
@@ -47,11 +48,12 @@ type Database struct {
 	now        time.Time
 }
 
-// Live describes a document that exists in the final state.
+// LiveDocument describes a document that exists in the final state.
 type Live struct {
 	JSON string
-	// Slot is the data page that holds the row, or the pointer to its overflow run. First and Last
-	// are the pages that hold the row's bytes: either Slot, or the run.
+	// SlotPage is the data page that holds the row, or the pointer to its overflow run. First and
+	// Last are the first and the last page that hold the row's bytes: either SlotPage, or the ends
+	// of the run.
 	Slot, First, Last page.No
 }
 
@@ -75,7 +77,7 @@ type Shape struct {
 	// Compress compresses all documents, with dictionaries once they have been trained.
 	Compress bool
 
-	// makes Build return with the environment still open, for BuildTorn
+	// stayOpen makes Build return with the environment still open, for BuildTorn.
 	stayOpen bool
 }
 
@@ -129,7 +131,8 @@ func (d *Database) crash(t testing.TB, mode memfs.CrashMode, seed uint64) {
 	d.Disk = disk
 }
 
-// flush flushes to the data file, and syncs it half of the time.
+// flush flushes to the data file. Half of the time, it also syncs the file, and adds all live
+// documents to d.Synced.
 func (d *Database) flush(t testing.TB) {
 	t.Helper()
 	must(t, d.env.Flush())

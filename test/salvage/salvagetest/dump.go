@@ -52,7 +52,7 @@ func ReadDump(t testing.TB, fs vfs.FS, name string) map[string]string {
 	return documents
 }
 
-// rowID returns the lowercase document ID of a row.
+// rowDocumentID returns the lowercase document ID in the row of a document or a tombstone.
 func rowID(t testing.TB, b []byte) string {
 	t.Helper()
 	r, _, err := row.Decode(b)

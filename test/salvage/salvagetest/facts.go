@@ -26,12 +26,16 @@ import (
 )
 
 // Facts describes the content of a database as a set of facts: one line of text for each document,
-// revision, conflicting version, attachment, counter and time series entry. Each fact maps to a key
-// that identifies the rows in which its item is stored. Etags and change vectors are omitted,
-// because they differ in an imported copy.
+// revision, conflicting version, attachment, counter and time series entry, such as "counter of
+// Docs/1: Likes is 3". The first word is the kind of the fact. Etags and change vectors are
+// omitted, because they differ in an imported copy.
+//
+// Each fact maps to a key that identifies the rows in which its item is stored. factKeys derives
+// the same keys from the rows, which lets a Fixture find the pages of each fact.
 type Facts map[string]string
 
-// CollectFacts returns the facts of everything in a database.
+// CollectFacts returns the facts of everything in a database. It also fails the test if the store
+// is inconsistent, if revisions are out of order, or if an attachment does not match its hash.
 func CollectFacts(t testing.TB, db *database.DB) Facts {
 	t.Helper()
 	f := Facts{}
@@ -69,7 +73,7 @@ func (f Facts) addCurrent(t testing.TB, db *database.DB, id string) {
 		if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
 			for v, err := range db.Store().Versions(tx, id) {
 				must(t, err)
-				if !v.Deleted { // any of the versions may be the only one that survives
+				if !v.Deleted { // if the other versions are lost, salvage writes this one as the document
 					f.addDocument(t, db, tx, &v.Document)
 				}
 				f.addVersions([]docstore.Version{v, {}})
@@ -86,9 +90,9 @@ func (f Facts) addCurrent(t testing.TB, db *database.DB, id string) {
 	}))
 }
 
-// addVersions adds the facts for the versions of a document in conflict. It skips versions without
-// an ID. A caller can end the list with one, to have the facts added even if all versions are
-// deletions.
+// addVersions adds the facts for the versions of a document in conflict. It adds nothing if all
+// versions are deletions, unless the list ends with a zero Version. addCurrent appends that marker,
+// which yields no fact itself, because it passes the versions one at a time.
 func (f Facts) addVersions(versions []docstore.Version) {
 	if docstore.MainVersion(versions) < 0 && versions[len(versions)-1].ID != "" {
 		return // nothing remains of a document whose versions are all deletions
@@ -152,7 +156,8 @@ func (f *Fixture) locate(t testing.TB) {
 	t.Helper()
 	pagesByKey := map[string][]page.No{}
 	must(t, f.db.View(func(tx *storage.ReadTx) error {
-		hashByNumber := map[string]string{} // content hashes, by content number
+		// the hash of each attachment content, by the number that its chunks refer to
+		hashByNumber := map[string]string{}
 		for _, table := range []string{"documents", "conflicts", "revisions", "counters", "timeseries", "blobs", "blob-chunks"} {
 			rows, ok := tx.Sections(table)
 			if !ok {
@@ -183,8 +188,9 @@ func (f *Fixture) locate(t testing.TB) {
 	}
 }
 
-// extensionOwner returns the ID of the document without which a fact about an extension cannot be
-// recovered. ok is false for documents and revisions.
+// extensionOwner returns the ID of the document to which the attachment, counter or time series
+// entry in a fact belongs. Such a fact cannot be recovered without that document. ok is false for
+// all other kinds of fact.
 func extensionOwner(fact string) (id string, ok bool) {
 	kind, rest, _ := strings.Cut(fact, " of ")
 	id, _, _ = strings.Cut(rest, ":")
@@ -202,7 +208,10 @@ func FactDocumentID(fact string) (id string, ok bool) {
 	return id, ok
 }
 
-// factKeys returns the keys of all facts that depend on a row.
+// factKeys returns the keys (see Facts) of all facts that depend on a row. The chunks of an
+// attachment's content refer to it by a number, and facts by its hash. factKeys therefore records
+// the hash in hashByNumber when it gets a row of the table "blobs", and the caller must pass those
+// rows before the chunks.
 func factKeys(t testing.TB, r *row.Row, hashByNumber map[string]string) (keys []string) {
 	t.Helper()
 	switch r.Kind() {
@@ -230,7 +239,7 @@ func factKeys(t testing.TB, r *row.Row, hashByNumber map[string]string) (keys []
 			entry := c.Entry()
 			keys = append(keys, entryKey(id, name, &entry))
 		}
-	case 5: // a content row, with the hash and then the number
+	case 5: // a row of the table "blobs": field 0 is a content's hash, and field 1 its number
 		hashByNumber[string(r.Field(1))] = blob.Hash(r.Field(0)).String()
 	case blobrow.ChunkKind:
 		if hash, ok := hashByNumber[string(r.Field(blobrow.FieldChunkKey)[:8])]; ok {

@@ -44,7 +44,8 @@ type Fixture struct {
 
 // FixtureShape configures the database that BuildFixture creates.
 type FixtureShape struct {
-	Seed                uint64
+	Seed uint64
+	// Ops is the number of random writes.
 	Ops                 int
 	Encrypted, Compress bool
 	Crash               bool // leave the files as a power cut would
@@ -108,7 +109,8 @@ func fixtureOptions(fsys vfs.FS, dir string) database.Options {
 	}
 }
 
-// randomWrite applies one random write to a document or its extensions.
+// randomWrite applies one random write to a document or its extensions. It is not an error if the
+// write is rejected because the document does not exist or is in conflict.
 func (f *Fixture) randomWrite(t testing.TB, id string) {
 	t.Helper()
 	err := f.db.Do(context.Background(), f.randomCommand(t, id))

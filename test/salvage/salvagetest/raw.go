@@ -14,14 +14,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// BuildRaw creates an environment with the given cells in one set of sections. Tests use it for
-// rows that no store would write.
+// BuildRaw creates an environment that stores the given values where a table would store its rows
+// (see package section), but without any table or index. The values need not be valid rows, so
+// tests use it for rows that no store would write.
 func BuildRaw(t testing.TB, cells ...[]byte) *memfs.FS {
 	t.Helper()
 	return BuildRawDeleted(t, 0, cells...)
 }
 
-// BuildRawDeleted is like BuildRaw, but then deletes the first n cells, without tombstones.
+// BuildRawDeleted is like BuildRaw, but then deletes the first n values, without tombstones.
 func BuildRawDeleted(t testing.TB, n int, cells ...[]byte) *memfs.FS {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())
@@ -63,7 +64,8 @@ func BuildRawDeleted(t testing.TB, n int, cells ...[]byte) *memfs.FS {
 	return disk
 }
 
-// Fields returns the fields of a document row, for tests to modify.
+// Fields returns the fields of a valid document row without a collection, for tests to modify. The
+// constants docrow.FieldKey to docrow.FieldData are their indexes.
 func Fields(id string, etag int64, body []byte) [][]byte {
 	return [][]byte{
 		docrow.AppendFolded(nil, id), []byte(id), binary.BigEndian.AppendUint64(nil, uint64(etag)), []byte("A:1-2ZYfAzcv8Ee+U/12oFmTJQ"),

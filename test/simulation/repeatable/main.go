@@ -21,9 +21,12 @@ import (
 	"strings"
 )
 
-// edit replaces text that must occur exactly once in a file of the standard library.
+// edit replaces the text before, which must occur exactly once in a file of the standard library,
+// with the text after.
 type edit struct{ file, before, after string }
 
+// edits lists all changes to the standard library. The first six give each bubble its own sequence
+// of random numbers, and make runtime.rand, select and the ordering of timers draw from it.
 var edits = []edit{
 	{
 		"runtime/synctest.go",
@@ -103,7 +106,8 @@ func (b *synctestBubble) draw() uint64 {
 	{"runtime/chan.go", "\tlock mutex\n}\n", "\tlock mutex\n\tserial uintptr\n}\n\nvar channelsMade atomic.Uintptr\n"},
 	{"runtime/chan.go", "\tc.dataqsiz = uint(size)\n", "\tc.dataqsiz = uint(size)\n\tc.serial = channelsMade.Add(1)\n"},
 	{"runtime/select.go", "sortkey() uintptr {\n\treturn uintptr(unsafe.Pointer(c))\n", "sortkey() uintptr {\n\treturn c.serial\n"},
-	// Never preempt a goroutine for running long, or for a slow system call.
+	// Never preempt a goroutine for running long, or for a slow system call. Also turn off the
+	// scheduler's periodic check of the global run queue, and the starvation mode of mutexes.
 	{"runtime/proc.go", "func retake(now int64) uint32 {\n", "func retake(now int64) uint32 {\n\tif now != 0 {\n\t\treturn 0\n\t}\n"},
 	{"runtime/proc.go", "if pp.schedtick%61 == 0 && !sched.runq.empty() {", "if false {"},
 	{"internal/sync/mutex.go", "starvationThresholdNs = 1e6", "starvationThresholdNs = 1 << 60"},

@@ -51,7 +51,8 @@ func newAPIKeyCommand() *cobra.Command {
 	return cmd
 }
 
-// apiKey is an API key as it appears in requests and responses.
+// apiKey is an API key as it appears in requests and responses. ID identifies the key, and is not
+// secret. Key is the complete secret text, which only the response that creates the key contains.
 type apiKey struct {
 	ID                 string `json:"Id,omitempty"`
 	Key, Account, Name string `json:",omitempty"`
@@ -123,7 +124,8 @@ func createAPIKey(cmd *cobra.Command, server string, k apiKey, w io.Writer) erro
 }
 
 // newAPIKeyEditCommand returns "api-key edit". Properties whose flags are not given keep their
-// values.
+// values. The route replaces the clearance and the permissions, so the command sends the old ones
+// back; the server itself keeps the old name if the new one is empty.
 func newAPIKeyEditCommand() *cobra.Command {
 	var key apiKey
 	cmd := &cobra.Command{

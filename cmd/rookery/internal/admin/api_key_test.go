@@ -13,6 +13,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server/errcode"
 )
 
+// runAPIKey runs a subcommand of "api-key", whose output or error must contain want; an empty want
+// requires that there is no output. wantStatus sends a request over plain HTTP, with X-Forwarded
+// headers that falsely claim a local TLS client, which the server must ignore.
+//
+// The test also makes likely mistakes: it tries to overwrite a key file, names a file that holds no
+// key, and passes the key itself in place of a file name or an ID. No error message may repeat the
+// key.
 func TestAPIKey_AuthenticatesFromCreationUntilRevocation(t *testing.T) {
 	dir := t.TempDir()
 	httpsURL, httpURL, stop := clitest.StartSecured(t, dir)

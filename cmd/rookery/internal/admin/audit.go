@@ -79,6 +79,8 @@ func auditDir(dir string) (string, error) {
 	return filepath.ToSlash(dir), err
 }
 
+// listAudit prints up to limit entries from a node or a directory, newest first. The column Count
+// is 1, except for an entry that summarizes several refused requests.
 func listAudit(cmd *cobra.Command, source string, before uint64, limit int) error {
 	type row struct {
 		Number                                  uint64

@@ -39,7 +39,8 @@ The old authority is retired when all have done so. Client certificates stay val
 }
 
 // callAndPrintAuthority sends a request, and prints the authorities and the node certificates in
-// its response.
+// its response. There are several authorities during a rotation. A node's certificate is Current if
+// it comes from the authority that now signs new certificates.
 func callAndPrintAuthority(cmd *cobra.Command, method, address string) error {
 	var resp struct {
 		Authorities []struct {

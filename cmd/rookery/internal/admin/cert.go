@@ -146,6 +146,8 @@ func extractZipFile(w io.Writer, archive []byte, name string) error {
 	return err
 }
 
+// addCertificate registers the existing certificate in fileName. It sends the certificate and its
+// issuers, but not the private key that the file may also contain.
 func addCertificate(cmd *cobra.Command, address, fileName string, c certificate) error {
 	data, err := os.ReadFile(fileName)
 	if err != nil {

@@ -77,12 +77,15 @@ Without --dns-hook and --http, it prints the persistent DNS record to add, if th
 	return cli.UsesFiles(cmd)
 }
 
+// orderCertificateIfDue implements "cert acme". It orders a certificate unless dir already has one
+// that is not due for renewal, and writes the current one to certificate.pem in dir. The directory
+// also holds the state of the ACME client between runs.
 func orderCertificate(cmd *cobra.Command, settings config.ACME, dir string) (err error) {
 	// Catch signals so that the DNS hook is terminated too.
 	ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	fsys := vfs.OS()
-	// Loopback is allowed because the user typed the URL.
+	// Allow an ACME server on a loopback address, because the URL comes from the local user.
 	transport, err := acme.NewTransport(egress.Policy{AllowLoopback: true}, fsys, settings.CAPath)
 	if err != nil {
 		return err

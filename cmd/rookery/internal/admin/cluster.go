@@ -83,7 +83,9 @@ func newClusterCommand() *cobra.Command {
 	return cmd
 }
 
-// newMembershipCommand returns a membership command that takes a URL and the tag of a node.
+// newMembershipCommand returns a command that changes one node's membership in the cluster. The
+// command takes a URL and the tag of the node, sends the tag to the route with the given method and
+// path, and confirms the change with pastVerb, such as "promoted".
 func newMembershipCommand(use, short, method, path, pastVerb string) *cobra.Command {
 	return withForceFlag(&cobra.Command{
 		Use: use + " URL TAG", Short: short, Args: cobra.ExactArgs(2),
@@ -93,8 +95,8 @@ func newMembershipCommand(use, short, method, path, pastVerb string) *cobra.Comm
 	})
 }
 
-// withForceFlag adds --force to a membership command. The flag overrides the server's majority
-// check.
+// withForceFlag adds --force to a membership command. Without the flag, the server refuses a change
+// after which the responding nodes would not be a majority.
 func withForceFlag(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().Bool("force", false, "make the change even if the nodes that respond are no majority afterwards")
 	return cmd

@@ -108,6 +108,9 @@ type eventReader struct {
 	lastPage    eventsPage // the page that was printed last
 }
 
+// fetch returns up to size events that match the filters. If after is empty, these are the newest
+// events, newest first. Otherwise they are the events that follow the event with that number,
+// oldest first.
 func (r *eventReader) fetch(ctx context.Context, size int, after string) (page eventsPage, err error) {
 	ctx, cancel := context.WithTimeout(ctx, eventsRequestTimeout)
 	defer cancel()
@@ -189,6 +192,7 @@ func (r *eventReader) print(page eventsPage) error {
 	return cli.PrintRows(r.out, r.format, rows)
 }
 
+// eventText returns the text of e. If e summarizes repeats of an event, it adds their number.
 func eventText(e eventlog.Event) string {
 	if e.Count == 0 {
 		return e.Text

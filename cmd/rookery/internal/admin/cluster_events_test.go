@@ -55,6 +55,8 @@ func TestClusterEvents_FollowsAcrossCrash(t *testing.T) {
 	}
 }
 
+// The output or error of each command must contain the first argument of wantOutput. If that
+// argument is empty, the command must print nothing.
 func TestClusterEvents_AppliesAndValidatesFilters(t *testing.T) {
 	t.Parallel()
 	address := clitest.StartSample(t)

@@ -91,7 +91,9 @@ func showDecisions(cmd *cobra.Command, address, database string) error {
 	return cli.Show(cmd, rows)
 }
 
-// catchUpStatus describes a replica that is catching up: a promotable or a rehab.
+// catchUpStatus describes a replica that is catching up: a promotable or a rehab. Node, Mentor and
+// Replaces are node tags; Replaces is set if the replica is to take the place of another. Status is
+// the API's name for the replica's state, which catchUpRows translates for the user.
 type catchUpStatus struct{ Node, Role, Mentor, Replaces, Status string }
 
 // catchUpRows returns a table row for each replica that is not a member of its database group.

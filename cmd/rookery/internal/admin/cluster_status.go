@@ -15,6 +15,10 @@ import (
 )
 
 // clusterReport is the response of /admin/cluster/status: one node's view of the whole cluster.
+//
+// LastHeard is the time of a node's last report, and nil if there was none. AwaySince is set once
+// the leader has marked a node that does not respond as "away" in the cluster state. A link is the
+// replication of a database from one node to another.
 type clusterReport struct {
 	Upgrade           upgradeStatus
 	ObserverSuspended bool

@@ -11,7 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// upgradeStatus is a node's report on a rolling upgrade.
+// upgradeStatus is a node's report on a rolling upgrade. Text describes State for the user. For
+// each node, Build is its product version, NewestVersion is the highest cluster version that this
+// build supports, and Obstacle explains why the node blocks the upgrade, if it does.
 type upgradeStatus struct {
 	State, Text string
 	Nodes       []struct {
@@ -51,6 +53,8 @@ Afterwards, older builds cannot run in this cluster. Nothing changes unless ever
 	return cli.Requires(access.AdminCluster, "POST /admin/cluster/upgrade", cli.WithOutput(cmd))
 }
 
+// callUpgrade returns the status of the upgrade. With the method POST, it first asks the cluster to
+// finish the upgrade.
 func callUpgrade(cmd *cobra.Command, method, address string) (status upgradeStatus, err error) {
 	text, err := cli.Call(cmd.Context(), method, address+"/admin/cluster/upgrade", "")
 	if err != nil {

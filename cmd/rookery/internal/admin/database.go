@@ -86,7 +86,8 @@ func newDatabaseActionCommand(verb, short, outcome string, action func(context.C
 }
 
 // databaseInfo is an entry of the list of databases. Every node can report it, even for a disabled
-// database.
+// database. LockMode is "Unlock" if the database may be deleted. Backup.LastProven is when a backup
+// last passed a restore drill, and zero if none has.
 type databaseInfo struct {
 	Name, LockMode        string
 	Disabled, IsEncrypted bool
@@ -195,14 +196,14 @@ func newDatabaseCreateCommand() *cobra.Command {
 	return cli.Requires(access.Operate, "PUT /admin/databases", cmd)
 }
 
-// storeEncryptionKey sends the key in file to the server, for a database that is about to be
-// created. It does nothing if file is empty.
+// storeEncryptionKey sends the key in the named file to the server, for a database that is about to
+// be created. It does nothing if no file is named.
 func storeEncryptionKey(cmd *cobra.Command, db cli.Remote, file string) error {
 	if file == "" {
 		return nil
 	}
-	// Do not send the key without TLS. The server would reject it too, but only after it has
-	// crossed the network in the clear.
+	// Do not send the key to another machine without TLS. The server would reject it too, but only
+	// after it has crossed the network in the clear.
 	if !strings.HasPrefix(db.BaseURL, "https:") && !cli.IsLoopbackURL(db.BaseURL) {
 		return errcode.SecretWithoutTLS.Errorf("%s has no TLS", db.Server().BaseURL)
 	}

@@ -38,6 +38,8 @@ type namedCode struct{ Name, Code string }
 
 func (k codeKind) noun() string { return strings.ToLower(string(k)) }
 
+// command returns the command "analyzer" or "sorter" with its subcommands. fileHelp describes the
+// file that the subcommand "put" reads.
 func (k codeKind) command(short, fileHelp string) *cobra.Command {
 	cmd := cli.WithLongHelp(&cobra.Command{Use: k.noun(), Short: short},
 		"Without DATABASE, the commands are about those that all databases share.")
@@ -61,6 +63,8 @@ func (k codeKind) command(short, fileHelp string) *cobra.Command {
 	return cmd
 }
 
+// list returns the analyzers or sorters of target. For a database, the list includes those shared
+// by all databases.
 func (k codeKind) list(cmd *cobra.Command, target cli.Remote) ([]namedCode, error) {
 	var resp map[string][]namedCode
 	err := target.Get(cmd.Context(), target.ScopedPath("/"+k.noun()+"s"), nil, &resp)
@@ -77,6 +81,8 @@ func (k codeKind) put(cmd *cobra.Command, target cli.Remote, args []string) erro
 		"%s %q saved.", k, args[0])
 }
 
+// delete deletes the analyzer or sorter named args[0]. If the name is still listed afterwards, the
+// database now uses a shared one of the same name, and delete says so.
 func (k codeKind) delete(cmd *cobra.Command, target cli.Remote, args []string) error {
 	hasName := func(c namedCode) bool { return strings.EqualFold(c.Name, args[0]) }
 	entries, err := k.list(cmd, target)

@@ -11,9 +11,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// newExpirationCommand returns the command that configures expiration or refresh. The two
-// configurations differ only in name, which is also part of the route, and in frequencyProperty,
-// the JSON property that holds the interval in seconds.
+// newExpirationCommand returns the command that configures expiration or refresh, whose
+// configurations are almost the same. The argument feature is "expiration" or "refresh", and names
+// both the command and its route. frequencyProperty is the JSON property that holds the interval in
+// seconds.
 func newExpirationCommand(name, short, frequencyProperty string) *cobra.Command {
 	var every cli.DurationFlag
 	var documentsMax uint32

@@ -15,8 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// unloadTimeout is how long a reload waits for the other nodes to unload the database. They learn
-// of a committed command within one heartbeat.
+// unloadTimeout is how long a reload waits for the other nodes to unload the database. It can be
+// short, because a healthy node learns within one Raft heartbeat that the database is disabled.
 const unloadTimeout = 5 * time.Second
 
 func newReloadCommand() *cobra.Command {

@@ -66,7 +66,8 @@ func newReplicaCommand() *cobra.Command {
 	return cmd
 }
 
-// changeDatabaseGroup sends a request that changes the database group of db. The params are
+// changeDatabaseGroup sends a request that changes the database group of db, that is, its replicas
+// and their roles. route is the part of the path after /admin/databases/. The params are
 // alternating names and values of query parameters.
 func changeDatabaseGroup(cmd *cobra.Command, db cli.Remote, method, route string, body any, params ...string) error {
 	return db.Server().Exchange(cmd.Context(), method, "/admin/databases/"+route, cli.Params(append(params, "name", db.Name)...), body, nil)

@@ -99,6 +99,9 @@ func newCollectionsCommand() *cobra.Command {
 			})))
 }
 
+// newStorageCommand returns "database storage", which prints a row for the storage environment of
+// the documents, and one for each index. The column Journals counts all of an environment's space
+// outside its data file.
 func newStorageCommand() *cobra.Command {
 	type environment struct {
 		Name, Type string

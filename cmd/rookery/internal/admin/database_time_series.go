@@ -50,7 +50,8 @@ func newTimeSeriesPolicyCommand() *cobra.Command {
 }
 
 // period is a duration in a time series policy, and also a flag value. It has a unit because months
-// have no fixed length.
+// have no fixed length. Unit is "Second" or "Month", "None" for forever, and empty if the period is
+// not set.
 type period struct {
 	Value int64
 	Unit  string
@@ -94,6 +95,9 @@ func (p *period) Set(text string) error {
 	return nil
 }
 
+// timeSeriesPolicy says how long the entries of a collection's time series are kept. A rollup
+// policy also aggregates the entries over intervals of AggregationTime, which is zero only in the
+// raw policy.
 type timeSeriesPolicy struct {
 	Name            string
 	AggregationTime period `json:",omitzero"`
@@ -146,6 +150,9 @@ func listPolicies(cmd *cobra.Command, db cli.Remote, _ []string) error {
 		"No policies: all entries are kept. Create one with rookery database time-series set."))
 }
 
+// newPolicySetCommand returns "database time-series set". The policy defaults to the raw policy,
+// and a flag that is not given keeps the policy's current value. The raw policy must have no
+// aggregation interval, and every other policy must have one.
 func newPolicySetCommand() *cobra.Command {
 	var aggregate, keep period
 	cmd := cli.DatabaseCommand("set URL/DATABASE COLLECTION [POLICY]",

@@ -42,11 +42,17 @@ Positions, secrets, preferred nodes and whether a task is paused are kept. New b
 	return cmd
 }
 
-// definitionPlan lists the differences between definition files and a database.
+// definitionPlan lists the differences between definition files and a database. The Action of a
+// change is one of these:
+//   - Create, Update or Delete.
+//   - Keep: the definition has no file, and stays because --prune was not given.
+//   - Locked: the definition stays unchanged, and the other changes are applied.
+//   - Refused: the change cannot be made, so nothing at all is applied.
 type definitionPlan struct {
 	Changes []struct{ Kind, Name, File, Action, Note, Diff string }
 	// Plan identifies this list of changes. "definitions apply" sends it back with the request that
-	// applies them.
+	// applies them, so that the server refuses if the differences are no longer the ones that the
+	// user has confirmed.
 	Plan string
 }
 
@@ -115,6 +121,8 @@ func compareDefinitions(cmd *cobra.Command, db cli.Remote, folder string, prune 
 	return files, plan, err
 }
 
+// diffDefinitions implements "definitions diff". As with diff(1), the exit code 1 means that there
+// are differences, so failures exit with 2 (cli.ExitUsage) instead.
 func diffDefinitions(cmd *cobra.Command, db cli.Remote, args []string) error {
 	switch _, plan, err := compareDefinitions(cmd, db, args[0], false); {
 	case err != nil:

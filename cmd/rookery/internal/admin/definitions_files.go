@@ -30,7 +30,8 @@ type definitionList struct{ Definitions []definitionFile }
 // identity returns a key that identifies the definition in f, even if its file was renamed.
 func (f definitionFile) identity() string {
 	var named struct{ Name string }
-	_ = json.Unmarshal(f.Definition, &named) // A setting has no Name, and is identified by its file name.
+	// A definition without a Name, such as a setting, is identified by its file name.
+	_ = json.Unmarshal(f.Definition, &named)
 	return strings.ToLower(path.Dir(f.File) + "/" + cmp.Or(named.Name, path.Base(f.File)))
 }
 

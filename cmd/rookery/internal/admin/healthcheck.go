@@ -20,6 +20,12 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
+// newHealthcheckCommand returns "healthcheck". It checks a database with the database's own route,
+// and a server with /info/tcp or, for --local, /build/version. The query parameters make those two
+// routes fail on a node that its cluster refuses.
+//
+// A path in the URL is either a database or the prefix under which a proxy serves the server. It is
+// taken as a prefix if it has several segments, or if the API responds under it.
 func newHealthcheckCommand() *cobra.Command {
 	var timeout time.Duration
 	var server, database string
@@ -51,7 +57,7 @@ func newHealthcheckCommand() *cobra.Command {
 				address = cli.Address{Server: address.Server + "/" + address.Path}
 			}
 			switch address.Database = cmp.Or(database, address.Database); {
-			case local: // The other routes need credentials on a secured server.
+			case local: // Of the three routes, only this one needs no credentials on a secured server.
 				err = address.Remote().Exchange(ctx, http.MethodGet, "/build/version", url.Values{"health": {"check"}}, nil, nil)
 			case address.Database == "":
 				err = address.Remote().Exchange(ctx, http.MethodGet, "/info/tcp", url.Values{"tcp": {"health-check"}}, nil, nil)

@@ -185,8 +185,9 @@ func newIndexErrorsCommand() *cobra.Command {
 			})))
 }
 
-// newIndexChangeCommand returns a command that sends a request for each index in its arguments. It
-// checks that all of the indexes exist before it changes any.
+// newIndexChangeCommand returns a command that sends a request for each index in its arguments, and
+// confirms each with pastVerb. It checks that all of the indexes exist before it changes any.
+// method is the HTTP method, which may be the API's nonstandard RESET.
 func newIndexChangeCommand(verb, short, method, path, pastVerb string) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME…", short, cli.NonEmptyArgs(2, cli.Unlimited),
 		func(cmd *cobra.Command, db cli.Remote, names []string) error {

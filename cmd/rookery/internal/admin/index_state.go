@@ -11,8 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// indexStateCommands returns the commands that change the state of indexes, and the commands that
-// inspect an index.
+// indexStateAndReportCommands returns the commands that change the state of indexes, and the
+// commands that report on an index or a definition.
 func indexStateCommands() []*cobra.Command {
 	return []*cobra.Command{
 		cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/indexes/stop",
@@ -45,8 +45,9 @@ func indexStateCommands() []*cobra.Command {
 	}
 }
 
-// newIndexModeCommand returns a command that sets a property of an index to one of choices (see
-// [cli.ParseChoice]).
+// newIndexModeCommand returns a command that sets the lock mode or the priority of an index to one
+// of choices (see [cli.ParseChoice]). verb names both the command and its route, /indexes/set-VERB.
+// property is the JSON property that holds the choice in the request.
 func newIndexModeCommand(verb, choicesUsage, short, property string, choices ...[2]string) *cobra.Command {
 	return cli.DatabaseCommand(verb+" URL/DATABASE NAME "+choicesUsage, short, cli.NonEmptyArgs(3, 3),
 		func(cmd *cobra.Command, db cli.Remote, args []string) error {

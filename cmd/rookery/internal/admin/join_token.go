@@ -17,7 +17,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
-// joinToken is a join token as the API returns it.
+// joinToken is a join token as the API returns it. Such a token lets a new node join a secured
+// cluster. Command is the command line to run on the new node, and MaxUses is 0 for no limit.
 type joinToken struct {
 	ID, Name, Role, CreatedBy, Command string
 	NotAfter                           time.Time

@@ -99,7 +99,8 @@ func guardLastReplicas(cmd *cobra.Command) *cobra.Command {
 }
 
 // lastProvenBackups returns, for each database, the time at which a backup last passed a restore
-// drill. A time that the node cannot report is zero, which means never.
+// drill, or the zero time if none has. The times are only for display, so a failed request results
+// in an empty map rather than an error.
 func lastProvenBackups(cmd *cobra.Command, server string) map[string]time.Time {
 	var list struct {
 		Databases []struct {

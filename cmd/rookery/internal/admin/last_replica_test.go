@@ -7,6 +7,9 @@ import (
 	"time"
 )
 
+// Node A is to be removed, and node C does not respond. On node B, the database "shop" has only a
+// failed backup, which does not make its replica unhealthy, while "sick" has a real problem. The
+// other replica of "solo" is only a promotable, and "far" has no replica on A.
 func TestDescribeRemoval_ListsOtherHealthyReplicas(t *testing.T) {
 	var placement replicaPlacement
 	err := json.Unmarshal([]byte(`{"Nodes":[{"Tag":"A","Url":"http://a","Role":"Leader","Responds":true},{"Tag":"B","Responds":true,"Problems":[{"Database":"sick"},{"Database":"shop","Kind":"BackupFailed"}]},{"Tag":"C"}],

@@ -20,7 +20,7 @@ import (
 // drainPollInterval is the interval at which "node drain" polls the progress of the drain.
 const drainPollInterval = 300 * time.Millisecond
 
-// newNodeGroupCommand returns the command "node", which groups the subcommands for a single node.
+// newNodeCommand returns the command "node", which groups the subcommands for a single node.
 func newNodeGroupCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "node",
@@ -79,8 +79,9 @@ func nodeRoute(server, action, tag string) string {
 	return strings.TrimRight(server, "/") + "/admin/cluster/" + action + "?nodeTag=" + url.QueryEscape(tag)
 }
 
-// drainNode starts draining a node, and polls until the node is safe to stop. It prints each new
-// reason for waiting.
+// drainNode starts draining a node with a POST request, and then polls the same route with GET
+// until the node is safe to stop. It prints each new reason for waiting, and each warning once. A
+// timeout of 0 means no limit.
 func drainNode(cmd *cobra.Command, server, tag string, moveReplicas bool, timeout time.Duration) error {
 	route, out, start := nodeRoute(server, "drain", tag), cmd.OutOrStdout(), time.Now()
 	method, address := http.MethodPost, route+"&moveReplicas="+strconv.FormatBool(moveReplicas)

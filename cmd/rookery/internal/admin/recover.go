@@ -50,8 +50,8 @@ run "rookery salvage" on these files and import the result into a new database.`
 	return cli.UsesFiles(cmd)
 }
 
-// printRecovery prints what a cluster recovery keeps and what it loses. The argument applied is
-// false for a dry run.
+// printRecovery prints what a cluster recovery keeps and what it loses. The output calls an entry
+// of the Raft log a "decision". The argument applied is false for a dry run.
 func printRecovery(out io.Writer, plan cluster.Recovery, applied bool) {
 	lost := make([]string, len(plan.Lost))
 	for i, n := range plan.Lost {

@@ -52,6 +52,8 @@ type remoteSetting struct {
 	Acts, OfDatabases           bool
 }
 
+// getSettings returns the settings of target in two parallel slices: as the server sent them, and
+// decoded.
 func getSettings(cmd *cobra.Command, target cli.Remote) (raw []json.RawMessage, list []remoteSetting, err error) {
 	var resp struct{ Settings []json.RawMessage }
 	if err := target.Get(cmd.Context(), "/admin/configuration/settings", nil, &resp); err != nil {
@@ -76,6 +78,9 @@ func getSetting(cmd *cobra.Command, target cli.Remote, key string) (remoteSettin
 		cmp.Or(cli.DidYouMean(key, keys), ": 'rookery settings list' shows all"))
 }
 
+// newSettingsListCommand returns "settings list". A setting that the user has set is always
+// eligible for the list. A setting with its default value is omitted if --changed is given, or if
+// the server ignores the setting.
 func newSettingsListCommand() *cobra.Command {
 	var onlyChanged bool
 	cmd := cli.ServerCommand("list URL[/DATABASE] [TEXT]", "List settings with their values and sources", cobra.RangeArgs(1, 2),

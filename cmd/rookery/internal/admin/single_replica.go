@@ -1,7 +1,8 @@
 package admin
 
 // onlyReplicasOn returns the databases whose only complete replica is on the node with the given
-// tag.
+// tag. Only members count as complete, because promotables and rehabs may lack documents. The
+// result is never nil, so that it is encoded as a JSON array.
 func (c *clusterReport) onlyReplicasOn(tag string) []string {
 	names := []string{}
 	for _, d := range c.Databases {

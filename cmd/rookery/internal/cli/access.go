@@ -16,12 +16,12 @@ const (
 	localAnnotation      = "access.local"
 )
 
-// Requires declares that cmd calls the API and needs permission on a secured server, and returns
-// cmd. If cmd calls several routes, route is the one that needs the highest permission. It has the
-// form "GET /databases/{db}/docs".
+// Requires declares that cmd calls the API, and needs the given permission on a secured server. It
+// returns cmd. route has the form "GET /databases/{db}/docs". If cmd calls several routes, route is
+// the one that needs the highest permission.
 //
 // The server enforces the permission. The declaration adds it to the help, and a test compares it
-// with the server's routes. A route with {db} also lets the URL argument name a database.
+// with the server's routes. A route with {db} also lets the command's URL argument name a database.
 func Requires(permission access.Permission, route string, cmd *cobra.Command) *cobra.Command {
 	annotate(cmd, routeAnnotation, route)
 	annotate(cmd, permissionAnnotation, permission.String())

@@ -72,7 +72,8 @@ func (a Address) Remote() Remote {
 	return Remote{BaseURL: a.Server + "/databases/" + url.PathEscape(a.Database), Name: a.Database}
 }
 
-// ParseServerOrDatabase parses a URL[/DATABASE] argument.
+// ParseServerOrDatabase parses a URL[/DATABASE] argument. A path of several segments is a usage
+// error, unless it belongs to the Studio or to a route of a database.
 func ParseServerOrDatabase(text string) (Remote, error) {
 	a, err := ParseAddress(text, "http")
 	if err == nil && a.Database == "" && a.Path != "" {
@@ -123,7 +124,14 @@ func checkURLArgument(cmd *cobra.Command, args []string) (err error) {
 }
 
 // normalizeURLArgument rewrites args[0] in place, so that commands have to handle only canonical
-// URLs: the base URL of the server, or the API URL of a database.
+// URLs: the base URL of the server, or the API URL of a database. The first of these rules that
+// applies decides:
+//   - A path of several segments that names no database is kept, as the prefix of a proxy.
+//   - A command that accepts a database gets the API URL of the database, if the URL names one.
+//   - A path of one segment is kept if the API responds under it.
+//   - A database name is an error if the command changes the server, that is, if its route is not
+//     GET.
+//   - Otherwise any database name is dropped.
 func normalizeURLArgument(cmd *cobra.Command, args []string) error {
 	usage := URLArgument(cmd)
 	if usage == "" || len(args) == 0 || strings.Contains(usage, "|") && !LooksLikeURL(args[0]) {

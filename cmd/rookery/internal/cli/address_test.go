@@ -4,6 +4,8 @@ import (
 	"testing"
 )
 
+// Each check gives an argument and the base URL that it must yield, or "" if the argument must be
+// rejected with a usage error.
 func TestParseServerOrDatabase_NormalizesOrRejectsURL(t *testing.T) {
 	check := func(text, want string) {
 		t.Helper()
@@ -23,7 +25,7 @@ func TestParseServerOrDatabase_NormalizesOrRejectsURL(t *testing.T) {
 	check("http://h/studio/index.html#/cluster", "http://h")
 	check("http://h/studio", "http://h/databases/studio")
 	check("http://h/databases", "http://h/databases/databases")
-	check("shop", "") // A misplaced word must not be contacted as a host.
+	check("shop", "") // A bare word is probably a misplaced argument, so it is not taken for a host name.
 	check("orders.json", "")
 	check("h:99999", "")
 	check("http://h/shop/orders", "")

@@ -131,8 +131,9 @@ const KeyBytes = 32
 // server rejects an oversized secret with an error that states that limit.
 const secretBytesMax = 1 << 20
 
-// ReadSecret reads a secret from file, or from stdin if file is empty. It refuses a terminal, which
-// would echo the value, and strips one trailing line break from stdin.
+// ReadSecret reads a secret from the named file, or from stdin if no file is named. It refuses a
+// terminal, which would echo the value. A secret from stdin loses one trailing line break; the
+// content of a file is returned unchanged.
 func ReadSecret(stdin io.Reader, file string) (string, error) {
 	in := stdin
 	if file != "" {

@@ -31,7 +31,8 @@ func (o Object) findKey(name string) string {
 	return name
 }
 
-// Child returns the object under name, and adds an empty one if there is none.
+// Child returns the object in the property with the given name, ignoring case. It adds an empty
+// object if there is none.
 func (o Object) Child(name string) Object {
 	name = o.findKey(name)
 	inner, _ := o[name].(map[string]any)
@@ -42,7 +43,7 @@ func (o Object) Child(name string) Object {
 	return inner
 }
 
-// Remove deletes the property name, ignoring case, and reports whether it existed.
+// Remove deletes the property with the given name, ignoring case, and reports whether it existed.
 func (o Object) Remove(name string) bool {
 	name = o.findKey(name)
 	_, existed := o[name]
@@ -51,6 +52,7 @@ func (o Object) Remove(name string) bool {
 }
 
 // Configuration describes a part of the database record that one command both shows and changes.
+// Verb is the name of that command, and Short is its short help.
 type Configuration struct {
 	Verb, Short string
 	// Path is the route of the configuration: GET Path reads it, and POST "/admin"+Path replaces
@@ -112,7 +114,8 @@ func WithEnableFlags(cmd *cobra.Command, feature string) *cobra.Command {
 	return cmd
 }
 
-// ApplyEnableFlags sets the property Disabled if a flag of [WithEnableFlags] was given.
+// ApplyEnableFlags sets the property Disabled of c if a flag of [WithEnableFlags] was given. A flag
+// that is set to false acts like the other flag: --enable=false disables.
 func ApplyEnableFlags(cmd *cobra.Command, c Object) {
 	for flag, disables := range map[string]bool{"enable": false, "disable": true} {
 		if on, _ := cmd.Flags().GetBool(flag); cmd.Flags().Changed(flag) {
@@ -121,7 +124,7 @@ func ApplyEnableFlags(cmd *cobra.Command, c Object) {
 	}
 }
 
-// SetIfChanged sets the property name to value if the user gave the flag.
+// SetIfChanged sets c[name] to value if the user gave the named flag.
 func SetIfChanged(cmd *cobra.Command, flag string, c Object, name string, value any) {
 	if cmd.Flags().Changed(flag) {
 		c[name] = value

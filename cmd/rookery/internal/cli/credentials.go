@@ -78,7 +78,8 @@ func (c Credentials) wrapWithAPIKey(base http.RoundTripper) (http.RoundTripper, 
 	source := "ROOKERY_API_KEY"
 	switch {
 	case strings.HasPrefix(c.keyFile, "rk1-") && len(c.keyFile) > 64:
-		// The user passed the key itself, which the error of os.Open would print.
+		// The user passed the key itself. Do not try to open it as a file, because the error would
+		// print the key.
 		return nil, Usagef("--key-file takes the name of a file, not the key: other users can read the arguments of a process")
 	case c.keyFile != "":
 		file, err := os.Open(c.keyFile)
@@ -101,6 +102,9 @@ func (c Credentials) wrapWithAPIKey(base http.RoundTripper) (http.RoundTripper, 
 	return transport, nil
 }
 
+// tlsConfig returns a configuration that presents the client certificate, if c has one. It trusts
+// the system's certificate authorities, those in c.CAFile, and the issuers that are stored with the
+// client certificate.
 func (c Credentials) tlsConfig() (*tls.Config, error) {
 	roots, err := x509.SystemCertPool()
 	if err != nil {

@@ -44,7 +44,7 @@ func JoinOrNone(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// FormatTimeSpan formats a duration as a time span of the API.
+// FormatTimeSpan formats a duration as the API expects it: days.hh:mm:ss.fffffff.
 func FormatTimeSpan(d time.Duration) string {
 	return fmt.Sprintf("%d.%02d:%02d:%02d.%07d", d/(24*time.Hour), d/time.Hour%24, d/time.Minute%60, d/time.Second%60, d%time.Second/100)
 }

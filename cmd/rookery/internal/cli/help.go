@@ -7,7 +7,9 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// AddGroup adds commands to root, and lists them under a heading in its help.
+// AddGroup adds commands to root, and lists them under the heading title in its help. Cobra calls
+// such a section of the help a group. Elsewhere in this package, a group is a command that only
+// holds subcommands (see [IsGroup]).
 func AddGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
 	for _, cmd := range commands {

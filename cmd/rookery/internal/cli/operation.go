@@ -78,8 +78,9 @@ func (o Operation) Run(cmd *cobra.Command, result any) error {
 	return o.Wait(cmd, id, interrupted.Done(), result)
 }
 
-// Wait shows the progress of an operation until it ends, and decodes its result. Closing cancel,
-// which may be nil, cancels the operation.
+// Wait shows the progress of an operation until it ends, and decodes its result. If the channel
+// cancel, which may be nil, is closed, Wait asks the server to cancel the operation, and keeps
+// waiting for it to end. The error for a canceled operation wraps [ErrCanceled].
 func (o Operation) Wait(cmd *cobra.Command, operationID string, cancel <-chan struct{}, result any) error {
 	idParams := url.Values{"id": {operationID}}
 	progress := NewProgress(cmd.ErrOrStderr(), o.Name, time.Now)
@@ -99,6 +100,9 @@ func (o Operation) Wait(cmd *cobra.Command, operationID string, cancel <-chan st
 	}
 }
 
+// poll requests the state of the operation once. It updates progress if the operation is running,
+// and decodes result if it has completed. Any status that it does not know means that the operation
+// has failed.
 func (o Operation) poll(ctx context.Context, idParams url.Values, progress *Progress, result any) (ended bool, err error) {
 	var state OperationState
 	if err := o.Remote.Get(ctx, "/operations/state", idParams, &state); err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// ShowAll is like [ShowFull] for rows of one type.
+// ShowList is like [ShowFull], but takes a slice of any element type.
 func ShowAll[T any](cmd *cobra.Command, list []T) error {
 	rows := make([]any, len(list))
 	for i, r := range list {
@@ -40,6 +40,7 @@ func ShowObject(cmd *cobra.Command, object any) error {
 	return ShowAll(cmd, rows)
 }
 
+// property is a row of the table that ShowObject prints. Its field names are the column headings.
 type property struct{ Property, Value string }
 
 // flattenProperties returns the properties of an object, each named by path followed by its own
@@ -97,7 +98,7 @@ func WithLimit(cmd *cobra.Command) *cobra.Command {
 const DefaultLimit = 100
 
 // PageSize returns the pageSize parameter for --limit. It requests one extra result, so that
-// [ApplyLimit] can detect that there are more.
+// [ApplyLimit] can detect that there are more. The value is capped to fit a signed 32-bit integer.
 func PageSize(cmd *cobra.Command) string {
 	limit, _ := cmd.Flags().GetUint32("limit")
 	return fmt.Sprint(min(int64(limit)+1, 1<<31-1))
@@ -122,8 +123,9 @@ func NoteIfEmpty[T any](cmd *cobra.Command, list []T, emptyNote string) []T {
 	return list
 }
 
-// ShowResponse prints response unchanged if the output format is json or ndjson. For the other
-// formats, it prints rows, which the caller has derived from response.
+// ShowResponse prints the server's response if the output format is json or ndjson, with its
+// control characters escaped. For the other formats, it prints rows, which the caller has derived
+// from response.
 func ShowResponse(cmd *cobra.Command, response json.RawMessage, rows []any) error {
 	format, err := OutputFormat(cmd.Flag("output").Value.String(), IsTerminal(cmd.OutOrStdout()))
 	switch {
@@ -172,9 +174,13 @@ func showRows(cmd *cobra.Command, rows []any, tableFormat string) error {
 	return PrintRows(cmd.OutOrStdout(), format, texts)
 }
 
-// ShowResults prints results unchanged in the formats json and ndjson. For other formats, it
-// decodes each result and prints what row returns for it. tableFormat is the format to use for a
-// table: "table", which truncates long values, or [FullTable].
+// ShowResults prints a list of results from the server. The formats json and ndjson show each
+// result in full; for a terminal, ShowResults first escapes the control characters, which modifies
+// results. For the other formats, it decodes each result into a T and prints what row returns for
+// that value.
+//
+// tableFormat is the format to use for a table: "table", which truncates long values, or
+// [FullTable].
 func ShowResults[T any](cmd *cobra.Command, results []json.RawMessage, row func(*T) any, tableFormat string) error {
 	terminal := IsTerminal(cmd.OutOrStdout())
 	format, err := OutputFormat(cmd.Flag("output").Value.String(), terminal)
@@ -242,7 +248,8 @@ func PrintWarnings(w io.Writer, warnings []string) {
 	}
 }
 
-// PrintIfOK prints a line to standard output if err is nil, and otherwise returns err.
+// PrintIfOK prints a line to standard output if err is nil, and otherwise returns err. It lets a
+// command end with one statement that either confirms a request or returns the request's error.
 func PrintIfOK(cmd *cobra.Command, err error, format string, args ...any) error {
 	if err == nil {
 		_, err = fmt.Fprintln(TerminalSafe(cmd.OutOrStdout()), fmt.Sprintf(format, args...))

@@ -9,7 +9,9 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// ProcessExists reports whether a process with this ID is running.
+// ProcessExists reports whether a process with this ID is running. A process that has exited can
+// still be opened, so ProcessExists also waits for the exit with a timeout of zero. That wait times
+// out only if the process is running.
 func ProcessExists(pid int) bool {
 	h, err := windows.OpenProcess(windows.SYNCHRONIZE, false, uint32(pid))
 	if err != nil {

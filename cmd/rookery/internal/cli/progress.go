@@ -19,13 +19,16 @@ const (
 // Progress shows the progress of long work: as a bar on a terminal, and otherwise as an occasional
 // line.
 type Progress struct {
-	w          io.Writer
+	w io.Writer
+	// Name is the label in front of the bar or percentage. The caller may change it between
+	// updates.
 	Name       string
 	now        func() time.Time
 	useBar     bool
 	interval   time.Duration
 	nextUpdate time.Time
-	shown      bool
+	// shown is true once Update has written anything.
+	shown bool
 }
 
 // NewProgress returns a progress display that writes to w. It stays silent for short work.
@@ -38,7 +41,8 @@ func NewProgress(w io.Writer, name string, now func() time.Time) *Progress {
 	return p
 }
 
-// IsTerminal reports whether w is a terminal rather than a file or a pipe.
+// IsTerminal reports whether w is a terminal rather than a file or a pipe. Any character device
+// counts as a terminal, unless TERM is "dumb".
 func IsTerminal(w io.Writer) bool {
 	f, ok := w.(*os.File)
 	if !ok {
@@ -67,7 +71,8 @@ func (p *Progress) Update(done, total int64) {
 	fmt.Fprintf(p.w, "\r\x1b[K%s [%s%s] %3.0f %%", p.Name, strings.Repeat("#", filled), strings.Repeat("-", barWidth-filled), fraction*100)
 }
 
-// End erases the bar, so that later output starts on an empty line.
+// End erases the bar, so that later output starts on an empty line. Like Update, it uses
+// "\r\x1b[K", which moves the cursor to the start of the line and clears the line.
 func (p *Progress) End() {
 	if p.useBar && p.shown {
 		fmt.Fprint(p.w, "\r\x1b[K")

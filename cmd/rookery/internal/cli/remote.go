@@ -18,8 +18,8 @@ type Remote struct {
 	Name    string
 }
 
-// Send sends a request and returns the response if it is a success. The caller must close the
-// response body.
+// Send sends a request for path, which is relative to r.BaseURL, and returns the response. Like
+// [Do], it turns an error response into a [*RemoteError]. The caller must close the response body.
 func (r Remote) Send(
 	ctx context.Context, method, path string, params url.Values, body io.Reader, contentType string,
 ) (*http.Response, error) {
@@ -40,8 +40,8 @@ func (r Remote) ReserveOperationID(ctx context.Context) (id string, err error) {
 	return next.ID.String(), err
 }
 
-// OperationError returns the error of a failed operation, or fallback if the server does not report
-// one.
+// OperationError fetches the state of a failed operation and returns the error in it. It returns
+// fallback if the state cannot be fetched or has no error message.
 func (r Remote) OperationError(ctx context.Context, id string, fallback error) error {
 	var state struct {
 		Status string
@@ -90,7 +90,8 @@ func (r Remote) Upload(
 	return nil
 }
 
-// GetJSON sends a GET request and decodes the JSON response.
+// GetJSON sends a GET request to address, a complete URL, and decodes the JSON response into
+// result.
 func GetJSON(ctx context.Context, address string, result any) error {
 	text, err := Call(ctx, http.MethodGet, address, "")
 	if err != nil {

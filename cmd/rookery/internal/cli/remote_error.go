@@ -17,9 +17,11 @@ import (
 // RemoteError is an error response from a server.
 type RemoteError struct {
 	Message string
-	Type    string
-	// Problem is the problem type of RFC 9457. Without this field, encoding/json would decode the
-	// property "type" into Type.
+	// Type is the name of the exception, with its namespace (see IsException), or
+	// foreignResponseType.
+	Type string
+	// Problem is the problem type of RFC 9457. The field exists because encoding/json matches names
+	// case-insensitively, and would otherwise overwrite Type with the property "type".
 	Problem    string           `json:"type"`
 	Import     *transfer.Report // the progress that a failed import had made
 	StatusCode int
@@ -60,8 +62,14 @@ const foreignResponseType = "foreign"
 // import needs.
 const errorBytesMax = 16 << 20
 
-// Do sends req with the credentials of its context. It returns a [*RemoteError] unless the response
-// is a success of the API. The caller must close the response body.
+// Do sends req with the credentials of its context, and returns a successful response. The caller
+// must close the response body.
+//
+// Do returns a [*RemoteError] for a status of 300 or above, and also for an HTML page, which
+// suggests that the address belongs to another kind of server. An HTML attachment, recognized by
+// the header Attachment-Hash, is not such a page. The error has the server's message if the body is
+// an error of the API. Otherwise it describes the response, and quotes the body only if that is one
+// line of plain text.
 func Do(req *http.Request) (*http.Response, error) {
 	resp, err := sendRequest(req)
 	if err != nil {
@@ -91,7 +99,8 @@ func Do(req *http.Request) (*http.Response, error) {
 }
 
 // errorHint returns command-line advice to append to the server's error message, or "" if there is
-// none.
+// none. missingDatabase is the response header Database-Missing, in which the server names a
+// database that does not exist.
 func errorHint(ctx context.Context, server string, remoteErr *RemoteError, missingDatabase string) string {
 	switch {
 	case missingDatabase != "":

@@ -76,7 +76,8 @@ func JoinArray(rows []json.RawMessage) []byte {
 	return append(array, ']')
 }
 
-// ParseRow parses a JSON object. Of its metadata, only the document ID is kept.
+// ParseRow parses a JSON object. It drops the property @metadata, except for the document ID, which
+// becomes the first cell of the row, named [IDColumn].
 func ParseRow(text json.RawMessage) (Row, error) {
 	r := Row{Cells: map[string]json.RawMessage{}}
 	d := json.NewDecoder(bytes.NewReader(text))
@@ -182,12 +183,13 @@ func OneLine(text string) string {
 	}, text)
 }
 
-// IsControl reports whether a terminal would interpret r as a command or reorder text because of
-// it.
+// IsControl reports whether r is a control character, which a terminal may interpret as a command,
+// or a bidirectional control, which changes the order in which text is displayed.
 func IsControl(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
 
-// EscapeControls returns equivalent JSON that is safe for a terminal. JSON itself requires escapes
-// only for the control characters below U+0020.
+// EscapeControls returns equivalent JSON that is safe for a terminal. JSON requires escapes only
+// for the control characters below U+0020, so valid JSON can still contain the others for which
+// [IsControl] reports true. EscapeControls replaces those with \u escapes.
 func EscapeControls(text []byte) []byte {
 	out := make([]byte, 0, len(text))
 	for _, r := range string(text) {

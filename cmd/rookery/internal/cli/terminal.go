@@ -13,7 +13,7 @@ import (
 )
 
 // TerminalSafe returns a writer that escapes control characters if w is a terminal, and w itself
-// otherwise.
+// otherwise. It keeps text from a database from sending commands to the user's terminal.
 func TerminalSafe(w io.Writer) io.Writer {
 	if IsTerminal(w) {
 		return &escapingWriter{w: w}
@@ -52,8 +52,9 @@ func WithConfirmation(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// Confirm asks the user to confirm an irreversible action, unless --yes is set, and returns nil if
-// the user agrees. The formatted text completes the sentence "This will".
+// Confirm asks the user to confirm an irreversible action, and returns nil if the user agrees or
+// --yes is set. Without --yes and without a terminal to ask on, it returns a usage error. The
+// formatted text completes the sentence "This will".
 func Confirm(cmd *cobra.Command, format string, args ...any) error {
 	if yes, _ := cmd.Flags().GetBool("yes"); yes {
 		return nil

@@ -68,7 +68,8 @@ func (d *DurationFlag) Set(text string) error {
 	return nil
 }
 
-// MarshalJSON encodes d as a time span of the API, or as null if d is 0.
+// MarshalJSON encodes d in the API's format for durations (see [FormatTimeSpan]), or as null if d
+// is 0.
 func (d DurationFlag) MarshalJSON() ([]byte, error) {
 	if d == 0 {
 		return []byte("null"), nil
@@ -77,7 +78,7 @@ func (d DurationFlag) MarshalJSON() ([]byte, error) {
 }
 
 // ParseTime parses an absolute time, or a duration that counts back from now. A time without a zone
-// is in the location of now.
+// is in the location of now. The error message assumes that text is the value of the flag --time.
 func ParseTime(text string, now time.Time) (time.Time, error) {
 	var ago DurationFlag
 	if ago.Set(text) == nil {

@@ -26,7 +26,8 @@ func (e *usageError) Kind() fault.Kind { return fault.Invalid }
 func (e *usageError) Error() string { return e.text }
 
 // IsUsageError reports whether err is a mistake in the command line rather than a failure of the
-// work.
+// work. Every error of kind fault.Invalid counts as one, including a value that the server rejected
+// as malformed (see [RemoteError.Kind]).
 func IsUsageError(err error) bool { return fault.Of(err) == fault.Invalid }
 
 // groupAnnotation marks a command that only holds subcommands.
@@ -52,7 +53,8 @@ func installUsageChecks(cmd *cobra.Command) {
 	}
 	validateArgs, preRun := cmd.Args, cmd.PreRunE
 	cmd.Args = func(cmd *cobra.Command, args []string) error { return checkInvocation(cmd, validateArgs, args) }
-	// RunE receives the same args slice, so it sees the normalized URL.
+	// normalizeURLArgument rewrites args[0] in place. Cobra passes the same slice to RunE, so the
+	// command sees the normalized URL.
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
 		if err := normalizeURLArgument(cmd, args); err != nil || preRun == nil {
 			return err
@@ -82,6 +84,10 @@ func checkInvocation(cmd *cobra.Command, validateArgs cobra.PositionalArgs, args
 // explainArgCount returns a better message for Cobra's error about the number of arguments: it
 // names the expected arguments instead of only counting them. It does not echo excess arguments,
 // because they may be secrets.
+//
+// Cobra's errors have no types, so they are recognized by their text; any other error keeps its
+// message. The required arguments are the words of the usage line up to the first optional argument
+// or flag.
 func explainArgCount(cmd *cobra.Command, args []string, err error) string {
 	if IsUsageError(err) || !strings.Contains(err.Error(), "arg(s)") && !strings.HasPrefix(err.Error(), "unknown command") {
 		return err.Error()
@@ -164,7 +170,9 @@ const editDistanceMax = 2
 // Using one of them here produces a hint.
 var addressFlags = []string{"url", "server", "host", "port", "database", "db"}
 
-// explainFlagError turns an error from flag parsing into a usage error with a hint.
+// explainFlagError turns an error from flag parsing into a usage error with a hint. An unknown
+// one-digit flag, such as -5, is probably a negative number. For other unknown flags, the hint
+// suggests a similar flag if the name has at least three characters.
 func explainFlagError(cmd *cobra.Command, err error) error {
 	// If a group is followed by an unknown word, report that word rather than the flag, which may
 	// be valid for the command that the user meant.

@@ -55,8 +55,9 @@ func StartSecured(t *testing.T, dir string) (httpsURL, httpURL string, stop func
 	return httpsURL, httpURL, stop
 }
 
-// StartSample starts an in-memory server with three documents in the database "shop", and returns
-// the URL of that database.
+// StartSample starts an in-memory server with the database "shop", and returns the URL of that
+// database as a user would type it: http://HOST:PORT/shop. The database has the documents herons/1
+// to herons/3 in the collection Herons.
 func StartSample(t *testing.T) string {
 	t.Helper()
 	cfg, _, err := config.Parse([]string{"--ServerUrl=http://127.0.0.1:0", "--DataDir=" + t.TempDir(), "--RunInMemory=true"},

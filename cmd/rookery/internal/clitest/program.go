@@ -70,8 +70,10 @@ func (p Program) ExpectAt(t *testing.T, url string) func(code int, text, command
 	}
 }
 
-// Matcher returns a function that runs the program, checks that its output and error match the
-// regular expression want, and returns the standard output.
+// Matcher returns a function that runs the program, checks its output against the regular
+// expression want, and returns the standard output. The text to match is the standard output, then
+// the standard error, and then "error: " and the message if the command failed. In want, a dot also
+// matches a newline.
 func (p Program) Matcher(t *testing.T) func(want string, args ...string) string {
 	t.Helper()
 	return func(want string, args ...string) string {

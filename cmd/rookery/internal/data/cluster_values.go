@@ -57,16 +57,22 @@ func newCompareExchangeCommand() *cobra.Command {
 	return cmd
 }
 
+// compareExchangeValue is a compare-exchange value as the API returns it. It also decodes the
+// response to a put or a delete.
 type compareExchangeValue struct {
-	Key   string
+	Key string
+	// Index is the version of the value. A put or a delete succeeds only if it names the current
+	// index.
 	Index uint64
 	Value struct {
 		Object   json.RawMessage
 		Metadata json.RawMessage `json:"@metadata,omitempty"`
 	}
+	// Successful is set in the response to a put or a delete whose index matched.
 	Successful bool
 }
 
+// row returns the columns that the commands show for v.
 func (v *compareExchangeValue) row() any {
 	return struct{ Key, Index, Value any }{v.Key, v.Index, v.Value.Object}
 }
@@ -82,6 +88,8 @@ func getCompareExchange(cmd *cobra.Command, db cli.Remote, key string) (*compare
 	return resp.Results[0], nil
 }
 
+// putCompareExchange runs "compare-exchange put". args holds KEY and VALUE. A VALUE that is not
+// valid JSON is stored as a string.
 func putCompareExchange(cmd *cobra.Command, db cli.Remote, args []string) (err error) {
 	v := new(compareExchangeValue)
 	index, _ := cmd.Flags().GetUint64("index")

@@ -19,7 +19,7 @@ type completer struct {
 	db          cli.Remote
 	collections []string
 	indexes     []string
-	fields      map[string][]string // cached field paths, keyed by the lower-case "from" clause
+	fields      map[string][]string // field paths by lower-case "from" clause; if nil, no fields are fetched
 }
 
 // keywords and functions are the RQL words that are offered as completions.
@@ -38,9 +38,12 @@ var (
 	}
 )
 
+// loadNames fetches the names of the collections and indexes of c.db.
 func (c *completer) load(ctx context.Context) error { return c.loadFrom(ctx, c.db) }
 
-// loadFrom fetches the names of the collections and indexes of db.
+// loadNamesFrom fetches the names of the collections and indexes of db. It takes the database as a
+// parameter because the shell also lists these names when it is not interactive, and c.db is not
+// set then.
 func (c *completer) loadFrom(ctx context.Context, db cli.Remote) error {
 	collections, err := collectionNames(ctx, db)
 	if err != nil {
@@ -57,20 +60,32 @@ func (c *completer) loadFrom(ctx context.Context, db cli.Remote) error {
 }
 
 var (
-	lastWordPattern       = regexp.MustCompile(`[\w@.\[\]]*$`)
+	// lastWordPattern matches the word or field path that is being typed, which may be empty.
+	lastWordPattern = regexp.MustCompile(`[\w@.\[\]]*$`)
+	// fromCollectionPattern captures the collection of a "from" clause in one of three groups: in
+	// single quotes, in double quotes, or unquoted.
 	fromCollectionPattern = regexp.MustCompile(`(?i)\bfrom\s+(?:'([^']+)'|"([^"]+)"|([\w@]+))`)
-	// fromIndexPattern ends in an empty group so that it has three groups, like
-	// fromCollectionPattern. sourceFields concatenates them to get the name.
-	fromIndexPattern   = regexp.MustCompile(`(?i)\bfrom\s+index\s+(?:'([^']+)'|"([^"]+)")()`)
-	afterFromPattern   = regexp.MustCompile(`(?i)\bfrom\s+['"]?$`)
-	aliasPattern       = regexp.MustCompile(`(?i)\bfrom\s+(?:index\s+)?(?:'[^']+'|"[^"]+"|[\w@]+)\s+(?:as\s+)?(\w+)`)
+	// fromIndexPattern captures the quoted index name of a "from index" clause. It ends in an empty
+	// group so that it has three groups, like fromCollectionPattern. sourceFields concatenates them
+	// to get the name.
+	fromIndexPattern = regexp.MustCompile(`(?i)\bfrom\s+index\s+(?:'([^']+)'|"([^"]+)")()`)
+	// afterFromPattern matches text that ends where the name of a collection is expected.
+	afterFromPattern = regexp.MustCompile(`(?i)\bfrom\s+['"]?$`)
+	// aliasPattern captures the word after the collection or index, which may be an alias: o in
+	// "from Orders as o".
+	aliasPattern = regexp.MustCompile(`(?i)\bfrom\s+(?:index\s+)?(?:'[^']+'|"[^"]+"|[\w@]+)\s+(?:as\s+)?(\w+)`)
+	// afterSchemaPattern matches the shell command .schema before its argument, a collection.
 	afterSchemaPattern = regexp.MustCompile(`(?i)^\s*\.schema\s+$`)
 	// partialIndexNamePattern captures a partly typed index name, with its opening quote.
 	partialIndexNamePattern = regexp.MustCompile(`(?i)\bfrom\s+index\s+(['"][^'"]*)?$`)
 )
 
-// complete returns the last word of text and the candidates that can replace it: fields first, then
-// keywords, then functions. Matching is case-insensitive.
+// complete returns the last word of text and the candidates that can replace it, which are the ones
+// that begin with that word, ignoring case.
+//
+// After "from index", the candidates are index names, in the quotes that the user has opened or
+// else in single quotes. After "from" and ".schema", they are collections. Anywhere else they are
+// fields, then keywords, then functions.
 func (c *completer) complete(ctx context.Context, text string) (word string, candidates []string) {
 	word = lastWordPattern.FindString(text)
 	switch m := partialIndexNamePattern.FindStringSubmatch(text); {
@@ -123,7 +138,8 @@ func (c *completer) sourceFields(ctx context.Context, text string) []string {
 	return c.fields[key]
 }
 
-// collectionFields returns the field paths that occur in a sample of the collection's documents.
+// collectionFields returns the field paths that occur in a sample of the collection's documents. It
+// omits metadata, and paths that end in "[]", which denote the elements of an array.
 func (c *completer) collectionFields(ctx context.Context, name string) (paths []string) {
 	if strings.EqualFold(name, "@all_docs") {
 		name = ""

@@ -99,6 +99,8 @@ func getDocuments(cmd *cobra.Command, db cli.Remote, ids []string) error {
 	return err
 }
 
+// deleteDocuments deletes the documents in one transaction. It first checks that all of them exist,
+// because the server does not treat the deletion of a missing document as an error.
 func deleteDocuments(cmd *cobra.Command, db cli.Remote, ids []string) error {
 	if _, err := loadDocuments(cmd, db, ids, cli.Params("metadataOnly", "true")); err != nil {
 		return fmt.Errorf("nothing was deleted: %w", err)
@@ -114,6 +116,9 @@ func deleteDocuments(cmd *cobra.Command, db cli.Remote, ids []string) error {
 	return err
 }
 
+// newDocumentListCommand returns "document list", which uses one of two routes. With --collection,
+// each result has the properties of a row itself. Otherwise the same values are in the result's
+// @metadata. The command decodes both forms and takes the one that is not empty.
 func newDocumentListCommand() *cobra.Command {
 	var collection, prefix string
 	cmd := cli.DatabaseCommand("list URL/DATABASE", "List the IDs of documents, the last modified first", cobra.ExactArgs(1),
@@ -175,7 +180,8 @@ ID that ends with / or |. For many documents, use "rookery import".`))
 }
 
 // storeDocument saves a document, and returns its ID as completed by the server. If
-// expectedChangeVector is not nil, the document must have that change vector.
+// expectedChangeVector is not nil, the document must have that change vector, or must not exist if
+// the change vector is empty.
 func storeDocument(cmd *cobra.Command, db cli.Remote, id string, doc json.RawMessage, expectedChangeVector *string) (string, error) {
 	var resp struct{ Results []metadata }
 	put := cli.Object{"Type": "PUT", "Id": id, "ChangeVector": expectedChangeVector, "Document": doc}
@@ -186,8 +192,9 @@ func storeDocument(cmd *cobra.Command, db cli.Remote, id string, doc json.RawMes
 	return resp.Results[0].ID, nil
 }
 
-// setCollection returns doc with collection in its metadata. It preserves the order of fields and
-// the exact text of numbers.
+// setCollection returns doc with collection in its metadata, which becomes the last property. It
+// preserves the order of the other fields and the exact text of their numbers. It returns doc
+// unchanged if collection is empty, and a usage error if doc names a different collection.
 func setCollection(doc json.RawMessage, collection string) (json.RawMessage, error) {
 	if collection == "" {
 		return doc, nil

@@ -52,6 +52,8 @@ func newAttachmentCommand() *cobra.Command {
 	return cmd
 }
 
+// requireAttachment returns an error unless the document exists and has an attachment with this
+// name, ignoring case. The error suggests a similar name if there is one.
 func requireAttachment(cmd *cobra.Command, db cli.Remote, id, name string) error {
 	meta, err := loadMetadata(cmd, db, id)
 	if err != nil {
@@ -66,6 +68,8 @@ func requireAttachment(cmd *cobra.Command, db cli.Remote, id, name string) error
 	return fmt.Errorf("document %q has no attachment %q%s", id, name, cli.DidYouMean(name, names))
 }
 
+// getAttachment runs "attachment get". args holds ID, NAME and optionally FILE, which defaults to
+// "-", standard output.
 func getAttachment(cmd *cobra.Command, db cli.Remote, args []string) error {
 	if err := requireAttachment(cmd, db, args[0], args[1]); err != nil {
 		return err

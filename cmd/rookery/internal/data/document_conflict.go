@@ -73,6 +73,9 @@ func getConflictVersions(cmd *cobra.Command, db cli.Remote, id string) ([]confli
 	return resp.Results, err
 }
 
+// newResolveCommand returns "conflict resolve". The API has no route for this: saving or deleting a
+// document resolves its conflict. The command saves the chosen version or the merged document. It
+// deletes the document with --delete, and also if the chosen version is a deletion.
 func newResolveCommand() *cobra.Command {
 	var keepChangeVector, file string
 	var latest, remove bool

@@ -47,6 +47,7 @@ type remoteCounter struct {
 	TotalValue  int64
 }
 
+// getCounters returns the counters of a document, or an error if the document does not exist.
 func getCounters(cmd *cobra.Command, db cli.Remote, id string) ([]remoteCounter, error) {
 	if _, err := loadMetadata(cmd, db, id); err != nil {
 		return nil, err
@@ -57,7 +58,7 @@ func getCounters(cmd *cobra.Command, db cli.Remote, id string) ([]remoteCounter,
 }
 
 // changeCounter applies an operation to a counter of a document, and returns the counter's new
-// value.
+// value, or 0 if the response has no value.
 func changeCounter(cmd *cobra.Command, db cli.Remote, id string, operation cli.Object) (int64, error) {
 	var resp struct{ Counters []remoteCounter }
 	body := cli.Object{"Documents": []cli.Object{{"DocumentId": id, "Operations": []cli.Object{operation}}}}

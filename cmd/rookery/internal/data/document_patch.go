@@ -13,12 +13,14 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// withParamFlag adds the flag --param (-p) to cmd. Use parseParameters to read its values.
+// withParamFlag adds the flag --param (-p) to cmd. Use parseParamFlag to read its values.
 func withParamFlag(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().StringArrayP("param", "p", nil, "parameter as `name=value`; the value is JSON or a plain string; can be repeated")
 	return cmd
 }
 
+// parseParamFlag returns the values of --param by name. They have the same syntax as the parameters
+// of "rookery query".
 func parseParameters(cmd *cobra.Command) (map[string]json.RawMessage, error) {
 	texts, _ := cmd.Flags().GetStringArray("param")
 	qr := queryRunner{params: map[string]json.RawMessage{}}
@@ -37,6 +39,8 @@ type patchResult struct {
 	Debug            struct{ Info []string }
 }
 
+// printScriptOutput prints to standard error the lines that the script wrote with its function
+// output.
 func (p *patchResult) printOutput(cmd *cobra.Command) {
 	for _, line := range p.Debug.Info {
 		cli.Notef(cmd, "output: %s", line)
@@ -84,6 +88,8 @@ type byQueryFlags struct {
 	rate                       uint32
 }
 
+// newCommand returns a command that takes URL/DATABASE QUERY, and binds its flags to flags. The
+// command calls run with the query and its parameters, as the JSON object that the API expects.
 func (flags *byQueryFlags) newCommand(
 	use, short, dryRunHelp string, run func(cmd *cobra.Command, db cli.Remote, query cli.Object) error,
 ) *cobra.Command {
@@ -107,8 +113,11 @@ func (flags *byQueryFlags) newCommand(
 read QUERY from a file, or "-" for standard input.`)
 }
 
-// run asks the user to confirm the number of matching documents, unless --yes is set. It then
-// starts the operation, and waits for it unless --no-wait is set.
+// confirmAndRun asks the user to confirm the number of matching documents, unless --yes is set. It
+// then starts the operation o, and waits for it unless --no-wait is set.
+//
+// confirmAndRun sets o.Path and o.Params itself. o.Name is the verb in the question, such as
+// "patch", and pastVerb is the verb in the final message, such as "patched".
 func (flags *byQueryFlags) run(cmd *cobra.Command, o cli.Operation, count func() (int64, error), pastVerb string) error {
 	if yes, _ := cmd.Flags().GetBool("yes"); !yes {
 		n, err := count()

@@ -6,6 +6,9 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 )
 
+// The first document would change if the command decoded and re-encoded it: Z precedes A, the value
+// of Z does not fit a float64, and 1.50 has a trailing zero. Its file begins with a byte order
+// mark. The later steps check --new, a syntax error, --dry-run, an attachment and --limit.
 func TestDocument_IsStoredAsWritten(t *testing.T) {
 	t.Parallel()
 	expect := program.ExpectAt(t, clitest.StartSample(t))

@@ -33,7 +33,8 @@ func newTimeSeriesCommand() *cobra.Command {
 	return cmd
 }
 
-// timeRange holds the flags --from and --to. Both bounds are inclusive.
+// timeRange holds the flags --from and --to. Both bounds are inclusive. The fields are exported
+// because a timeRange is also sent as JSON, in a request that deletes entries.
 type timeRange struct{ From, To cli.TimeFlag }
 
 func (r *timeRange) register(cmd *cobra.Command) *cobra.Command {
@@ -80,6 +81,8 @@ func newTimeSeriesGetCommand() *cobra.Command {
 			}))))
 }
 
+// newTimeSeriesAppendCommand returns "time-series append". A name that starts with "INC:" denotes
+// an incremental time series, which takes the entry as an increment instead of an append.
 func newTimeSeriesAppendCommand() *cobra.Command {
 	var timestamp cli.TimeFlag
 	var tag string
@@ -115,6 +118,8 @@ func newTimeSeriesAppendCommand() *cobra.Command {
 			"(INC:NAME), it adds to it. Put -- before negative values."))
 }
 
+// newTimeSeriesDeleteCommand returns "time-series delete". The command first reads a page of one
+// entry, only to learn how many entries the range has.
 func newTimeSeriesDeleteCommand() *cobra.Command {
 	var r timeRange
 	return cli.Requires(access.WriteDatabase, "POST /databases/{db}/timeseries",

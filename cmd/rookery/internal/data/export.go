@@ -81,6 +81,8 @@ func formatFromFileName(name string) (format, compression string) {
 	return format, compression
 }
 
+// exportToFile exports db to the named file, or to standard output if name is "-". It writes to
+// name+".new", and renames that file when the export is complete.
 func exportToFile(cmd *cobra.Command, db cli.Remote, name string, flags *exportFlags) error {
 	options, err := flags.options()
 	if err != nil {
@@ -124,8 +126,9 @@ func exportToFile(cmd *cobra.Command, db cli.Remote, name string, flags *exportF
 	return err
 }
 
-// export requests an export and copies the response to w. If the response ends early, export gets
-// the cause from the state of the operation.
+// export requests an export and copies the response to w. options is the JSON from
+// transferFlags.options. If the response ends early, export gets the cause from the state of the
+// operation.
 func export(cmd *cobra.Command, db cli.Remote, params url.Values, options []byte, w io.Writer) error {
 	ctx := cmd.Context()
 	id, err := db.ReserveOperationID(ctx)

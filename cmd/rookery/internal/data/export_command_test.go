@@ -19,6 +19,9 @@ func TestExport_WarnsOfUnknownColumn(t *testing.T) {
 	}
 }
 
+// Each field needs special treatment in a spreadsheet: a string that looks like a formula, a string
+// with a leading zero, and a negative number with a decimal comma. The import must restore all
+// three.
 func TestExport_SpreadsheetRoundTrips(t *testing.T) {
 	t.Parallel()
 	url, file := clitest.StartSample(t), filepath.Join(t.TempDir(), "cells.csv")

@@ -105,7 +105,8 @@ with --source for the same effect.`,
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/smuggler/import", cmd)
 }
 
-// flagName returns the flag for a query parameter, such as "date-order" for "dateOrder".
+// flagName returns the flag for a query parameter, such as "date-order" for "dateOrder". The one
+// exception to kebab case is "maxErrors", whose flag is --errors.
 func flagName(name string) string {
 	if name == "maxErrors" {
 		return "errors"
@@ -126,7 +127,8 @@ type importFile struct {
 	// source is the name from which the server derives the IDs of rows that have none. It is empty
 	// with --new-ids.
 	source string
-	// resume is the marker from which a stopped import of this file continues, or "".
+	// resume is the position from which a stopped import of this file continues, as the text of a
+	// dump.Mark, or "". Messages call it a marker.
 	resume   string
 	size     int64 // size in bytes of a regular file, which can be read twice; 0 for a stream
 	isStream bool  // standard input or a pipe, whose name does not identify its content
@@ -136,8 +138,12 @@ type importFile struct {
 	retyped []dump.Column
 }
 
-// resolveFiles checks all named files and chooses their sources. It runs before the first import,
-// so that a misspelled name stops the command before anything is written.
+// resolveFiles checks all named files and chooses their sources (see importFile.source). It runs
+// before the first import, so that a misspelled name stops the command before anything is written.
+//
+// A name in /dev, such as /dev/stdin, counts as a stream even if a regular file is behind it.
+// Without --source, a stream gets a random source, because the next stream of that name may have
+// different content.
 func (f *importFlags) resolveFiles(names []string) ([]importFile, error) {
 	if f.source != "" && (f.newIDs || len(names) > 1) {
 		return nil, cli.Usagef("--source takes a single file, and cannot be combined with --new-ids")
@@ -203,6 +209,8 @@ func (f *importFlags) params(file importFile) (url.Values, transfer.ImportOption
 	return params, o, err
 }
 
+// parseImportOptions parses query parameters as the server will. It reports an invalid value as a
+// usage error that names the flag instead of the parameter.
 func parseImportOptions(params url.Values) (o transfer.ImportOptions, err error) {
 	err = o.SetParameters(func(name string) []string { return params[name] })
 	if paramErr, ok := errors.AsType[*transfer.ParameterError](err); ok {

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// importOutcomeTimeout is how long the command waits for the server to finish its last
-	// transaction after an interruption.
+	// importEndTimeout is how long the command waits for the server to finish its last transaction
+	// after an interruption.
 	importOutcomeTimeout = 5 * time.Second
 	// importFailedPollsMax is the number of consecutive polls that find the server unreachable,
 	// while the upload makes no progress, after which the server is considered lost.
@@ -24,7 +24,8 @@ const (
 // importWatcher polls a running import and keeps its latest report. If the server dies, that report
 // is the only record of how far the import got.
 type importWatcher struct {
-	db         cli.Remote
+	db cli.Remote
+	// idParams holds the query parameter that names the import's operation.
 	idParams   url.Values
 	stop       func() // stops the polling goroutine and waits for it
 	lastReport importReport
@@ -33,6 +34,9 @@ type importWatcher struct {
 // watchImport starts polling the import with the given operation ID. It calls onServerLost if the
 // server becomes unreachable, which the upload request would not notice while it is blocked on
 // standard input.
+//
+// The server counts as reachable if it responds to a poll, even with an error, or if more of upload
+// has been read since the previous poll.
 func watchImport(ctx context.Context, db cli.Remote, id string, file *progressReader, onServerLost func(error)) *importWatcher {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
@@ -50,6 +54,9 @@ func watchImport(ctx context.Context, db cli.Remote, id string, file *progressRe
 	return w
 }
 
+// poll fetches the state of the operation, updates w.lastReport from it, and reports whether the
+// import has ended. A progress report without a marker says nothing about how far the import got,
+// and is ignored.
 func (w *importWatcher) poll(ctx context.Context) (ended bool, err error) {
 	var state struct {
 		Status           string
@@ -93,12 +100,13 @@ func sleep(ctx context.Context, d time.Duration) bool {
 
 // progressReader wraps a reader, and shows how much of it has been read.
 type progressReader struct {
-	src       io.Reader
+	src io.Reader
+	// total is the size of src in bytes. If it is 0, no progress is shown.
 	total     int64
 	bytesRead atomic.Int64
 
 	mu       sync.Mutex    // mu guards progress, because a request can end while its body is still being read.
-	progress *cli.Progress // nil after end has been called
+	progress *cli.Progress // nil after the method end has been called
 }
 
 func (r *progressReader) Read(p []byte) (int, error) {
@@ -111,6 +119,7 @@ func (r *progressReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
+// end erases the progress bar and stops further updates. It may be called more than once.
 func (r *progressReader) end() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

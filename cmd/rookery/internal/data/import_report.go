@@ -42,6 +42,9 @@ func printImportReport(w io.Writer, file importFile, r *importReport) {
 	}
 }
 
+// retypedReason explains why the whole file gives column c a different type than its first rows.
+// Either later cells did not fit the inferred type (c.Misfits counts them), or the first rows had
+// no values in the column.
 func retypedReason(c dump.Column) string {
 	if c.Misfits == 0 {
 		return "the rows after the first ones say so"
@@ -49,6 +52,8 @@ func retypedReason(c dump.Column) string {
 	return fmt.Sprintf("cells after the first rows do not fit the type %s (%d)", c.Type, c.Misfits)
 }
 
+// printProblems prints up to limit invalid items with their positions in the file, and then the
+// number of the remaining ones.
 func printProblems(w io.Writer, file importFile, r *importReport, limit int) {
 	shown := r.Problems[:min(limit, len(r.Problems))]
 	for _, p := range shown {
@@ -63,6 +68,10 @@ func printProblems(w io.Writer, file importFile, r *importReport, limit int) {
 	}
 }
 
+// printCounts prints a line for each item type, with writtenLabel after the number of written
+// items. If some of the written documents were not new, it breaks their number down into new,
+// unchanged, replacing and duplicate documents. Of those, a count of 0 is shown only for new
+// documents.
 func printCounts(w io.Writer, r *importReport, writtenLabel string) {
 	for _, kind := range slices.Sorted(maps.Keys(r.Items)) {
 		c := r.Items[kind]
@@ -115,6 +124,7 @@ func appendFlagHints(message string) string {
 	return cli.OneLine(message)
 }
 
+// formatTitles maps the formats in a report to the names that a dry run shows.
 var formatTitles = map[string]string{
 	"dump": "dump", "lines": "JSON Lines", "array": "JSON array", "document": "one JSON document", "csv": "CSV",
 }
@@ -180,8 +190,9 @@ func printDryRun(w io.Writer, file importFile, r *importReport) {
 	}
 }
 
-// printPreview prints the first documents, with as many fields as fit. Strings keep their quotes,
-// because the purpose of the preview is to show the types.
+// printPreview prints the first documents as a table. It shows the first two columns, and as many
+// more as fit into previewWidthMax. Strings keep their quotes, because the purpose of the preview
+// is to show the types.
 func printPreview(w io.Writer, r *importReport) {
 	var rows []cli.Row
 	for _, doc := range r.Preview[:min(len(r.Preview), previewRowsMax)] {

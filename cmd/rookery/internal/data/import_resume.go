@@ -19,7 +19,8 @@ import (
 // printResumeHint prints how far an interrupted import got, and the command that resumes it. If
 // final is false, the server may have written more than lastReport shows.
 func (r *importRun) printResumeHint(w io.Writer, file importFile, remaining []importFile, lastReport *importReport, final bool) {
-	mark, _ := dump.ParseMark(cmp.Or(lastReport.Mark, file.resume)) // Without a marker, the import starts over.
+	// An empty or invalid marker parses as the zero Mark, and the import then starts over.
+	mark, _ := dump.ParseMark(cmp.Or(lastReport.Mark, file.resume))
 	if file.resume = ""; mark.Items > 0 {
 		file.resume = mark.String()
 	}
@@ -54,7 +55,9 @@ func (r *importRun) printResumeHint(w io.Writer, file importFile, remaining []im
 }
 
 // resumeCommand returns the command line that imports the rest of file, and then the remaining
-// files.
+// files. It repeats the flags of the current command, except --resume and --source, which it sets
+// for each file. A file name that begins with "-" gets the prefix "./", so that it is not taken for
+// a flag.
 func (r *importRun) resumeCommand(file importFile, remaining []importFile) string {
 	common := []string{os.Args[0], "import", r.address}
 	r.cmd.Flags().Visit(func(f *pflag.Flag) {
@@ -104,6 +107,7 @@ func (f importFile) needsSource() bool {
 var shellSafeWord = regexp.MustCompile(`^[\w./:+-][\w./:+=-]*$`)
 
 // shellJoin joins words into a command line, and quotes them so that a shell takes them literally.
+// On Windows, the backslashes of a path need no quotes.
 func shellJoin(words ...string) string {
 	quoted := make([]string, len(words))
 	for i, word := range words {

@@ -28,6 +28,7 @@ type importRun struct {
 	db      cli.Remote
 	address string // the URL of the database, for suggested commands
 	flags   *importFlags
+	// options is the JSON from transferFlags.options, which is sent with each file.
 	options []byte
 }
 
@@ -153,7 +154,9 @@ func (r *importRun) uploadAndReport(ctx context.Context, file importFile, remain
 	return err
 }
 
-// simplifyConnectionError removes the URL of the request, with its many parameters, from err.
+// simplifyConnectionError removes the URL of the request, with its many parameters, from err. If
+// the request failed because the local file could not be read, it returns that error; otherwise it
+// reports a lost connection.
 func simplifyConnectionError(err error) error {
 	if cause, ok := errors.AsType[*os.PathError](err); ok {
 		return cause

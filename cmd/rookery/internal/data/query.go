@@ -154,7 +154,9 @@ type timing struct {
 	Timings      map[string]*timing
 }
 
-// runQuery runs a query and prints its results.
+// runQuery runs a query and prints its results. It streams them if the format is ndjson and neither
+// --wait nor --timings is set. Otherwise it reads the whole response, and prints a summary after
+// the results.
 func (qr *queryRunner) runQuery(ctx context.Context, text string) error {
 	if strings.TrimSpace(text) == "" {
 		return cli.Usagef("the query is empty")
@@ -231,7 +233,9 @@ func (qr *queryRunner) post(ctx context.Context, path string, params url.Values,
 	return read(resp.Body)
 }
 
-// stream runs a streaming query, and prints each result as it arrives.
+// stream runs a streaming query, and prints each result as it arrives. Each line of the response
+// holds either a result (Item) or statistics (Stats), of which only the warnings and hints are
+// printed.
 func (qr *queryRunner) stream(ctx context.Context, text string) error {
 	return qr.post(ctx, "/streams/queries", url.Values{"format": {"jsonl"}}, text, func(body io.Reader) error {
 		out := bufio.NewWriter(qr.out)

@@ -9,6 +9,9 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 )
 
+// The order of the steps matters: the first query creates the auto-index that --explain names
+// later. In the format spreadsheet, an apostrophe keeps a header that begins with @ from being run
+// as a formula.
 func TestQuery_PrintsResultsInEachFormat(t *testing.T) {
 	t.Parallel()
 	url := clitest.StartSample(t)
@@ -60,6 +63,7 @@ func TestQuery_ReportsInvalidInputAndConnectionErrors(t *testing.T) {
 	wantError("missing", strings.TrimSuffix(url, "shop")+"missing", "from Herons")
 }
 
+// The line after .quit is not a valid query, so the test fails if the shell runs it.
 func TestShell_RunsPipedInput(t *testing.T) {
 	t.Parallel()
 	url := clitest.StartSample(t)
@@ -101,6 +105,7 @@ func TestIsComplete_WaitsForOpenBracketsAndQuotes(t *testing.T) {
 	check("from Orders)", true) // This is invalid, but more input would not fix it.
 }
 
+// The completer starts with its names and fields already cached, so it needs no server.
 func TestComplete_SuggestsNamesFieldsAndKeywords(t *testing.T) {
 	c := completer{collections: []string{"Orders", "Others"}, indexes: []string{"Orders/ByCity"}, fields: map[string][]string{
 		"from 'orders'": {"Freight", "ShipTo", "ShipTo.City"}, "from index 'orders/bycity'": {"City"},

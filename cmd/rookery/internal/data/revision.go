@@ -58,6 +58,7 @@ func newRevisionCommand() *cobra.Command {
 
 const revisionHelp = `REVISION is a change vector, or a number from "rookery revision list": 1 is the newest. Numbers shift with every write.`
 
+// isDeletion reports whether m belongs to a revision that records the deletion of its document.
 func (m *metadata) isDelete() bool { return strings.Contains(m.Flags, "DeleteRevision") }
 
 func listRevisions(cmd *cobra.Command, db cli.Remote, args []string) error {
@@ -88,6 +89,10 @@ func listRevisionsBin(cmd *cobra.Command, db cli.Remote, _ []string) error {
 
 // getRevision returns a revision of a document, and its metadata. The argument revision is a change
 // vector, or a number where 1 is the newest revision.
+//
+// A lookup by change vector does not send id, so getRevision checks that the result belongs to that
+// document. A revision of another document, an empty result and a 404 all yield the same "no
+// revision" error.
 func getRevision(cmd *cobra.Command, db cli.Remote, id, revision string) (json.RawMessage, metadata, error) {
 	params := cli.Params("changeVector", revision)
 	if n, err := strconv.ParseUint(revision, 10, 31); err == nil && n > 0 {
@@ -161,6 +166,8 @@ with none, all are kept.`)
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/revisions/config", cmd)
 }
 
+// revisionConfigFlags are the flags of "revision configure" that change a setting, as opposed to
+// selecting a configuration (--collection) or removing it (--remove).
 var revisionConfigFlags = []string{"enable", "disable", "keep", "keep-for", "purge-on-delete"}
 
 func withCollectionAndYesFlags(cmd *cobra.Command, names *[]string) *cobra.Command {

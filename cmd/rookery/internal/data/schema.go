@@ -52,7 +52,10 @@ values. The figures come from a sample that is spread over the whole collection,
 	return cli.Requires(access.ReadDatabase, "GET /databases/{db}/collections/schema", cmd)
 }
 
-// collectionSchema is the server's description of the fields of a collection.
+// collectionSchema is the server's description of the fields of a collection. The server examined
+// Sampled of the collection's Documents; Truncated means that it reached a limit, so that Fields is
+// incomplete. For each field, Count is the number of sampled documents that have it, and Types
+// gives that number for each JSON type.
 type collectionSchema struct {
 	Collection string
 	Documents  int64

@@ -49,7 +49,8 @@ If standard input is not a terminal, end each query with ";" at the end of a lin
 	return cli.Requires(access.ReadDatabase, "POST /databases/{db}/queries", cmd)
 }
 
-// shell is the query shell. It runs the queries and dot commands that it reads from standard input.
+// shell is the query shell. It reads standard input, and runs queries and dot commands: the shell's
+// own commands, such as .help.
 type shell struct {
 	*queryRunner
 	completer completer
@@ -70,7 +71,8 @@ func (s *shell) runInteractive(ctx context.Context) error {
 	editor.AcceptMultiline = func(text []rune) bool { return isComplete(string(text)) }
 	editor.Completer = func(text []rune, cursor int) readline.Completions {
 		word, candidates := s.completer.complete(ctx, string(text[:cursor]))
-		// NoSort keeps the fields first. Do not use NoSpace: it removes the last letter when a
+		// NoSort preserves the order of the candidates, in which fields come before keywords. Do
+		// not also call NoSpace: it makes the editor remove the last letter of a completion when a
 		// space follows.
 		list := readline.CompleteValues(candidates...).NoSort()
 		list.PREFIX = word
@@ -122,7 +124,8 @@ func historyFile() (string, error) {
 	return name, f.Close()
 }
 
-// runScript runs the queries and commands from a file or a pipe, and stops at the first error.
+// runScript runs the queries and dot commands from a file or a pipe, and stops at the first error.
+// A dot command is one line. A query ends with a line that ends in ";", or at the end of the input.
 func (s *shell) runScript(ctx context.Context, in io.Reader) error {
 	lines := bufio.NewScanner(in)
 	lines.Buffer(nil, 4<<20) // the maximum query size that a server accepts
@@ -215,8 +218,9 @@ func (s *shell) runCommand(ctx context.Context, name, rest string) error {
 	return nil
 }
 
-// isComplete reports whether text is ready to run: no bracket or quote is open outside of comments,
-// and text does not end with a backslash.
+// isReadyToRun reports whether text is a whole input: no bracket or quote is open outside of
+// comments, and text does not end with a backslash. If it is not, the editor continues on the next
+// line.
 func isComplete(text string) bool {
 	if strings.HasSuffix(text, "\\") {
 		return false

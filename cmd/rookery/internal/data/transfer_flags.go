@@ -25,7 +25,8 @@ type transferFlags struct {
 	format      string
 }
 
-// options returns the flags as the JSON options object that the export and import routes take.
+// options returns the JSON options object that the export and import routes take. It covers all of
+// the flags except --format, which is sent as a query parameter.
 func (f *transferFlags) options() ([]byte, error) {
 	o := map[string]any{}
 	if f.types != "" {

@@ -22,8 +22,9 @@ const (
 	writeTimeout = 10 * time.Second
 )
 
-// demoClient collects statistics for the client that writes to the demo cluster. Like an
-// application, the demo leaves all failover to the Go client.
+// demoClient collects statistics for the Go client that writes to the demo cluster. It is also that
+// client's http.RoundTripper, in order to see which node accepts each write. It does not retry or
+// redirect anything: like an application, the demo leaves all failover to the Go client.
 type demoClient struct {
 	transport http.RoundTripper
 	tags      map[string]string // node tags, by URL
@@ -64,8 +65,9 @@ func (c *demoClient) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// recordWrite adds a write to the statistics. It returns a message for the user, or "" if there is
-// nothing to report.
+// recordWrite adds a write to the statistics. It returns a message for the user if the write is the
+// first of a run of failures, is the first success after such a run, went to a different node, or
+// was slow. Otherwise it returns "".
 func (c *demoClient) recordWrite(latency time.Duration, err error) (message string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -87,6 +89,7 @@ func (c *demoClient) recordWrite(latency time.Duration, err error) (message stri
 	return message
 }
 
+// openStore opens a Go client that knows all nodes and sends its requests through d.client.
 func (d *clusterDemo) openStore(ctx context.Context) (*client.Store, error) {
 	c := &d.client
 	c.transport, c.tags = cmp.Or(cli.HTTPClient(ctx).Transport, http.DefaultTransport), map[string]string{}
@@ -97,13 +100,16 @@ func (d *clusterDemo) openStore(ctx context.Context) (*client.Store, error) {
 	return client.Open(ctx, client.Config{URLs: urls, Database: demoDatabase, HTTPClient: &http.Client{Transport: c}})
 }
 
-// heartbeat is the document that the client writes.
+// heartbeat is the document that the client writes. It has nothing to do with the heartbeats of
+// Raft.
 type heartbeat struct{ Number int }
 
 // writeLoop saves one document per writeInterval until ctx is canceled. It then prints the
 // statistics and closes store.
 func (d *clusterDemo) writeLoop(ctx context.Context, store *client.Store) {
-	defer func() { _ = store.Close(ctx) }() // The store has no unused IDs to return, so the error does not matter.
+	// Close returns unused HiLo ranges to the server. This client chooses its IDs itself and has
+	// none, so the error does not matter.
+	defer func() { _ = store.Close(ctx) }()
 	ticker := time.NewTicker(writeInterval)
 	defer ticker.Stop()
 	for n := 1; ; n++ {

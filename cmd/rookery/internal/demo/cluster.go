@@ -64,7 +64,7 @@ type clusterDemo struct {
 }
 
 // runClusterDemo starts a cluster of n nodes with a replica of the sample database on each. Unless
-// once is set, it then runs the commands on standard input.
+// once is set, it then reads console commands from standard input and runs them.
 func runClusterDemo(cmd *cobra.Command, address string, n int, once bool) error {
 	if n > nodesMax {
 		return cli.Usagef("--nodes can be 1 to %d", nodesMax)
@@ -91,7 +91,9 @@ func runClusterDemo(cmd *cobra.Command, address string, n int, once bool) error 
 	return errors.Join(err, d.stop())
 }
 
-// start starts n nodes one after the other, and joins them into a cluster.
+// start starts n nodes one after the other, and joins them into a cluster. In a secured cluster,
+// the first node issues a join token, with which each later node joins by itself. In an unsecured
+// cluster, the first node adds each later node.
 func (d *clusterDemo) start(ctx context.Context, address, dir string, n int) error {
 	var joinSettings []string // settings with which a secured node joins by itself
 	base, err := url.Parse(address)
@@ -199,7 +201,7 @@ func (d *clusterDemo) createDatabases(ctx context.Context, startTime time.Time) 
 	return nil
 }
 
-// nextAddress returns base with its port increased by i. Port 0 stays unchanged.
+// addressWithPortOffset returns base with its port increased by i. Port 0 stays unchanged.
 func nextAddress(base *url.URL, i int) string {
 	port, err := net.LookupPort("tcp", base.Port())
 	if err != nil || port == 0 {
@@ -231,6 +233,7 @@ func (d *clusterDemo) startNode(node *demoNode) error {
 	return nil
 }
 
+// killAll kills all running nodes, the last one first.
 func (d *clusterDemo) stop() (err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -22,7 +22,8 @@ type demoSession struct {
 	transcript []string
 }
 
-// startDemoCluster starts a demo with three nodes, and returns once its client is writing.
+// startDemoCluster starts a demo with three nodes. It returns once the demo has printed a status
+// with a leader, by which time the client is writing.
 func startDemoCluster(t *testing.T, flags ...string) *demoSession {
 	t.Helper()
 	in, commands := io.Pipe()
@@ -117,7 +118,8 @@ func TestDemoCluster_ReportsEffectOfEachCommand(t *testing.T) {
 }
 
 // The demo's output matches the failover guide, except for node tags, numbers, and the parts that
-// the guide omits.
+// the guide omits. In the guide's console blocks, a line that begins with "> " is a command, the
+// lines after it are the expected output, and "…" matches any text.
 func TestDemoCluster_FollowsTheGuide(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it waits a minute for the observer")

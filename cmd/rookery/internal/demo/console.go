@@ -25,8 +25,8 @@ const (
 	// fillerDocumentBytes is small enough to fit into one page, so that single free pages are used
 	// up too.
 	fillerDocumentBytes = 7 << 10
-	// fillerDocumentsMax bounds the number of filler documents. Files preallocate only some
-	// megabytes.
+	// fillerDocumentsMax bounds the number of filler documents of a node. That many are more than
+	// enough, because a database's files preallocate only some megabytes.
 	fillerDocumentsMax = 20_000
 )
 
@@ -46,6 +46,10 @@ Instead of a letter you can name the "leader", the "preferred" node that the cli
 
 // runConsole runs each line of in as a command, while a client writes in the background. It returns
 // when ctx is canceled or the user quits.
+//
+// It prints the status of the cluster shortly after the start, and reportDelay after each command
+// that injects or clears a fault. After "heal", it repeats the status until the cluster has
+// recovered.
 func (d *clusterDemo) runConsole(ctx context.Context, in io.Reader) error {
 	store, err := d.openStore(ctx)
 	if err != nil {
@@ -152,7 +156,8 @@ func (d *clusterDemo) runCommand(ctx context.Context, command string, names []st
 	return nil
 }
 
-// findNodeLocked returns the node with the given tag or role. The caller must hold d.mu.
+// findNodeLocked returns the node that name denotes: a tag, "leader", "owner" (of the expiration
+// task) or "preferred" (the node that accepted the client's last write). The caller must hold d.mu.
 func (d *clusterDemo) findNodeLocked(name string) (*demoNode, error) {
 	tag := name
 	switch name {
@@ -173,8 +178,9 @@ func (d *clusterDemo) findNodeLocked(name string) (*demoNode, error) {
 	return d.nodes[i], nil
 }
 
-// partition implements the console command "cut", which partitions the network. The words name one
-// or two nodes. A ">" before, between or after them limits the partition to one direction.
+// partitionLocked implements the console command "cut", which partitions the network. The words
+// name one or two nodes; a side without a name means all other nodes. A ">" before, between or
+// after the names limits the partition to one direction. The caller must hold d.mu.
 func (d *clusterDemo) partition(words []string) error {
 	usageErr := errors.New("cut needs one node or two different ones, such as: cut A B, or cut A > B for one direction")
 	arrow := slices.Index(words, ">")
@@ -271,6 +277,8 @@ func changeFillerDocuments(ctx context.Context, node *demoNode, command string, 
 	return err
 }
 
+// healLocked implements the console command "heal". It restores the network, clears all faults,
+// restarts the killed nodes, and deletes the filler documents. The caller must hold d.mu.
 func (d *clusterDemo) heal(ctx context.Context) error {
 	d.network.Heal()
 	for _, node := range d.nodes {

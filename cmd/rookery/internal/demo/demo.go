@@ -21,7 +21,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/listen"
 )
 
-// NewCommand returns the command "demo".
+// NewCommand returns the command "demo". A secured demo runs as a cluster even if it has only one
+// node.
 func NewCommand() *cobra.Command {
 	var address string
 	var once, secure bool
@@ -154,8 +155,9 @@ func runExamples(ctx context.Context, out io.Writer, base string) error {
 	return deleteAutoIndexes(ctx, dbURL)
 }
 
-// deleteAutoIndexes deletes the auto-indexes that the example queries created. The guides start
-// from this database, and show how a first query creates its index.
+// deleteAutoIndexes deletes the auto-indexes that the example queries created. The guides in
+// docs/guides start from this database and show how a first query creates its index, so that index
+// must not exist yet.
 func deleteAutoIndexes(ctx context.Context, dbURL string) error {
 	text, err := cli.Call(ctx, http.MethodGet, dbURL+"/indexes?namesOnly=true", "")
 	if err != nil {

@@ -5,6 +5,8 @@
 // cluster, console.go reads the user's commands, faults.go injects disk and network faults,
 // client.go writes continuously, and watch.go reports what changes.
 //
-// The console, the client and the reporter run concurrently until the demo ends. The cluster's
-// mutex guards its list of nodes; the client and the faults of each node guard their own state.
+// The console (runConsole), the client (writeLoop) and the printing of cluster events (printEvents)
+// run concurrently until the demo ends. clusterDemo.mu guards the list of nodes. The demoClient and
+// the faultInjector of each node have their own mutexes, which may be locked while clusterDemo.mu
+// is held.
 package demo

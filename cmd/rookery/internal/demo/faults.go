@@ -67,6 +67,7 @@ func (f *faultInjector) stallDisk() {
 	}
 }
 
+// fillDisk makes the disk behave as if it were full (see diskFault). It writes nothing.
 func (f *faultInjector) fillDisk() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -133,6 +134,7 @@ func (f *faultInjector) Dial(ctx context.Context, address string) (net.Conn, err
 	return f.wrapConn(f.network.Dial(ctx, address))
 }
 
+// wrapConn takes the results of a Dial or an Accept, and makes the connection pausable.
 func (f *faultInjector) wrapConn(conn net.Conn, err error) (net.Conn, error) {
 	if err != nil {
 		return nil, err
@@ -140,6 +142,7 @@ func (f *faultInjector) wrapConn(conn net.Conn, err error) (net.Conn, error) {
 	return &pausableConn{Conn: conn, faults: f, closed: make(chan struct{})}, nil
 }
 
+// pausableListener accepts connections that block while their node is paused.
 type pausableListener struct {
 	net.Listener
 	faults *faultInjector
@@ -152,9 +155,12 @@ type pausableConn struct {
 	net.Conn
 	faults *faultInjector
 	once   sync.Once
+	// closed is closed by Close, which releases the reads and writes that wait for a pause to end.
 	closed chan struct{}
 }
 
+// Read waits after reading rather than before, so that a pause also holds back the result of a read
+// that was already in progress.
 func (c *pausableConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	c.faults.waitWhilePaused(c.closed)

@@ -29,9 +29,9 @@ const (
 	statusTimeout = time.Second
 )
 
-// createSessions creates sessionsDatabase on nodes A and B. It turns on the automatic replacement
-// of lost replicas (dynamic node distribution), and gives the expiration task one document to
-// delete per second.
+// createSessionsDatabase creates sessionsDatabase on nodes A and B. It turns on the automatic
+// replacement of lost replicas (dynamic node distribution), and gives the expiration task one
+// document to delete per second.
 func createSessions(ctx context.Context, base string) error {
 	puts := make([]string, sessionsDocuments)
 	for i := range puts {
@@ -64,8 +64,8 @@ type clusterView struct {
 	owner    string               // tag of the expiration task's owner; empty if there is none
 }
 
-// viewLocked combines the views of the nodes that are running and not paused. The caller must hold
-// d.mu.
+// viewLocked combines the views of the nodes that are running and not paused: it takes the state
+// with the highest index, and the leader with the highest term. The caller must hold d.mu.
 func (d *clusterDemo) viewLocked() (view clusterView) {
 	term := uint64(0)
 	for _, node := range d.nodes {
@@ -91,7 +91,8 @@ func (d *clusterDemo) viewLocked() (view clusterView) {
 }
 
 // printEvents prints elections, observer decisions and changes of the expiration task's owner,
-// until ctx is canceled.
+// until ctx is canceled. It skips the first election and the decisions that it finds at the start,
+// because those belong to the setup of the cluster.
 func (d *clusterDemo) printEvents(ctx context.Context) {
 	ticker := time.NewTicker(watchInterval)
 	defer ticker.Stop()
@@ -128,8 +129,11 @@ func (d *clusterDemo) printEvents(ctx context.Context) {
 }
 
 // printStatus prints the leader, the client's statistics, the state of each node and the database
-// groups. It reports whether the cluster has fully recovered: there is a leader, every node is
-// healthy and has all of the client's documents, and every database group is complete.
+// groups. It reports whether the cluster has fully recovered:
+//   - there is a leader, and it has not marked any node as unresponsive;
+//   - every node is healthy and has all of the client's documents;
+//   - every database has as many replicas as its replication factor, and all are members;
+//   - the client writes to the preferred node again.
 func (d *clusterDemo) printStatus(ctx context.Context) (recovered bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -148,7 +152,7 @@ func (d *clusterDemo) printStatus(ctx context.Context) (recovered bool) {
 		for db := range view.state.Databases() {
 			topology := &db.Topology
 			recovered = recovered && len(topology.Members) == len(topology.Nodes()) && len(topology.Members) == topology.ReplicationFactor
-			// Recovery also requires that the client is back at the preferred node.
+			// The preferred node is the first member of the group.
 			recovered = recovered && (db.Name != demoDatabase || stats.lastNode == topology.Members[0])
 			text += fmt.Sprintf("  %s: %s\n", db.Name, describeGroup(topology))
 		}

@@ -26,8 +26,8 @@ var foreignFlags = []struct{ names, hint string }{
 	{"database db", "a server has many databases: start it, and then run 'rookery database create URL/DATABASE'"},
 }
 
-// ExplainSettingError adds the matching Rookery setting to an error about a flag that other servers
-// have. It returns other errors unchanged.
+// ExplainSettingError replaces an error about a flag that only other servers have, such as --port
+// or -p, with a usage error that names the Rookery equivalent. It returns other errors unchanged.
 func ExplainSettingError(err error) error {
 	var flag string
 	if unknown, ok := errors.AsType[*config.UnknownSettingError](err); ok && unknown.Origin.Source == config.CommandLine {

@@ -11,8 +11,11 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// certificateHosts returns the names and addresses at which a secured node can be reached. It
-// returns nil if the node is not secured.
+// certificateHosts returns the names and addresses at which a secured node can be reached, and
+// which its certificate must therefore cover. It returns nil if the node is not secured.
+//
+// A wildcard address such as 0.0.0.0 is replaced with the addresses of this machine. The name "*"
+// and names that are not ASCII are skipped.
 func certificateHosts(cfg config.Config) []string {
 	if !cfg.Secured() {
 		return nil

@@ -123,7 +123,8 @@ func listenAll(cfg config.Config, log *slog.Logger) ([]net.Listener, error) {
 const DefaultAddress = "http://127.0.0.1:8080"
 
 // ServerURLSetting returns the command-line setting that makes a node listen on address. For
-// [DefaultAddress] it leaves the setting empty, so that the node also listens on ::1.
+// [DefaultAddress] it leaves the value empty, which selects the default. Only then does the node
+// also listen on ::1 (see listenAll).
 func ServerURLSetting(address string) string {
 	if address == DefaultAddress {
 		address = ""
@@ -132,9 +133,12 @@ func ServerURLSetting(address string) string {
 }
 
 // listenForPeers binds the address for connections from other nodes, and returns the listener and
-// the address to advertise. It uses the configured TCP URL, or else the host of the first server
+// the address to advertise. It binds the configured TCP URL, or else the host of the first server
 // URL. If no port is configured, it prefers the port of previousAddress, the address of the
 // previous run, and falls back to any free port.
+//
+// The address to advertise is the public TCP URL if that is set. Otherwise it is the bound address,
+// with the host from advertisedURL in place of a wildcard such as 0.0.0.0.
 func listenForPeers(cfg config.Config, previousAddress string) (net.Listener, string, error) {
 	endpoint := cfg.ServerURLs[0]
 	endpoint.Port = 0
@@ -166,6 +170,9 @@ func listenForPeers(cfg config.Config, previousAddress string) (net.Listener, st
 
 // advertisedURL returns the URL that the node gives to clients: the public URL if it is set, and
 // otherwise the first server URL with the port that was actually bound.
+//
+// Clients cannot connect to a wildcard host such as 0.0.0.0. For an https URL, it is replaced with
+// the first of machineAddresses, if there is one, and in all other cases with 127.0.0.1.
 func advertisedURL(cfg config.Config, bound net.Addr) string {
 	if cfg.PublicURL != "" {
 		return strings.TrimRight(cfg.PublicURL, "/")
@@ -183,8 +190,8 @@ func advertisedURL(cfg config.Config, bound net.Addr) string {
 	return endpoint.String()
 }
 
-// NewLogs returns a log that writes text lines to w. Its level starts at Logs.Mode, and can change
-// while the node runs.
+// NewLogs returns a log that writes text lines to w. Its initial level comes from the setting
+// Logs.Mode, and can change while the node runs.
 func NewLogs(w io.Writer, cfg config.Config) *logbuffer.Handler {
 	level, _ := logbuffer.ParseMode(cfg.Logs.Mode.String()) // Package config accepts only valid modes.
 	return logbuffer.New(slog.NewTextHandler(w, nil), level)

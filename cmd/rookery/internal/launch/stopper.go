@@ -13,8 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// parentPollInterval is the interval at which a node started by a test driver checks that the
-// driver is still running.
+// parentPollInterval is the interval at which a node checks that its parent process is still
+// running. A program that starts a node for its tests can name itself as the parent in the
+// settings, so that the node does not outlive it.
 const parentPollInterval = 500 * time.Millisecond
 
 // Stopper waits for any of the events that stop a server: a signal, "shutdown" on standard input, a
@@ -36,7 +37,8 @@ func NewStopper(cfg config.Config, stdin io.Reader) *Stopper {
 	return s
 }
 
-// RequestStop makes Wait return on behalf of a client. It does not block.
+// RequestStop makes Wait return on behalf of a client, which asks for that with an admin console
+// script. It does not block.
 func (s *Stopper) RequestStop() {
 	select {
 	case s.stopRequests <- struct{}{}:

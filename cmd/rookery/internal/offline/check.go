@@ -52,8 +52,9 @@ Prints one line per environment and per problem. Exits with 1 if it finds a prob
 	})
 }
 
-// placeholderDatabaseID is passed where a database ID is required. Checking and compacting create
-// no new versions of documents, so the ID never appears in a change vector.
+// placeholderDatabaseID is passed where a database ID is required, along with the equally arbitrary
+// node tag "A". Checking and compacting create no new versions of documents, so neither appears in
+// a change vector.
 const placeholderDatabaseID = "AAAAAAAAAAAAAAAAAAAAAA"
 
 // check verifies all environments at or below dir, including those of indexes.
@@ -108,9 +109,9 @@ func checkEnvironment(out io.Writer, fsys vfs.FS, env *storage.Env, dir string) 
 	return count, err
 }
 
-// reportAll reports the problems of one check. The decoders of indexes trust bytes that have passed
-// their page checksum, and may panic on damage; that counts as a problem too, and the other checks
-// still run.
+// reportAll runs one check, and calls report for each problem that it yields. The decoders of
+// indexes trust bytes that have passed their page checksum, and may panic on damage. reportAll
+// recovers from such a panic and reports it as a problem, so that the other checks still run.
 func reportAll(problems iter.Seq[error], report func(error)) {
 	defer func() {
 		if cause := recover(); cause != nil {
@@ -123,7 +124,8 @@ func reportAll(problems iter.Seq[error], report func(error)) {
 }
 
 // addIndexDirs returns the directories of environments, each followed by the directories of its
-// indexes.
+// indexes. It skips an index whose removal was interrupted, because that directory may be
+// incomplete.
 func addIndexDirs(fsys vfs.FS, dirs []string) ([]string, error) {
 	var result []string
 	for _, dir := range dirs {
@@ -150,9 +152,10 @@ func encryptionKeyDir(fsys vfs.FS, dir string) string {
 	return path.Dir(parent)
 }
 
-// forEachEnvironment opens every environment at or below dir read-only, calls fn for it, and
-// returns the sum of the counts that fn returns. An environment that cannot be opened adds to the
-// returned error; the others are still visited.
+// forEachEnvironment opens read-only each environment that findEnvironments finds in dir, and calls
+// fn with the environment and its directory. fn returns a number of problems, and
+// forEachEnvironment returns their sum. An environment that cannot be opened, or for which fn
+// fails, adds to the returned error; the others are still visited.
 func forEachEnvironment(fsys vfs.FS, dir string, fn func(env *storage.Env, name string) (int, error)) (int, error) {
 	dirs, err := findEnvironments(fsys, dir)
 	if err != nil {
@@ -194,7 +197,8 @@ func openReadOnly(fsys vfs.FS, dir string) (*storage.Env, error) {
 }
 
 // loadEncryption returns the encryption options for the environment in dir, or nil if it has no key
-// file.
+// file. It decrypts the key with the master key, which comes from the environment variables or from
+// the data directory.
 func loadEncryption(fsys vfs.FS, dir string) (*storage.Encryption, error) {
 	cfg, _, err := config.Parse(nil, os.Environ(), os.ReadFile)
 	if err != nil {

@@ -23,7 +23,8 @@ import (
 )
 
 // createIndexedDataDir returns the data directory of a stopped server, and the directory of its
-// only index, a map-reduce index that loads other documents.
+// only index, a map-reduce index that loads other documents. The server also has a compare-exchange
+// value, so that the cluster's environment has values to check.
 func createIndexedDataDir(t *testing.T, encrypted bool) (dataDir, indexDir string) {
 	t.Helper()
 	dataDir = filepath.ToSlash(t.TempDir())
@@ -126,6 +127,8 @@ func TestCheck_FindsDamageDespiteValidChecksums(t *testing.T) {
 	}
 }
 
+// The suffix ".removed" marks an index whose removal was interrupted. Its data file is invalid, so
+// check would fail if it opened that index.
 func TestCheck_SkipsAnIndexThatWasBeingRemoved(t *testing.T) {
 	t.Parallel()
 	disk := newDiskWithDatabase(t, "shop")

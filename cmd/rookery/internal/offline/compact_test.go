@@ -14,8 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
-// newDiskWithDatabase returns an in-memory file system that has a database with some documents in
-// dir.
+// newDiskWithDatabase returns an in-memory file system that has a database with 100 documents in
+// dir. It creates them by requesting HiLo ranges, which stores one document for each tag.
 func newDiskWithDatabase(t *testing.T, dir string) *memfs.FS {
 	t.Helper()
 	disk := memfs.New(memfs.WithoutCrashes())

@@ -13,8 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server"
 )
 
-// runningServerHints maps each command that needs the files of a stopped server to advice on what
-// to do instead while the server is running.
+// runningServerHints maps each command that needs the files of a stopped server to the advice that
+// follows its error message. For most commands, the advice says what to do instead while the server
+// is running. For the key commands, it says how to name the server's files.
 var runningServerHints = map[string]string{
 	"check":           "To verify the data of a running server, 'rookery backup create URL/DATABASE DIR' reads all of it, and proves it with a restore.",
 	"compact":         "To compact a database of a running server, use 'rookery database compact URL/DATABASE'.",
@@ -27,8 +28,13 @@ var runningServerHints = map[string]string{
 	"key rotate":      "Name its data directory with --DataDir=DIR.",
 }
 
-// AddHints makes the commands at and below cmd that need a stopped server suggest an alternative
-// when they get a URL, or find the files in use.
+// AddHints wraps the commands at and below cmd that are listed in runningServerHints. If such a
+// command is given a URL, or finds the files in use, its error explains the mistake and includes
+// the hint.
+//
+// The key commands, which are the ones with DisableFlagParsing, take the directory as a setting.
+// Their first argument may therefore be a flag, and their error for files in use names the
+// directory that the server package reports, without a hint.
 func AddHints(cmd *cobra.Command) {
 	for _, sub := range cmd.Commands() {
 		AddHints(sub)

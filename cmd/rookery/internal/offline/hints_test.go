@@ -10,6 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs"
 )
 
+// The test imitates a running server: a file named "data" makes the directory look like an
+// environment, and the test holds that environment's lock.
 func TestOffline_SuggestsAlternativeWhileServerRuns(t *testing.T) {
 	t.Parallel()
 	dir := filepath.ToSlash(t.TempDir())

@@ -77,8 +77,11 @@ func inspectStorage(out io.Writer, fsys vfs.FS, dir string, details bool) error 
 	return err
 }
 
-// printReport writes a line for each structure and for each other use of disk space. Each column
-// ends with a tab, for a tabwriter.
+// printStorageReport writes a line for each structure and for each other use of disk space. Each
+// column ends with a tab, for a tabwriter.
+//
+// The lines above "= data file" add up to the size of that file. Used pages that are not in the
+// file yet (r.BeyondBytes) are therefore subtracted.
 func printReport(out io.Writer, r storage.Report, details bool) {
 	header := "bytes\tbranch\tleaf\tsection\toverflow\tentries\t"
 	if details {

@@ -50,6 +50,8 @@ func TestInspectStorage_PartsAddUpToDataFileSize(t *testing.T) {
 	}
 }
 
+// The command reads the real disk, so the test copies the database there. The word "catalog" in the
+// output would mean that the command dumped the whole environment instead of one page.
 func TestInspect_ShowsOnePage(t *testing.T) {
 	t.Parallel()
 	disk, dir := newDiskWithDatabase(t, "data/Databases/shop"), t.TempDir()

@@ -20,8 +20,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/keyring"
 )
 
-// keyTextBytesMax bounds how much is read where a key is expected. It is enough to detect that the
-// input is not a key.
+// keyTextBytesMax bounds how much is read where a key is expected. A key is much shorter, so an
+// input that is cut off at this limit is still rejected.
 const keyTextBytesMax = 1024
 
 const keySettingsHelp = `
@@ -125,6 +125,9 @@ If a program or the environment provides the master key, rotate it in three step
 	}))
 }
 
+// rotateMasterKey runs "key rotate". Without flags, it replaces the master key in its file in one
+// step. For a master key that comes from elsewhere, --to adds a second master key to all database
+// keys, and --finish removes all master keys but the one in the settings.
 func rotateMasterKey(cmd *cobra.Command, k *keyring.Keyring, invocation keyringInvocation) error {
 	out := cmd.ErrOrStderr()
 	switch {
@@ -160,8 +163,8 @@ func rotateMasterKey(cmd *cobra.Command, k *keyring.Keyring, invocation keyringI
 // keyringCommandSpec describes a command that works on a keyring.
 type keyringCommandSpec struct {
 	use, short, long string
-	// flags maps the command's own flags to whether they take a value. All other flags are
-	// settings.
+	// flagTakesValue has an entry for each of the command's own flags, which is true if that flag
+	// takes a value. All other flags are settings.
 	flags    map[string]bool
 	argCount int // the required number of positional arguments
 	run      func(cmd *cobra.Command, k *keyring.Keyring, c keyringInvocation) error
@@ -199,7 +202,8 @@ func newKeyringCommand(spec keyringCommandSpec) *cobra.Command {
 }
 
 // parseKeyringInvocation separates the command's own flags and arguments in args from the rest,
-// which it parses as settings of the form --Key=Value.
+// which it parses as settings. A setting must have the form --Key=Value, because a separate value
+// would look like an argument; only -c and --config-path may be followed by their value.
 func parseKeyringInvocation(spec keyringCommandSpec, args []string) (keyringInvocation, error) {
 	invocation := keyringInvocation{flags: map[string]string{}}
 	var settings []string

@@ -65,7 +65,8 @@ Exits with 0 if nothing was damaged, 1 if damage was found, and 2 if the command
 	return cli.UsesFiles(cmd)
 }
 
-// encryptionFunc is the type of salvage.Options.Encryption.
+// encryptionFunc is the type of salvage.Options.Encryption. Given the ID of an environment, it
+// returns the Opener that decrypts that environment's files.
 type encryptionFunc func(env [16]byte) (salvage.Opener, error)
 
 // readSalvageKey reads the key of an encrypted database from the named file, or from stdin if name
@@ -109,7 +110,7 @@ func (e *salvageError) Unwrap() error { return e.err }
 func (e *salvageError) ExitCode() int { return e.code }
 
 // wrapSalvageFailure wraps err with the exit code 2, which means that salvage could not do its
-// work. It returns nil if err is nil.
+// work. It uses cli.ExitUsage only for that constant's value. It returns nil if err is nil.
 func wrapSalvageFailure(err error) error {
 	if err == nil {
 		return nil
@@ -170,6 +171,8 @@ func (e *partialSalvageError) Error() string {
 	return fmt.Sprintf("%d of %d databases were not salvaged; see above", e.failed, e.total)
 }
 
+// salvageOne salvages the environment in dir into outDir, and prints a summary. It wraps an error
+// once to add dir; salvageAll unwraps the error where it prints the directory itself.
 func (s *salvager) salvageOne(dir, out string) (*salvage.Report, error) {
 	progress := cli.NewProgress(s.w, "salvage "+path.Base(dir), time.Now)
 	report, err := salvage.Run(salvage.Options{

@@ -80,6 +80,8 @@ func newScheduleActionCommand(verb, short string, action func(cmd *cobra.Command
 	})
 }
 
+// newScheduleToggleCommand returns "backup enable" or "backup disable". Its confirmation appends
+// "d" to verb.
 func newBackupToggleCommand(verb, short string, disable bool) *cobra.Command {
 	return newScheduleActionCommand(verb, short, func(cmd *cobra.Command, db cli.Remote, id string) error {
 		params := url.Values{"key": {id}, "type": {"Backup"}, "disable": {strconv.FormatBool(disable)}}
@@ -91,7 +93,8 @@ func newBackupToggleCommand(verb, short string, disable bool) *cobra.Command {
 	})
 }
 
-// runBackup runs a backup operation, waits for it, and prints where the backup was written.
+// runBackup runs a backup operation, waits for it, and prints where the backup was written. If the
+// backup included a restore drill, a failed drill is an error.
 func runBackup(cmd *cobra.Command, o cli.Operation) error {
 	var result struct {
 		Kind         string
@@ -114,12 +117,15 @@ func runBackup(cmd *cobra.Command, o cli.Operation) error {
 	return result.Drill.report(out)
 }
 
-// drillResult is the result of a restore drill.
+// drillResult is the result of a restore drill, which restores a backup into a temporary directory
+// and compares it with the database.
 type drillResult struct {
 	Ok             bool
 	Summary, Error string
 }
 
+// printOrFail prints the summary of a drill that passed, and returns an error for a drill that
+// failed.
 func (d *drillResult) report(out io.Writer) error {
 	if !d.Ok {
 		return fmt.Errorf("the restore drill failed: %s", cli.OneLine(d.Error))
@@ -139,7 +145,8 @@ func runDrill(cmd *cobra.Command, db cli.Remote, id string) error {
 }
 
 func runVerify(cmd *cobra.Command, db cli.Remote, id string) error {
-	var verified struct{ Files, Bytes int64 } // A damaged file makes the operation fail.
+	// These are totals of intact files: a damaged file makes the operation fail.
+	var verified struct{ Files, Bytes int64 }
 	if err := (cli.Operation{
 		Name: "verification", Remote: db, Path: "/admin/backups/verify", Params: url.Values{"taskId": {id}},
 	}).Run(cmd, &verified); err != nil {

@@ -24,6 +24,8 @@ func (f *backupFlags) register(cmd *cobra.Command) {
 	cmd.Flags().Float64Var(&f.rateMBPerSec, "max-rate", 0, "upload at most so many `megabytes` per second")
 }
 
+// backupDefinition returns the request body for a backup to the targets at locations. In the API,
+// the type of a logical backup is "Backup".
 func (f *backupFlags) definition(cmd *cobra.Command, db cli.Remote, locations []string) (map[string]any, error) {
 	body, err := f.targetFlags.definition(cmd, db.BaseURL, locations)
 	if err != nil {
@@ -50,6 +52,7 @@ func newBackupCreateCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "POST /databases/{db}/admin/backup", cmd)
 }
 
+// scheduleFlags holds the flags that define a schedule, for one database or for all.
 type scheduleFlags struct {
 	backupFlags
 	full, incremental, timeZone string
@@ -78,7 +81,9 @@ func (f *scheduleFlags) register(cmd *cobra.Command) {
 	cmd.Flags().Var(&f.objectLock, "object-lock", "have S3 or Azure refuse to delete files for this long")
 }
 
-// scheduleDefinition returns the request body that defines a backup schedule.
+// scheduleDefinition returns the request body that defines a backup schedule. remote is a database,
+// or the server for a server-wide schedule. Only snapshots can be continuous, so --logical implies
+// --no-continuous.
 func (f *scheduleFlags) scheduleDefinition(cmd *cobra.Command, remote cli.Remote, name string, locations []string) (map[string]any, error) {
 	if f.keepLog > 0 && f.keep == 0 {
 		return nil, cli.Usagef("--keep-log needs --keep")
@@ -111,7 +116,7 @@ func (f *scheduleFlags) runSchedule(cmd *cobra.Command, db cli.Remote, args []st
 	outcome := "created"
 	if existing := status.find(args[0]); existing != nil {
 		// Require --replace, because replacing drops every option that is not given again, such as
-		// the key.
+		// the encryption key.
 		if !f.replace {
 			return scheduleExistsError(existing.Name)
 		}

@@ -85,6 +85,9 @@ func hasServerWideBackup(cmd *cobra.Command, server cli.Remote, name string) (bo
 	return len(resp.Results) > 0, err
 }
 
+// newServerWideActionCommand returns a command that sends a request for an existing server-wide
+// schedule to serverWidePath+route. verb is "enable" or "disable" with the method POST, where it
+// also selects the new state, or "delete". The confirmation appends "d" to verb.
 func newServerWideActionCommand(verb, short, method, route string) *cobra.Command {
 	return cli.ServerCommand(verb+" URL NAME", short, cli.NonEmptyArgs(2, 2), func(cmd *cobra.Command, server cli.Remote, args []string) error {
 		if exists, err := hasServerWideBackup(cmd, server, args[0]); err != nil {

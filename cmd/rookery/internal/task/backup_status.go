@@ -22,6 +22,8 @@ type backupStatus struct {
 	Tasks    []scheduleStatus
 }
 
+// scheduleStatus is the state of one schedule. LastProven is when a restore drill last passed, and
+// Running is nil unless the schedule is at work.
 type scheduleStatus struct {
 	TaskID               json.Number
 	Name, State, Owner   string
@@ -30,6 +32,8 @@ type scheduleStatus struct {
 	Targets              []targetStatus
 }
 
+// targetStatus is the state of one target of a backup. UnprotectedSec is the age of the oldest
+// write that is not backed up yet, or nil if the backup is not continuous.
 type targetStatus struct {
 	Location, Folder          string
 	LastFull, RestorableUntil time.Time
@@ -117,7 +121,9 @@ func newBackupStatusCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "GET /databases/{db}/admin/backups", cmd)
 }
 
-// restorePoints lists the restore points that the server found in a target.
+// restorePoints lists the restore points that the server found in a target. For each database,
+// Backups are the single backups, Spans are the ranges in which every transaction can be restored,
+// and Gaps are the holes in the shipped log, inside which nothing can be restored.
 type restorePoints struct {
 	Location  string
 	Problems  []string
@@ -172,7 +178,8 @@ func newBackupPointsCommand() *cobra.Command {
 	cmd := cli.WithOutput(&cobra.Command{
 		Use: "points URL TARGET", Short: "List the restore points in a target", Args: cobra.ExactArgs(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			node, _, err := taskListRoute(args[0]) // The URL may or may not name a database.
+			// taskListRoute serves only to parse the URL, which may or may not name a database.
+			node, _, err := taskListRoute(args[0])
 			if err != nil {
 				return err
 			}

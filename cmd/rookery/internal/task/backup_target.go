@@ -23,6 +23,7 @@ The command sends the server the credentials that it finds in these environment 
 // target and read its files.
 type targetFlags struct{ backupKey, sshKey, hostKey string }
 
+// register adds the flags to cmd, and appends targetHelp to its long help.
 func (f *targetFlags) register(cmd *cobra.Command) {
 	cmd.Long = cmp.Or(cmd.Long, cmd.Short+".") + "\n" + targetHelp
 	cmd.Flags().StringVar(&f.backupKey, "backup-key", "",
@@ -31,13 +32,15 @@ func (f *targetFlags) register(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.hostKey, "host-key", "", "`fingerprint` of the SFTP server's key: SHA256:...")
 }
 
-// destination parses a target location for use by the server at address, and adds the credentials.
+// destination parses a target location, and adds the credentials from the flags and the
+// environment. serverURL is the server that will access the target.
 func (f *targetFlags) destination(address, location string) (objstore.Destination, error) {
 	dest, err := objstore.ParseURL(location)
 	switch {
 	case err != nil:
 	case dest.Local != nil && cli.IsLoopbackURL(address) && !strings.HasPrefix(location, "/"):
-		// Make a relative path absolute, because the server has a different working directory.
+		// The server runs on this machine, but has a different working directory, so make a
+		// relative path absolute.
 		dest.Local.FolderPath, err = filepath.Abs(dest.Local.FolderPath)
 	case dest.S3 != nil:
 		dest.S3.AwsAccessKey = os.Getenv("AWS_ACCESS_KEY_ID")

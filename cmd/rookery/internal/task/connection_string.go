@@ -50,6 +50,9 @@ func newConnectionStringCommand() *cobra.Command {
 	return cmd
 }
 
+// newConnectionStringActionCommand returns a command that calls action with the name of a
+// connection string and the value of --type as kind. The kind may be empty unless two connection
+// strings have that name.
 func newConnectionStringActionCommand(
 	verb, short string, action func(cmd *cobra.Command, db cli.Remote, name, kind string) error,
 ) *cobra.Command {
@@ -82,6 +85,9 @@ func listConnectionStrings(cmd *cobra.Command, db cli.Remote, _ []string) error 
 	}, cli.FullTable)
 }
 
+// showConnectionString prints one connection string. The response lists all of them twice: as
+// summaries in Results, and as definitions by name in one property for each type, such as
+// SqlConnectionStrings. The summary gives the type and the exact spelling of the name.
 func showConnectionString(cmd *cobra.Command, db cli.Remote, name, kind string) error {
 	var resp map[string]json.RawMessage
 	var connections []connectionInfo

@@ -19,6 +19,8 @@ import (
 )
 
 const (
+	// connectionPasswordVariable and connectionAPIKeyVariable are the environment variables that
+	// supply a secret if no flag names a file for it.
 	connectionPasswordVariable = "ROOKERY_CONNECTION_PASSWORD"
 	connectionKeyVariable      = "ROOKERY_CONNECTION_API_KEY"
 )
@@ -37,9 +39,13 @@ type connectionFlags struct {
 type connectionSystem struct {
 	flag, usage  string
 	allowedFlags []string // the other flags that can be combined with this one
-	build        func(f *connectionFlags, cmd *cobra.Command, db cli.Remote, value string) (connection.String, error)
+	// build returns the connection string, given the value of the flag.
+	build func(f *connectionFlags, cmd *cobra.Command, db cli.Remote, value string) (connection.String, error)
 }
 
+// connectionSystems returns the systems that "connection-string put" supports. Each SQL system has
+// a factory, the name of the .NET database provider by which the API identifies the system, and a
+// userKey, the key of the user name in its connection strings.
 func connectionSystems() []connectionSystem {
 	loginFlags := []string{"user", "password-file"}
 	sqlSystem := func(flag, product, factory, userKey string) connectionSystem {
@@ -105,6 +111,8 @@ func newConnectionStringPutCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/connection-strings", cmd)
 }
 
+// connectionString checks that the flags select exactly one system and suit it, reads the secrets
+// into f, and builds the connection string. The result has no name yet.
 func (f *connectionFlags) connectionString(cmd *cobra.Command, db cli.Remote) (c connection.String, err error) {
 	systems := connectionSystems()
 	chosen := slices.DeleteFunc(slices.Clone(systems), func(s connectionSystem) bool { return !cmd.Flags().Changed(s.flag) })
@@ -148,6 +156,8 @@ func readSecretOrEnv(cmd *cobra.Command, file, variable string) (secret string, 
 	return secret, err
 }
 
+// optionPairs parses the values of --option. An error names an invalid option by its position, and
+// does not quote the option, which may hold a secret.
 func (f *connectionFlags) optionPairs() (pairs [][2]string, err error) {
 	for i, option := range f.options {
 		key, value, ok := strings.Cut(option, "=")
@@ -159,6 +169,9 @@ func (f *connectionFlags) optionPairs() (pairs [][2]string, err error) {
 	return pairs, nil
 }
 
+// buildSQL returns the connection string of a SQL database. text is either a URL or KEY=VALUE pairs
+// separated by semicolons. The user, the password and the options are appended as further pairs,
+// except for those with an empty value.
 func (f *connectionFlags) buildSQL(text, factory, userKey string) (c connection.String, err error) {
 	var pairs [][2]string
 	if scheme, _, ok := strings.Cut(text, "://"); ok && !strings.Contains(scheme, "=") {
@@ -177,7 +190,8 @@ func (f *connectionFlags) buildSQL(text, factory, userKey string) (c connection.
 }
 
 // pairsFromURL converts the URL of a SQL database to the key-value pairs of a connection string. It
-// stores the URL's user and password in f, unless f already has them.
+// stores the URL's user and password in f, unless f already has them. SQL Server, whose factory
+// ends in "SqlClient", has no key Port, and takes Server=HOST,PORT instead.
 func (f *connectionFlags) pairsFromURL(text, factory string) ([][2]string, error) {
 	u, err := url.Parse(text)
 	if err != nil || u.Hostname() == "" { // Do not return the parse error, which would quote the password.
@@ -222,6 +236,8 @@ func (f *connectionFlags) buildRookery(_ *cobra.Command, _ cli.Remote, list stri
 	return c, nil
 }
 
+// buildKafka returns the connection string of a Kafka cluster. A user or password selects SASL
+// PLAIN over TLS, which --option can override.
 func (f *connectionFlags) buildKafka(_ *cobra.Command, _ cli.Remote, servers string) (connection.String, error) {
 	options := map[string]string{}
 	if f.user != "" || f.password != "" {
@@ -241,6 +257,8 @@ func (f *connectionFlags) buildKafka(_ *cobra.Command, _ cli.Remote, servers str
 	}, err
 }
 
+// buildRabbitMQ puts the user and the password from the flags into the URL. The password "***"
+// tells the server to keep the stored secret, so its percent-encoding is undone.
 func (f *connectionFlags) buildRabbitMQ(_ *cobra.Command, _ cli.Remote, address string) (connection.String, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "amqp" && u.Scheme != "amqps" {
@@ -256,6 +274,9 @@ func (f *connectionFlags) buildRabbitMQ(_ *cobra.Command, _ cli.Remote, address 
 	}, nil
 }
 
+// buildElasticsearch returns the connection string of an Elasticsearch cluster. A user takes
+// precedence over an API key. The key is either ID:KEY or, without a colon, in Elasticsearch's
+// encoded form.
 func (f *connectionFlags) buildElasticsearch(_ *cobra.Command, _ cli.Remote, nodes string) (connection.String, error) {
 	c := connection.String{
 		Type:            connection.ElasticSearch,

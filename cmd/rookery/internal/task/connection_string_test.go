@@ -42,7 +42,7 @@ func TestConnectionString_PutsAndTests(t *testing.T) {
 	wantOutput("", "give one of", "put", "x")
 
 	wantOutput("", "saved", "put", "self", "--rookery", address)
-	// A connection to the server itself does not need Outgoing.AllowLoopback.
+	// A connection to the server itself is allowed even without the setting Outgoing.AllowLoopback.
 	wantOutput("", "Rookery", "test", "self")
 	wantOutput(`{"Name":"copy","EtlType":"Raven","ConnectionStringName":"self","Disabled":true,"Transforms":[{"Name":"t","ApplyToAllDocuments":true}]}`,
 		"copy", "etl put", "copy", "--file", "-")

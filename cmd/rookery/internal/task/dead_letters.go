@@ -13,7 +13,8 @@ import (
 )
 
 // deadLetterKind describes the dead letters of one kind of task: subscriptions, ETL tasks or queue
-// sinks.
+// sinks. A dead letter records a document or message that the task could not deliver, and waits for
+// a user to retry or discard it.
 type deadLetterKind struct {
 	taskNoun string // the noun for the task in help texts
 
@@ -21,6 +22,7 @@ type deadLetterKind struct {
 	changePath       string            // the parent of the routes "retry" and "discard"
 	changePermission access.Permission // the permission of the routes below changePath
 
+	// listShort, retryShort and discardShort are the short help texts of the three commands.
 	listShort    string
 	listDetails  string // an optional second line for the long help
 	retryShort   string
@@ -28,7 +30,7 @@ type deadLetterKind struct {
 	retriedLabel string // printed before the number of retried dead letters
 
 	hasRetries    bool  // the task retries before it gives up; adds --retrying
-	hasTransforms bool  // each dead letter belongs to a transform; adds --transform
+	hasTransforms bool  // each dead letter belongs to a transform (a script of an ETL task); adds --transform
 	errEmptyName  error // if not nil, replaces the generic error for listing with an empty name
 }
 
@@ -112,8 +114,9 @@ func (k deadLetterKind) list(cmd *cobra.Command, db cli.Remote, name string, fla
 	return page.Results, nil
 }
 
-// newDeadLetterChangeCommand returns a command that applies verb to the given dead letters, or to
-// all of them, and prints their number after label.
+// newDeadLetterChangeCommand returns the command verb, "retry" or "discard", which acts on the dead
+// letters with the given IDs, or on all of them. It prints label and the number of affected dead
+// letters.
 func newDeadLetterChangeCommand(kind deadLetterKind, verb, short, label string) *cobra.Command {
 	var all bool
 	path := kind.changePath + "/" + verb

@@ -2,8 +2,10 @@
 // subscriptions, ETL, queue sinks, replication, and their connection strings.
 //
 // Start at [Commands]. Each kind of task is in a file that is named after it. Subscriptions, ETL
-// tasks and queue sinks share the dead-letter commands in dead_letters.go.
+// tasks and queue sinks share the dead-letter commands in dead_letters.go. The backup commands call
+// a backup task a schedule.
 //
-// Only "subscribe" starts goroutines: it watches and writes its output in the background, so that a
-// closed or blocked pipe cannot keep it from stopping. There is no lock order to observe.
+// Only "subscribe" starts goroutines: one checks whether its standard output has been closed, and
+// others write to that output, so that a closed or blocked pipe cannot keep the command from
+// stopping. There is no lock order to observe.
 package task

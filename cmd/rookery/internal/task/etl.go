@@ -58,7 +58,8 @@ func newETLCommand() *cobra.Command {
 	return cmd
 }
 
-// etlDeadLetter holds the table columns of a dead letter.
+// etlDeadLetter holds the table columns of a dead letter. Step is the step that failed, and Line is
+// the line of the script, if the error has one.
 type etlDeadLetter struct {
 	ID, Transform, Step string
 	Line                *int
@@ -72,6 +73,10 @@ type etlStatus struct {
 	Transforms                                                      []transformStatus
 }
 
+// transformStatus is the server's report on one transform of an ETL task. A transform is a script
+// together with the collections that it reads. Guarantee describes the effect at the destination of
+// a batch that is repeated after a failure. HeldTombstones counts the tombstones that are retained
+// because the transform has not processed them yet.
 type transformStatus struct {
 	Name, Status, Reason, NextTry, Guarantee, Note string
 	Processed, DeadLetters, HeldTombstones         int64
@@ -79,6 +84,8 @@ type transformStatus struct {
 	Lag                                            etlLag
 }
 
+// etlLag is the number of changes that a transform has not processed yet. If More is true, the
+// server stopped counting, and Items is a lower bound.
 type etlLag struct {
 	Items int64
 	More  bool
@@ -120,7 +127,7 @@ func (t *transformStatus) row() any {
 	}{t.Name, t.Status, t.Processed, t.Lag.String(), t.DeadLetters, t.HeldTombstones, t.Guarantee, t.NextTry, t.Reason}
 }
 
-// getETLStats decodes the server's report on the named task into result.
+// getETLStatus decodes the server's report on the named task into result.
 func getETLStats(ctx context.Context, db cli.Remote, name string, result any) error {
 	var resp struct{ Results []json.RawMessage }
 	if err := db.Get(ctx, "/etl/stats", url.Values{"name": {name}}, &resp); err != nil {
@@ -132,7 +139,7 @@ func getETLStats(ctx context.Context, db cli.Remote, name string, result any) er
 	return json.Unmarshal(resp.Results[0], result)
 }
 
-// getETLConfiguration returns the definition of a task.
+// getETLDefinition returns the definition of a task, which the API calls its configuration.
 func getETLConfiguration(ctx context.Context, db cli.Remote, task etlStatus) (json.RawMessage, error) {
 	var resp struct{ Configuration json.RawMessage }
 	err := db.Get(ctx, "/task", url.Values{"taskName": {task.TaskName}, "type": {task.TaskType}}, &resp)

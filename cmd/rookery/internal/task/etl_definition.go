@@ -37,7 +37,8 @@ func (f *etlFlags) register(cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// etlObject is a JSON object of which the command changes only some properties.
+// etlObject is a JSON object in an ETL definition or request. It is a map rather than a struct, so
+// that the properties that the command does not know survive a change.
 type etlObject = map[string]any
 
 // definition returns the definition from --file or from the existing task, with the other flags
@@ -105,8 +106,8 @@ func (f *etlFlags) apply(cmd *cobra.Command, def etlObject) error {
 	return err
 }
 
-// findOrAddTransform returns the transform that the flags refer to, and adds it to def if it is
-// missing.
+// findOrAddTransform returns the transform that --transform names, and adds it to def if it is
+// missing. Without that flag, it returns the task's only transform, or adds one named "main".
 func (f *etlFlags) findOrAddTransform(def etlObject) (etlObject, error) {
 	transforms, _ := def["Transforms"].([]any)
 	if f.transform == "" && len(transforms) > 1 {

@@ -19,7 +19,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
-// etlDryRunResult describes what a transform would send.
+// etlDryRunResult describes what a transform would send. For each document, Rows is the number of
+// rows that the script produced, and Output holds the lines that the script logged.
 type etlDryRunResult struct {
 	Transform string
 	Steps     []etlDryRunStep
@@ -34,6 +35,9 @@ type etlDryRunResult struct {
 	}
 }
 
+// etlDryRunStep is a statement, command or message that would go to the destination. Action is in
+// the destination's own terms, such as DELETE or publish, and Target is a table, file, topic or the
+// like.
 type etlDryRunStep struct {
 	Action, Target, Text string
 	Parameters           []json.RawMessage

@@ -82,8 +82,8 @@ func (s *queueSinkStatus) row() any {
 	}{s.Name, s.Target.Driver, s.ConnectionString, s.Details.Status, s.Owner, s.Processed, lag, s.Details.DeadLetters, s.Details.Reason}
 }
 
-// getQueueSinks returns the raw status of all queue sinks. It also returns the ID of the named
-// sink, or 0 if there is none.
+// getQueueSinks returns the raw status of all queue sinks, whatever name is. It also returns the ID
+// of the sink with that name, or 0 if there is none.
 func getQueueSinks(ctx context.Context, db cli.Remote, name string) (sinks []json.RawMessage, id uint64, err error) {
 	var resp struct{ Tasks []json.RawMessage }
 	if err := db.Get(ctx, "/tasks/status", nil, &resp); err != nil {

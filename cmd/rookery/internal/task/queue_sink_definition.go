@@ -70,7 +70,8 @@ func (f *queueSinkFlags) definition(cmd *cobra.Command, db cli.Remote, name stri
 	return def, id, err
 }
 
-// findOrAddScript returns the script that the flags refer to, and adds it to def if it is missing.
+// findOrAddScript returns the script that --script-name names, and adds it to def if it is missing.
+// Without that flag, it returns the sink's only script, or adds one named "main".
 func (f *queueSinkFlags) findOrAddScript(def map[string]any) (map[string]any, error) {
 	scripts, _ := def["Scripts"].([]any)
 	if f.scriptName == "" && len(scripts) > 1 {
@@ -168,6 +169,8 @@ type queueSinkDryRunResult struct {
 	Error  *struct{ Message string }
 }
 
+// printOrFail prints what the script logged and what it would write. It returns the script's error,
+// if there is one.
 func (r *queueSinkDryRunResult) print(cmd *cobra.Command) error {
 	out := cli.TerminalSafe(cmd.OutOrStdout())
 	for _, line := range r.Output {

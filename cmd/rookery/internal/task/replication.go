@@ -24,6 +24,8 @@ const (
 	sinkType     = "PullReplicationAsSink"
 )
 
+// replicationRoles maps the task types of replication to the words that the commands show for them.
+// A type that is not listed is not a replication task.
 var replicationRoles = map[string]string{externalType: "external", hubType: "hub", sinkType: "sink"}
 
 func newReplicationCommand() *cobra.Command {
@@ -115,6 +117,8 @@ func getReplicationTasks(cmd *cobra.Command, db cli.Remote) (tasks []replication
 	return tasks, raw, nil
 }
 
+// errNoReplicationTask reports that no replication task has the given name. Its text is part of the
+// sentence that findReplicationTask builds.
 var errNoReplicationTask = errors.New("does not exist")
 
 // findReplicationTask returns the named task. If there is none, the error wraps

@@ -21,7 +21,8 @@ import (
 
 const hubAccessPath = hubPath + "/access"
 
-// hubAccess is a certificate that may connect to a hub, with the paths that it may replicate.
+// hubAccess is a certificate that may connect to a hub, with the paths that it may replicate in
+// each direction. A path is a document ID, or a prefix such as "products/*".
 type hubAccess struct {
 	Name                 string
 	Thumbprint, NotAfter string   `json:",omitempty"`
@@ -37,6 +38,8 @@ func (a *hubAccess) row() any {
 	}
 }
 
+// grantFlags holds the flags of "replication hub grant". The embedded hubAccess is also the body of
+// the request.
 type grantFlags struct {
 	hubAccess
 	out, certificate string
@@ -63,6 +66,9 @@ The certificate is good for this hub and for nothing else. If NAME has one alrea
 	return cli.Requires(access.AdminDatabase, "PUT /databases/{db}/admin/tasks/pull-replication/hub/access", cmd)
 }
 
+// grant runs "replication hub grant"; args holds HUB and NAME. With --certificate, it registers
+// that certificate. Otherwise, if NAME has no certificate yet, it issues one. If NAME has
+// certificates, it registers them again, which changes only their paths.
 func (f *grantFlags) grant(cmd *cobra.Command, db cli.Remote, args []string) error {
 	hub := args[0]
 	f.Name = args[1]
@@ -95,6 +101,8 @@ func (f *grantFlags) grant(cmd *cobra.Command, db cli.Remote, args []string) err
 	return err
 }
 
+// registerCertificate gives a certificate, in base64, access to the hub, with the name and the
+// paths in f.
 func (f *grantFlags) registerCertificate(cmd *cobra.Command, db cli.Remote, hub, certificate string) error {
 	f.CertificateBase64 = certificate
 	return db.Exchange(cmd.Context(), http.MethodPut, hubAccessPath, url.Values{"name": {hub}}, f.hubAccess, nil)
@@ -119,6 +127,10 @@ func (f *grantFlags) registerFile(cmd *cobra.Command, db cli.Remote, hub string)
 // issueCertificate generates a certificate, writes the file for the sink, and registers the
 // certificate. It writes the file first, so that it never registers a certificate whose key is
 // lost.
+//
+// In the server's response, PublicKey is the certificate for the hub, and Certificate is a PFX file
+// with the private key, for the sink. If this command was given a certificate authority to trust
+// (--ca or ROOKERY_CA), the file passes it on to the sink.
 func (f *grantFlags) issueCertificate(cmd *cobra.Command, db cli.Remote, hub, mode string) (err error) {
 	bundle := sinkBundle{Format: sinkBundleFormat, Database: db.Name, HubName: hub, AccessName: f.Name, Mode: f.sinkMode(mode), URLs: f.urls}
 	var generated struct{ PublicKey, Certificate string }
@@ -190,6 +202,7 @@ func listHubCertificates(cmd *cobra.Command, db cli.Remote, hub string) ([]json.
 	return resp.Results, err
 }
 
+// hubCertificate is a registered certificate, as decoded from a result of listHubCertificates.
 type hubCertificate struct{ Name, Thumbprint, Certificate string }
 
 // findHubCertificates returns the registered certificates of a hub whose name or thumbprint is

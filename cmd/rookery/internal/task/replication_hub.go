@@ -16,7 +16,8 @@ import (
 
 const hubPath = "/admin/tasks/pull-replication/hub"
 
-// parseLinkMode converts the value of --mode to the replication mode of the API.
+// parseReplicationMode converts the value of --mode to the replication mode of the API: the
+// directions in which documents flow between a hub and a sink.
 func parseLinkMode(word string) (string, error) {
 	return cli.ParseChoice(word, [2]string{"hub-to-sink", "HubToSink"}, [2]string{"sink-to-hub", "SinkToHub"},
 		[2]string{"both", "HubToSink,SinkToHub"})
@@ -95,7 +96,8 @@ func isSecured(db cli.Remote) bool {
 	return err == nil && u.Scheme == "https"
 }
 
-// hubInfo is the server's report on a hub.
+// hubInfo is the server's report on a hub. OngoingTasks is the API's name for the sinks that are
+// connected (see connectedSink).
 type hubInfo struct {
 	Definition struct {
 		Mode          string

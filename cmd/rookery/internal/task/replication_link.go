@@ -16,8 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/cert"
 )
 
-// linkFlags holds the flags that external replication and sinks share. Both connect to another
-// database, the peer.
+// linkFlags holds the flags that external replication and sinks share. Both are links: tasks that
+// connect to another database, the peer.
 type linkFlags struct {
 	name, node, connectionString string
 	certFile, keyFile, caFile    string
@@ -43,7 +43,8 @@ func (f *linkFlags) register(cmd *cobra.Command) {
 	}
 }
 
-// peerConnection is a connection string of the type Raven, which points to the peer.
+// peerConnectionString is a connection string that points to the peer. Its Type is "Raven", the
+// API's type for a Rookery or RavenDB database.
 type peerConnection struct {
 	Name, Type, Database string
 	URLs                 []string `json:"TopologyDiscoveryUrls"`
@@ -78,9 +79,11 @@ func (f *linkFlags) parsePeer(cmd *cobra.Command, addresses []string) (peer peer
 	return peer, f.readCredentials(&peer)
 }
 
+// readCredentials stores in peer the API key, the certificate authority and the client certificate
+// from the files that the flags name.
 func (f *linkFlags) readCredentials(peer *peerConnection) error {
-	// Reject a value that is the key itself rather than a file name, because the error of
-	// os.ReadFile would print it.
+	// Every API key begins with "rk1-". Reject a value that is the key itself rather than a file
+	// name, because the error of os.ReadFile would print it.
 	if strings.HasPrefix(f.keyFile, "rk1-") {
 		return cli.Usagef("--to-key-file takes the name of a file, not the key: other users can read the arguments of a process")
 	}
@@ -166,6 +169,8 @@ func findTaskIDToReplace(cmd *cobra.Command, db cli.Remote, kind, name string, r
 	}
 }
 
+// putConnectionString stores peer under name, and reports whether it created the connection string
+// rather than replaced it. Replacing requires --replace.
 func (f *linkFlags) putConnectionString(cmd *cobra.Command, db cli.Remote, name string, peer peerConnection) (isNew bool, err error) {
 	var existing struct{ RavenConnectionStrings map[string]any }
 	if err := db.Get(cmd.Context(), "/admin/connection-strings",
@@ -186,8 +191,9 @@ func deletePeerConnection(cmd *cobra.Command, db cli.Remote, name string) error 
 }
 
 // waitForConnection waits up to --wait for a new task to connect or to fail, and returns a sentence
-// that describes the outcome. It does not wait for a replaced task, whose status may still belong
-// to the old definition.
+// that describes the outcome. A task that has connected has a note in its status, such as
+// "Connected to …". waitForConnection does not wait for a replaced task, whose status may still
+// belong to the old definition.
 func (f *linkFlags) waitForConnection(cmd *cobra.Command, db cli.Remote, name string, replaced bool) string {
 	const statusHint = "'rookery replication list' shows its status."
 	ticker := time.NewTicker(100 * time.Millisecond)

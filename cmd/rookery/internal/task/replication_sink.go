@@ -13,9 +13,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/access"
 )
 
+// sinkConfigFormat is the value of sinkConfig.Format, which identifies the file and its version.
 const sinkBundleFormat = "rookery sink 1"
 
-// sinkBundle is the content of the file that "replication hub grant" writes and "replication sink
+// sinkConfig is the content of the file that "replication hub grant" writes and "replication sink
 // add" reads. It holds everything that a sink needs to connect to the hub.
 type sinkBundle struct {
 	Format                              string
@@ -25,6 +26,7 @@ type sinkBundle struct {
 	Authority                           string `json:",omitempty"`
 }
 
+// write creates the named file, which only the user can read. It fails if the file exists.
 func (b *sinkBundle) write(name string) error {
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -46,6 +48,8 @@ func readSinkBundle(name string) (b sinkBundle, err error) {
 	return b, err
 }
 
+// sinkFlags holds the flags of "replication sink add". This kind of sink is the counterpart of a
+// hub, and is unrelated to queue sinks.
 type sinkFlags struct {
 	linkFlags
 	hub, mode                  string
@@ -112,6 +116,8 @@ func (f *sinkFlags) add(cmd *cobra.Command, db cli.Remote, args []string) (err e
 	})
 }
 
+// configAndPeerFromFile reads a file of "replication hub grant", and derives from it the connection
+// string for the hub. The flags --url and --to-ca override the file.
 func (f *sinkFlags) loadBundle(name string) (bundle sinkBundle, peer peerConnection, err error) {
 	if f.certFile+f.keyFile != "" {
 		return bundle, peer, cli.Usagef("the file has the sink's certificate: leave out --to-cert and --to-key-file")

@@ -60,6 +60,9 @@ The new one starts with its tasks paused. With --id or --collection, documents c
 	return cli.Requires(access.Operate, "POST /admin/restore/database", cmd)
 }
 
+// restore runs "rookery restore". It restores single documents if --id or --collection is set, and
+// otherwise a whole database. If the backups lack the requested point, and the server's error
+// offers the "nearest earlier" one, restore adds a hint at --or-earlier.
 func (f *restoreFlags) restore(cmd *cobra.Command, db cli.Remote, args []string) error {
 	body, err := f.targetFlags.source(cmd, db.BaseURL, args[0])
 	if err != nil {
@@ -123,6 +126,10 @@ func (f *restoreFlags) restoreDatabase(cmd *cobra.Command, db cli.Remote, body m
 	return err
 }
 
+// restoreDocuments restores documents into the existing database db, or prints them with --preview.
+// In the result, Kept counts the existing documents that were left alone, for example because of
+// --only-missing. Skipped counts the documents that are in conflict in the backup, or are the
+// output of an index.
 func (f *restoreFlags) restoreDocuments(cmd *cobra.Command, db cli.Remote, body map[string]any) error {
 	const path = "/admin/restore/documents"
 	body["Ids"], body["Collection"], body["Into"], body["Preview"], body["OnlyMissing"] = f.ids, f.collection, db.Name, f.preview, f.onlyMissing
@@ -150,6 +157,8 @@ func (f *restoreFlags) restoreDocuments(cmd *cobra.Command, db cli.Remote, body 
 	return nil
 }
 
+// newResumeRestoredCommand returns "task resume-restored". A restored database starts with its
+// tasks paused, and this command resumes them.
 func newResumeRestoredCommand() *cobra.Command {
 	cmd := cli.DatabaseCommand("resume-restored URL/DATABASE", "Resume all that a restore has paused", cobra.ExactArgs(1),
 		func(cmd *cobra.Command, db cli.Remote, _ []string) error {

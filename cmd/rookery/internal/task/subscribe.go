@@ -24,8 +24,9 @@ import (
 const (
 	// deleteTimeout bounds the deletion of a temporary subscription.
 	deleteTimeout = 10 * time.Second
-	// outputCheckInterval is the interval at which an idle command checks whether the reader of its
-	// output has exited.
+	// outputCheckInterval is the interval at which the command checks whether the reader of its
+	// output has exited. It is also how long writeCancelable still waits for a write after
+	// cancellation.
 	outputCheckInterval = 200 * time.Millisecond
 )
 
@@ -38,7 +39,8 @@ type subscriber struct {
 	out, stderr io.Writer
 }
 
-// NewSubscribeCommand returns the command "subscribe", which the help lists with the data commands.
+// NewSubscribeCommand returns the command "subscribe". It is not part of [Commands], because the
+// program's help lists it with the data commands.
 func NewSubscribeCommand() *cobra.Command {
 	var s subscriber
 	cmd := &cobra.Command{
@@ -85,6 +87,8 @@ func parseStartPosition(text string) string {
 	return text
 }
 
+// run prints documents until the subscription ends or fails. A signal or a closed output pipe is a
+// normal way to stop, and not an error.
 func (s *subscriber) run(ctx context.Context, db cli.Remote) error {
 	// While SIGPIPE is being caught, writing to a closed pipe returns an error instead of killing
 	// the process.
@@ -101,7 +105,9 @@ func (s *subscriber) run(ctx context.Context, db cli.Remote) error {
 	store, err := client.Open(ctx, client.Config{URLs: []string{address}, Database: db.Name, HTTPClient: cli.HTTPClient(ctx)})
 	if err == nil {
 		err = s.consume(ctx, store)
-		_ = store.Close(ctx) // The store has no unused IDs to return, so the error does not matter.
+		// Close returns unused HiLo ranges to the server. This client stores no documents and has
+		// none, so the error does not matter.
+		_ = store.Close(ctx)
 	}
 	if err == nil || ctx.Err() != nil || cli.IsBrokenPipe(err) {
 		return nil
@@ -124,6 +130,8 @@ func watchOutput(ctx context.Context, out io.Writer, stop func()) {
 	}
 }
 
+// consume creates or resumes the subscription, and prints its batches. Without --name, it creates a
+// temporary subscription, and deletes it before returning.
 func (s *subscriber) consume(ctx context.Context, store *client.Store) error {
 	var err error
 	if s.definition.Name == "" {
@@ -177,8 +185,8 @@ func (s *subscriber) deleteTemporary(ctx context.Context, store *client.Store) {
 	}
 }
 
-// formatBatch returns the output for a batch, one line per document. It prints script errors to
-// s.stderr.
+// formatBatch returns the output for a batch, one line per document. If the subscription's script
+// failed for a document, formatBatch omits the document and prints the error to s.stderr.
 func (s *subscriber) formatBatch(b *client.Batch[json.RawMessage], terminal bool) []byte {
 	var lines []byte
 	for _, item := range b.Items {

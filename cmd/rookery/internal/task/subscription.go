@@ -65,7 +65,9 @@ type subscriptionDeadLetter struct {
 	FailedAt, NextTry, Error string
 }
 
-// subscriptionStatus is the server's report on a subscription.
+// subscriptionStatus is the server's report on a subscription. If Lag.AtLeast is true,
+// Lag.Documents is only a lower bound. InFlight counts the documents that workers have received but
+// not acknowledged.
 type subscriptionStatus struct {
 	SubscriptionName, State, Owner, Reason string
 	Workers                                []json.RawMessage

@@ -75,6 +75,8 @@ func definitionFromFlags(cmd *cobra.Command) (definition, webhook map[string]any
 	return definition, webhook, nil
 }
 
+// subscriptionFlagValue returns the value of a flag in the form that the API expects. The type of
+// zero is the type of the flag, as in subscriptionFlags.
 func subscriptionFlagValue(cmd *cobra.Command, name string, zero any) (any, error) {
 	switch zero.(type) {
 	case bool:
@@ -120,6 +122,9 @@ func newSubscriptionUpdateCommand() *cobra.Command {
 		withSubscriptionFlags(cmd))
 }
 
+// updateSubscription runs "subscription update"; args holds NAME and optionally QUERY. It sends
+// only the properties whose flags are set. An explicitly empty --webhook is sent as an empty
+// object, which removes the webhook.
 func updateSubscription(cmd *cobra.Command, db cli.Remote, args []string) error {
 	definition, webhook, err := definitionFromFlags(cmd)
 	switch {

@@ -11,6 +11,9 @@ import (
 	"github.com/rookerydb/rookery/cmd/rookery/internal/clitest"
 )
 
+// The first steps use temporary subscriptions, which must be gone afterward. The later steps use
+// the named subscription "birds". Its first run cannot write its output, and so must acknowledge
+// nothing: the next run gets all three documents.
 func TestSubscribe_PrintsDocuments(t *testing.T) {
 	t.Parallel()
 	db, wantMatch := clitest.StartSample(t), program.Matcher(t)
@@ -31,7 +34,8 @@ func TestSubscribe_PrintsDocuments(t *testing.T) {
 	if err := root.ExecuteContext(t.Context()); !errors.Is(err, errDiskFull) {
 		t.Errorf("subscribe with a failing stdout = %v, want errDiskFull", err)
 	}
-	// Wait until the server has noticed that the previous worker has disconnected.
+	// With this strategy, a run waits until the server has noticed that the previous run has
+	// disconnected.
 	const waitForFree = "--strategy=WaitForFree"
 	wantMatch(`Ash.*Birch.*Cedar`, "subscribe", db, herons, "--name", "birds", untilCaughtUp, waitForFree)
 	_, err := cli.Call(t.Context(), http.MethodDelete, strings.TrimSuffix(db, "/shop")+"/databases/shop/docs?id=herons/1", "")
@@ -48,6 +52,10 @@ func (fullDiskWriter) Write([]byte) (int, error) { return 0, errDiskFull }
 
 // The name of the subscription has characters that must be escaped in a URL, and a right-to-left
 // override (U+202E) that must not reach the terminal.
+//
+// To get dead letters, the test acts as an HTTP worker: it fetches a batch, and reports both
+// documents as failed. One of the errors contains an escape sequence, which the table must
+// neutralize.
 func TestSubscription_CommandsManageLifecycleAndDeadLetters(t *testing.T) {
 	t.Parallel()
 	address, wantMatch := clitest.StartSample(t), program.Matcher(t)

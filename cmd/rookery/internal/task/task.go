@@ -55,7 +55,8 @@ func newTaskCommand() *cobra.Command {
 }
 
 // taskStatus is the server's report on a task. Owner is the node that runs the task, and Why is the
-// reason for that choice, such as "only node".
+// reason for that choice, such as "only node". Lag is nil if the server reports none; if Lag.More
+// is true, Lag.Items is only a lower bound.
 type taskStatus struct {
 	Database, Name, State, Owner, Why, Position string
 	Processed                                   int64
@@ -131,9 +132,11 @@ func taskListRoute(text string) (cli.Remote, string, error) {
 }
 
 // newTaskActionCommand returns a command that posts to /admin/tasks/ followed by route. Its
-// arguments are the database, the task and, if argCount is 3, a node. If the caller adds the flags
-// --from or --pin to the command, their values are sent too. The confirmation message uses
-// pastVerb, such as "paused".
+// arguments are the database, the task and, if argCount is 3, a node. The route "assign" without a
+// node removes the preferred node.
+//
+// If the caller adds the flags --from or --pin to the command, their values are sent too. The
+// confirmation message uses pastVerb, such as "paused".
 func newTaskActionCommand(use, short, route, pastVerb string, argCount int) *cobra.Command {
 	return cli.DatabaseCommand(use, short, cobra.ExactArgs(argCount), func(cmd *cobra.Command, db cli.Remote, args []string) error {
 		params := url.Values{"name": args[:1], "node": args[1:]}

@@ -28,8 +28,9 @@ func newTaskDeleteCommand() *cobra.Command {
 	return cli.Requires(access.AdminDatabase, "DELETE /databases/{db}/admin/tasks", cmd)
 }
 
-// findOngoingTask finds a task by its name or by KIND/NAME. It rejects a task that comes from the
-// database's configuration, such as expiration.
+// findDeletableTask finds a task by its name or by KIND/NAME. It accepts ETL tasks, queue sinks and
+// replication tasks, which the list marks with a TaskID, as well as subscriptions and backups. It
+// rejects all other tasks, such as expiration, because they come from the database's configuration.
 func findOngoingTask(cmd *cobra.Command, db cli.Remote, name string) (found taskStatus, err error) {
 	var resp struct{ Tasks []taskStatus }
 	if err := db.Get(cmd.Context(), "/tasks/status", nil, &resp); err != nil {

@@ -66,7 +66,8 @@ func (f *FS) applyRule(op Op) error {
 	return f.rule(op)
 }
 
-// beginAtomic is like begin, for operations that cannot be partly done.
+// beginAtomic is like begin, for operations that cannot be partly done. If the rule returns a
+// *PartialError, the whole operation fails with that error's Err.
 func (f *FS) beginAtomic(op Op) error {
 	err := f.begin(op)
 	if partial, ok := errors.AsType[*PartialError](err); ok {

@@ -42,8 +42,9 @@ func (k Kind) String() string {
 	return "unknown"
 }
 
-// MutatingKinds returns the kinds of operations that change stored data, for tests that fail each
-// of them in turn.
+// MutatingKinds returns the kinds of operations that change stored data or make it durable, for
+// tests that fail each of them in turn. It omits Open and Lock, although they can create an empty
+// file.
 func MutatingKinds() []Kind {
 	return []Kind{MkdirAll, Remove, RemoveAll, Rename, SyncDir, WriteAt, Truncate, Allocate, Discard, Sync}
 }

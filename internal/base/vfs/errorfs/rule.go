@@ -33,7 +33,7 @@ func (e *WaitError) Error() string { return "waiting for a result" }
 // A Gate blocks one operation until the test releases it.
 type Gate struct {
 	Reached <-chan struct{} // closed when the operation has reached the gate
-	Open    chan<- error    // send the result here, as for WaitError.Until
+	Open    chan<- error    // send nil to let the operation run, or an error to fail it
 }
 
 // BlockNext returns a gate that blocks the next operation for which match returns true. It replaces
@@ -51,8 +51,9 @@ func (f *FS) BlockNext(match func(Op) bool) Gate {
 	return Gate{reached, open}
 }
 
-// Nth returns a rule that fails one operation with err: the one with index n, counting from 0,
-// among operations of the given kinds. With no kinds, all operations count.
+// Nth returns a rule that fails one operation with err: the one with index n among operations of
+// the given kinds. With no kinds, all operations count. The index is independent of Op.Seq: the
+// first such operation after the rule is installed has the index 0.
 func Nth(n int, err error, kinds ...Kind) Rule {
 	return countingRule(err, kinds, func(i int) bool { return i == n })
 }

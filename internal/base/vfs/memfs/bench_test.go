@@ -31,8 +31,9 @@ func newBenchDisk(b *testing.B) *memfs.FS {
 	return disk
 }
 
-// BenchmarkCrashAt builds a crash image at each operation in turn, and uses it as recovery would,
-// by mapping the data file and reading the journal.
+// BenchmarkCrashAt builds a crash image at each of the operations 120 to 169 in turn, which are
+// among the unsynced page writes. It uses each image as recovery would, by mapping the data file
+// and reading the journal.
 func BenchmarkCrashAt(b *testing.B) {
 	disk := newBenchDisk(b)
 	buf := make([]byte, 1<<20)

@@ -25,9 +25,10 @@ func (d *disk) files() map[string]*node {
 	return found
 }
 
-// Corrupt durably replaces the contents of the named file with the result of damage, which owns the
-// bytes that it receives. It simulates damage from outside, and does not count as an operation.
-// Existing mappings reflect the change if the length stays the same.
+// Corrupt passes a copy of the named file's contents to the function modify, and durably replaces
+// the contents with the result. modify may change the copy in place. Corrupt simulates damage from
+// outside, and does not count as an operation. Existing mappings reflect the change if the length
+// stays the same.
 //
 // Corrupt panics if the file does not exist, or if f is recording, because the recording would miss
 // the change.

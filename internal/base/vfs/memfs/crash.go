@@ -63,17 +63,17 @@ type crash struct {
 	seed     seededRand
 }
 
-// image builds the disk that survives the crash. readable and crashable set the fields of the same
-// names in the result.
+// buildImage builds the disk that survives the crash. readable and crashable set the fields of the
+// same names in the result.
 func (c crash) image(readable, crashable bool) *disk {
 	result := &disk{nodes: map[int]*node{}, readable: readable, crashable: crashable}
 	result.root = c.imageDir(result, c.disk.root, c.survivingEntries())
 	return result
 }
 
-// imageDir copies dir and everything below it into result. entries is the result of
-// survivingEntries; a directory that is missing from it has its durable entries. imageDir visits
-// entries in name order, so that node IDs are deterministic.
+// copyDir copies what survives of dir and of everything below it into result. entries is the result
+// of survivingEntries; a directory that is missing from that map keeps its durable entries. copyDir
+// visits the names in sorted order, so that node IDs are deterministic.
 func (c crash) imageDir(result *disk, dir *node, entries map[*node]map[string]*node) *node {
 	image := newDirectory(result.nextID())
 	result.nodes[image.id] = image
@@ -92,6 +92,7 @@ func (c crash) imageDir(result *disk, dir *node, entries map[*node]map[string]*n
 	return image
 }
 
+// copyNode is like copyDir for a node that may be a file or a directory.
 func (c crash) imageNode(result *disk, n *node, entries map[*node]map[string]*node) *node {
 	if n.isDir {
 		return c.imageDir(result, n, entries)
@@ -106,9 +107,10 @@ func (c crash) imageNode(result *disk, n *node, entries map[*node]map[string]*no
 	return image
 }
 
-// survivingEntries returns the entries, after the crash, of the directories whose pending changes
-// partly survive. For each directory, some prefix of its changes survives. A rename between two
-// directories survives in both or in neither, and if it is lost, so are all later changes to both.
+// survivingEntries returns the entries, after the crash, of each directory in which at least one
+// pending change survives. For each directory, some prefix of its changes survives. A rename
+// between two directories survives in both or in neither, and if it is lost, so are all later
+// changes to both.
 func (c crash) survivingEntries() map[*node]map[string]*node {
 	pending := c.disk.pending
 	if c.inFlight != nil {
@@ -154,7 +156,9 @@ func (c crash) survives(dir *node, i, n int) bool {
 	return i < int(c.seed.draw(purposeEntries, dir.id, 0)%uint64(n+1))
 }
 
-// survivingContent returns the content of the file n after the crash.
+// survivingContent returns the content of the file n after the crash. It starts from the synced
+// bytes, and applies the parts of the pending writes and of the operation in flight that a
+// crashPlan lets survive.
 func (c crash) survivingContent(n *node) content {
 	writes := n.writes
 	if c.inFlightModifies(n) {

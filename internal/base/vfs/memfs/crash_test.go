@@ -14,7 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/vfs/memfs"
 )
 
-const seedCount = 64 // number of seeds that outcomes tries; enough to see every outcome of a fair choice
+// seedCount is the number of seeds that crashOutcomes tries. It is enough to see every outcome of a
+// fair choice.
+const seedCount = 64
 
 // failer is *testing.T or *rapid.T.
 type failer interface {
@@ -48,7 +50,9 @@ func write(t failer, f vfs.File, data []byte, off int64) {
 	must(t, err)
 }
 
-// dump returns the names and the run-length encoded contents of all files.
+// dump returns one line for each file, with its name and its run-length encoded contents. For
+// example, `f: 512×"o" 512×"n"` describes the file f, in which 512 bytes 'o' are followed by 512
+// bytes 'n'.
 func dump(t failer, disk *memfs.FS) string {
 	t.Helper()
 	var b strings.Builder
@@ -73,7 +77,7 @@ func runLengthEncode(data []byte) string {
 	return b.String()
 }
 
-// outcomes returns the set of dumps that a crash mode produces over many seeds.
+// crashOutcomes returns the set of dumps that a crash mode produces over many seeds.
 func outcomes(t failer, disk *memfs.FS, mode memfs.CrashMode) map[string]bool {
 	t.Helper()
 	seen := map[string]bool{}
@@ -96,9 +100,9 @@ func wantOutcomes(t failer, disk *memfs.FS, mode memfs.CrashMode, want ...string
 
 func fill(b byte, n int) []byte { return bytes.Repeat([]byte{b}, n) }
 
-// newSyncedDisk returns a disk with one durable file "f", which consists of size bytes 'o'. Unless
-// size is 0, this takes operations 0 to 3, so DieAtOp(4) cuts the power at the caller's first
-// operation.
+// newSyncedDisk returns a disk with one durable file "f" of the given size, filled with 'o' for
+// "old". Unless size is 0, this takes operations 0 to 3, so DieAtOp(4) cuts the power at the
+// caller's first operation.
 func newSyncedDisk(t failer, size int, opts ...memfs.Option) *memfs.FS {
 	disk := memfs.New(opts...)
 	f := create(t, disk, "f")
@@ -308,6 +312,9 @@ func TestAfterCrash_EachSectorHasAPastState(t *testing.T) {
 	})
 }
 
+// wantPastState fails the test unless the length of survived, and each of its sectors, come from
+// pastStates, the contents of the file since its last sync. The mode SyncedOnly allows only the
+// first of these states, and AllWritten only the last.
 func wantPastState(t *rapid.T, mode memfs.CrashMode, survived []byte, past [][]byte) {
 	switch mode {
 	case memfs.SyncedOnly:
@@ -330,9 +337,11 @@ func wantPastState(t *rapid.T, mode memfs.CrashMode, survived []byte, past [][]b
 	}
 }
 
-// sectorInPastState reports whether any state in past had sector at offset off, treating each state
-// as padded with zeros. A later truncation removes the end of a state, even if the writes before
-// that truncation never reached the disk.
+// sectorInPastState reports whether any of pastStates has the bytes of sector at the offset off,
+// treating each state as padded with zeros.
+//
+// It also tries each state cut to the length of each later one. A truncation can survive although
+// the writes before it did not, and then removes the end of an older state.
 func sectorInPastState(past [][]byte, sector []byte, off int) bool {
 	for i, p := range past {
 		for _, later := range past[i:] {

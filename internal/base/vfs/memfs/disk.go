@@ -102,6 +102,8 @@ func (d *disk) newDirChange(op *Op) dirChange {
 	}
 }
 
+// link executes a Create or a Mkdir. A Mkdir also syncs the parent directory, because MkdirAll is
+// durable when it returns.
 func (d *disk) link(op *Op) {
 	change := d.newDirChange(op)
 	n := change.node
@@ -129,7 +131,8 @@ func (d *disk) move(op *Op) {
 	d.applyDirChange(change)
 }
 
-// drop unlinks n from the tree. Open files can continue to use it.
+// markUnlinked records that n is no longer in the tree, and no longer counts as used space. The
+// caller removes or replaces its directory entry. Open files can continue to use n.
 func (d *disk) drop(n *node) {
 	d.used -= n.size
 	n.parent = nil
@@ -168,6 +171,9 @@ func (c dirChange) dirs() []*node {
 // syncDir makes the entries of dir durable. A rename between dir and another directory becomes
 // durable as a whole, and with it all earlier changes to that other directory, because file systems
 // journal such changes in order.
+//
+// To find these changes, syncDir goes through the pending ones from newest to oldest, and adds the
+// other directory of each such rename to the set of affected directories.
 func (d *disk) syncDir(dir *node) {
 	if len(d.pending) == 0 {
 		return

@@ -23,8 +23,10 @@ type FS struct {
 	crashesDisabled bool
 	sizeBytesMax    int64 // 0 means no limit
 
-	mu       sync.RWMutex // guards the fields below and all nodes, but not mapped bytes
-	disk     *disk
+	mu   sync.RWMutex // guards the fields below and all nodes, but not mapped bytes
+	disk *disk
+	// ops holds the operations that Ops returns, and opCount counts all operations that have
+	// succeeded.
 	ops      []Op
 	opCount  int
 	inFlight *Op // the operation during which the power was cut
@@ -79,8 +81,9 @@ func (f *FS) UsedBytes() int64 {
 	return f.disk.used
 }
 
-// execute assigns op its sequence number, applies it and logs it. It fails if the power has been
-// cut.
+// execute assigns op its sequence number, applies it to the disk and appends it to f.ops. It fails
+// if the power has been cut, which includes the operation chosen with DieAtOp. That operation is
+// not applied, but kept in f.inFlight, so that AfterCrash can decide how much of it survives.
 func (f *FS) execute(op Op) error {
 	op.Seq = f.opCount
 	if f.inFlight == nil && op.Seq == f.dieAt {
@@ -98,6 +101,8 @@ func (f *FS) execute(op Op) error {
 	return nil
 }
 
+// appendToOps adds op to f.ops. Only a recording needs the data of writes and the complete list;
+// see Ops.
 func (f *FS) log(op Op) {
 	if f.recording {
 		f.ops = append(f.ops, op)
@@ -261,6 +266,9 @@ func (f *FS) Rename(oldName, newName string) error {
 	return err
 }
 
+// checkRename returns an error if a node cannot be renamed into toDir. The parameter moved is that
+// node, and replaced is the node that has the new name now, or nil. Only a file can replace another
+// node, and only another file.
 func checkRename(n, to, replaced *node) error {
 	if !to.isDir {
 		return errNotDirectory

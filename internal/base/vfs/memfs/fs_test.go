@@ -46,6 +46,7 @@ func TestSizeBytesMax_RejectsGrowthBeyondCapacity(t *testing.T) {
 	}
 }
 
+// Flipping the lowest bit of an 'o' gives the 'n' in the expected contents.
 func TestCorrupt_ChangesBytesDurably(t *testing.T) {
 	disk := newSyncedDisk(t, 100)
 	f := open(t, disk, "f", vfs.Write)
@@ -65,6 +66,7 @@ func TestCorrupt_ChangesBytesDurably(t *testing.T) {
 	}
 }
 
+// The write is operation 4 (see newSyncedDisk), so the power is cut at the Sync that follows it.
 func TestDieAtOp_AllowsReads(t *testing.T) {
 	disk := newSyncedDisk(t, 100, memfs.DieAtOp(5))
 	f := open(t, disk, "f", vfs.Write)

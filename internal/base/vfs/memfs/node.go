@@ -65,7 +65,8 @@ func (n *node) applyToCurrent(w pendingWrite) {
 }
 
 // addPending records w for the next sync or power cut. If no writes are pending, a write-through
-// write is applied to the durable bytes immediately.
+// write is applied to the durable bytes immediately. Otherwise it is queued too, although it is
+// already durable, so that it is applied after the earlier writes, which may overlap it.
 func (n *node) addPending(w pendingWrite, through bool) {
 	if through && len(n.writes) == 0 {
 		n.synced.write(w.data, w.off)

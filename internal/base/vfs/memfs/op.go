@@ -5,7 +5,8 @@ import "fmt"
 // A Kind identifies the type of an operation.
 type Kind uint8
 
-// The kinds of operations that change a disk or its durable state.
+// The kinds of operations. Each changes a disk or its durable state, except for Lock, which
+// nevertheless counts as an operation and fails after a power cut.
 const (
 	Create Kind = iota + 1
 	Write

@@ -140,7 +140,8 @@ func TestAfterCrash_ImagesAreIndependent(t *testing.T) {
 }
 
 // A crash at any point of WriteFileDurable leaves the old or the new contents, and the new contents
-// once it has returned. To validate the check itself, it must also catch writers that omit a step.
+// once it has returned. To show that findCrashViolation can fail at all, the test also runs it on
+// writers that omit a step, and expects a violation from each.
 func TestWriteFileDurable_SurvivesPowerCut(t *testing.T) {
 	if got := findCrashViolation(t, vfs.WriteFileDurable); got != "" {
 		t.Error(got)
@@ -156,9 +157,9 @@ func TestWriteFileDurable_SurvivesPowerCut(t *testing.T) {
 	}
 }
 
-// findCrashViolation replaces a file with write, and simulates a power cut at each of its
-// operations. It describes the first crash image with invalid contents, or returns "" if there is
-// none.
+// findCrashViolation calls writeFile to replace the contents of a file, and simulates a power cut
+// at each operation of that call. It describes the first crash image with invalid contents, or
+// returns "" if there is none.
 func findCrashViolation(t *testing.T, write func(vfs.FS, string, []byte) error) string {
 	t.Helper()
 	before, after := string(fill('a', 3000)), string(fill('b', 5000))

@@ -1,17 +1,21 @@
 package memfs
 
-// A crashPlan determines what happens to one file in a power cut.
+// A crashPlan determines what happens to one file in a power cut. Data survives or is lost in
+// units, which are blocks or sectors, depending on the CrashMode.
 //
-// Changes of length reach the disk in order, so the crash preserves some prefix of them. Shrinking
-// a file discards its blocks together with the length. If a shrink is lost, the data written before
-// it may therefore survive, but nothing written after it does.
+// Changes of length reach the disk in order, so the crash preserves the length that some prefix of
+// the pending writes has produced (the length prefix). The data of later writes may still survive
+// within that length. Shrinking a file discards its blocks together with the length. If a shrink is
+// lost, the data written before it may therefore survive, but nothing written after it does.
+// writesEnd is the index of the first shrink that is lost, or the number of writes if none is.
 type crashPlan struct {
 	writesEnd int   // no write with this index or a higher one survives
 	size      int64 // length of the file after the crash
 
 	unitBytes int64 // size of the units that survive or are lost as a whole
 	// keepChance is the probability, in 256ths, that a unit was written back after its last write.
-	keepChance        uint64
+	keepChance uint64
+	// keepAll and keepNone replace the random choices in the modes AllWritten and SyncedOnly.
 	keepAll, keepNone bool
 	seed              seededRand
 	nodeID            int
@@ -60,8 +64,8 @@ func (p *crashPlan) drawLengthPrefix(writes []pendingWrite) int {
 	return countMin + int((random>>1)%uint64(len(writes)-countMin+1))
 }
 
-// firstShrink returns the index of the first shrinking write at or after from, or len(writes) if
-// there is none.
+// firstShrink returns the index of the first shrinking write at or after startIndex, or len(writes)
+// if there is none.
 func firstShrink(writes []pendingWrite, from int) int {
 	for i := from; i < len(writes); i++ {
 		if writes[i].shrinks {
@@ -71,9 +75,10 @@ func firstShrink(writes []pendingWrite, from int) int {
 	return len(writes)
 }
 
-// sizeAfter returns the length, after the first upTo writes, of a file whose synced length is size.
-// The result is raised to cover the write-through writes since the last shrink, because they are
-// durable. Writes from index writesEnd on are ignored.
+// sizeAfter returns the length of a file after the crash, given its synced length fileBytes. That
+// is the length that the first lengthPrefix writes produce. The result is raised to cover the
+// write-through writes since the last shrink, because they are durable. Writes from index writesEnd
+// on are ignored.
 func sizeAfter(size int64, writes []pendingWrite, upTo, writesEnd int) int64 {
 	var durableEnd int64
 	for i, w := range writes[:writesEnd] {
@@ -110,8 +115,12 @@ func (p *crashPlan) writeSurvivingUnits(dst *content, w pendingWrite, i int) {
 	}
 }
 
-// unitSurvives reports whether the unit was written back at or after write i. Each unit was last
-// written back either after the final write or just before a randomly chosen one.
+// unitSurvives reports whether the data that write i put into the given unit reached the disk.
+//
+// The draw depends on the unit but not on i, so it picks one moment at which the unit was last
+// written back: with the probability keepChance after the final write, and otherwise just before a
+// randomly chosen write. All writes before that moment survive in the unit, and none after it, so
+// the unit is in a state that it really had.
 func (p *crashPlan) unitSurvives(unit int64, i int) bool {
 	random := p.seed.draw(purposeUnit, p.nodeID, unit)
 	if random&255 < p.keepChance {

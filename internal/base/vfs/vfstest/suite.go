@@ -46,7 +46,9 @@ func Run(t *testing.T, open func(t testing.TB) (fsys vfs.FS, dir string)) {
 	}
 }
 
-// disk is the file system under test, with helpers that fail the test on an error.
+// disk is the file system under test, with helpers that fail the test on an error. The helpers,
+// such as open, take names relative to dir, in which "" is dir itself. The methods of the embedded
+// FS, such as Open, need the result of path.
 type disk struct {
 	*testing.T
 	vfs.FS
@@ -238,6 +240,8 @@ func testDiscard(d *disk) {
 	d.wantEqual(string(all[vfs.AlignBytes-6:vfs.AlignBytes])+string(all[2*vfs.AlignBytes:][:6]), "beforebehind")
 }
 
+// testMapping overwrites "before" with "after", which is one byte shorter, so the mapping must then
+// show "aftere".
 func testMapping(d *disk) {
 	f := d.open("file", vfs.Write|vfs.Create)
 	d.must(f.Truncate(3 * vfs.AlignBytes))

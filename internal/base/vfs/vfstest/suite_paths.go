@@ -38,6 +38,8 @@ func testDirectories(d *disk) {
 	d.wantNames("")
 }
 
+// testRename renames files and a directory. At the end, it checks that a file cannot replace a
+// directory, and that a directory cannot be moved into itself.
 func testRename(d *disk) {
 	d.must(d.MkdirAll(d.path("to")))
 	d.createFile("one", "1")

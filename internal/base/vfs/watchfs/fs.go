@@ -21,8 +21,8 @@ const timePerByte = 100 * time.Nanosecond
 type FS struct {
 	vfs.FS
 	limit        time.Duration
-	overdue      atomic.Int64              // number of running operations that have exceeded their limit
-	lastStallEnd atomic.Pointer[time.Time] // when the last overdue operation finished
+	overdue      atomic.Int64              // running operations that have exceeded their time limit
+	lastStallEnd atomic.Pointer[time.Time] // when the last stalled operation finished
 }
 
 // New returns an FS that wraps inner. An operation counts as stalled when it takes longer than
@@ -45,12 +45,14 @@ func (f *FS) StalledWithin(d time.Duration) bool {
 // FreeBytes returns the free space of the wrapped file system; see vfs.FreeBytes.
 func (f *FS) FreeBytes(dir string) (int64, bool) { return vfs.FreeBytes(f.FS, dir) }
 
-// begin starts the timer for an operation on the given number of bytes. The caller must pass the
-// timer to end.
+// begin starts the timer for an operation on the given number of bytes. If the timer fires, the
+// operation counts as stalled. The caller must pass the timer to FS.end when the operation returns.
 func (f *FS) begin(bytes int) *time.Timer {
 	return time.AfterFunc(f.limit+time.Duration(bytes)*timePerByte, func() { f.overdue.Add(1) })
 }
 
+// end stops the timer of an operation. If the timer has fired already, end records that the stall
+// is over.
 func (f *FS) end(timer *time.Timer) {
 	if !timer.Stop() {
 		f.lastStallEnd.Store(new(time.Now()))
@@ -80,8 +82,8 @@ func (f *file) WriteAt(p []byte, off int64) (int, error) {
 	return f.File.WriteAt(p, off)
 }
 
-// Allocate is timed like a write of length bytes, but the allowance for its size is capped at that
-// for 1 GiB.
+// Allocate is timed like a write of length bytes, except that at most 1 GiB counts toward the extra
+// time allowed for its size.
 func (f *file) Allocate(off, length int64) error {
 	defer f.fs.end(f.fs.begin(int(min(length, 1<<30))))
 	return f.File.Allocate(off, length)

@@ -7,18 +7,20 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/blob/blobrow"
 )
 
-// Attachment is a named reference to a content.
+// Attachment is a named reference to a content: the bytes of an attached file, which package blob
+// stores. Hash identifies the content, and Length is its size in bytes. Etag and ChangeVector
+// describe the write of the attachment itself, not of its document.
 type Attachment struct {
-	Name         string // as given; names are compared case-insensitively
-	ContentType  string // as given; may be empty
+	Name         string // in the client's casing; names are compared case-insensitively
+	ContentType  string // as the client sent it; may be empty
 	Hash         blobrow.Hash
 	Length       int64
 	Etag         int64 // 0 for an attachment of a revision
 	ChangeVector string
 }
 
-// AppendList appends the attachments as a JSON list, in the given order. It appends nothing if
-// there are none.
+// AppendList appends the attachments as a JSON array, in the given order: the first element is
+// preceded by "[", and each later one by ",". It appends nothing if there are none.
 func AppendList(dst []byte, attachments []Attachment) []byte {
 	for i := range attachments {
 		dst = attachments[i].AppendEntry(append(dst, "[,"[min(i, 1)]))

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/table/row"
 )
 
-// Each chunk of a stream is one row:
+// Each chunk of a stream is one row, whose header has the row kind ChunkKind (see
+// table.Schema.Kind):
 //
 //	field  bytes  content
 //	    0     12  stream number (8 bytes) and chunk index (4 bytes), big-endian
@@ -21,8 +22,8 @@ const (
 	ChunkFields    = 2
 )
 
-// ChunkBytes is the number of content bytes in one chunk row. With its headers, the row fills 32
-// pages.
+// ChunkBytes is the number of content bytes in one chunk row. It leaves 128 bytes for the key and
+// the headers, so that the row fills 32 pages of 8 KiB.
 const ChunkBytes = 32*8192 - 128
 
 // Chunk is one chunk of a stream. Data points into the row that it was decoded from.

@@ -4,6 +4,7 @@
 // versions of it. A Group (group.go, format.go) is a contiguous range of one document's counters,
 // stored in one row. docs/format/counter.md describes the same format.
 //
-// The package only decodes the rows that it is given and does not access tables, so salvage, which
-// works without tables, can read counters with the same code as the store.
+// The package only decodes the rows that it is given and does not access tables. Package salvage,
+// which recovers documents from damaged files without opening their tables, can therefore read
+// counters with the same code as package counter.
 package countrow

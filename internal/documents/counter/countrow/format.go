@@ -5,8 +5,8 @@ import (
 	"math"
 )
 
-// A group is a row of the table "counters". Fixed-size integers are big-endian, so that they sort
-// correctly:
+// A group is a row of the table "counters", whose header has the row kind Kind (see
+// table.Schema.Kind). Fixed-size integers are big-endian, so that they sort correctly:
 //
 //	field  bytes  content
 //	    0  2…769  lower-case document ID, then a zero byte
@@ -17,7 +17,8 @@ import (
 //
 // The last field starts with the replicas that the group refers to, followed by the counters in the
 // order of their lower-case names. Numbers are varints (7 bits per byte, least significant first),
-// zigzag-encoded if signed. A string is prefixed with its length.
+// zigzag-encoded if signed. A string is prefixed with its length. The capitalized names below are
+// the fields of Part.
 //
 //	replicas  count, then each ID as a string
 //	counter   length of the rest, name as a string, then parts up to the end
@@ -36,7 +37,8 @@ const (
 	Fields        = 5
 )
 
-// Group is the last field of a group row. Its entries stay encoded until they are needed.
+// Group is the last field of a group row. Replicas holds the replica IDs, to which parts refer by
+// index. Entries holds the counters, which stay encoded until they are needed.
 type Group struct {
 	Replicas []string
 	Entries  []byte
@@ -100,6 +102,7 @@ func (g *Group) AppendEntry(dst []byte, name string, parts Parts) []byte {
 	return appendString(dst, body)
 }
 
+// replicaIndex returns the index of id in g.Replicas, after appending id if it is not there yet.
 func (g *Group) replicaIndex(id string) int {
 	for i, replica := range g.Replicas {
 		if replica == id {

@@ -8,7 +8,7 @@ import (
 )
 
 // Position is the byte range of a counter in Group.Entries, or the offset at which it would be
-// inserted.
+// inserted. The embedded Entry is the counter, and is zero if the counter does not exist.
 type Position struct {
 	Start, End int // equal if the counter does not exist
 	Entry
@@ -40,8 +40,8 @@ func (g *Group) Put(pos Position, name string, parts Parts) {
 	g.Entries = slices.Replace(g.Entries, pos.Start, pos.End, g.AppendEntry(nil, name, parts)...)
 }
 
-// Middle returns the offset at which the second half of the entries starts, or 0 if there is only
-// one entry.
+// Middle returns the offset in g.Entries at which to split them into two halves of about the same
+// number of bytes. The offset is the start of an entry, and is 0 if there is only one entry.
 func (g *Group) Middle() int {
 	for rest := g.Entries; len(rest) > 0; {
 		offset := len(g.Entries) - len(rest)

@@ -9,11 +9,16 @@ import (
 )
 
 // Part records what one replica has added to a counter, and how much of that was removed by
-// deletes. Only that replica adds to the part.
+// deletes. Only that replica adds to the part. Its value is Sum - RemovedSum.
 //
 // An addition is identified by its etag on that replica. Etags only grow, so the version of a part
-// with the larger Last is the newer one. Sum starts at First, the first addition after the part was
-// last deleted completely.
+// with the larger Last is the newer one. Sum covers the additions from etag First to etag Last.
+// When the replica adds to a part whose additions have all been deleted, the part starts over with
+// a new First.
+//
+// For example, a replica adds 5 at etag 10 and 2 at etag 14, and another replica deletes the
+// counter after it has received only the first addition. The merged part has First 10, Last 14, Sum
+// 7, Removed 10 and RemovedSum 5, so its value is 2.
 type Part struct {
 	Copy        string // the ID of the replica, as node tag and database ID: A-2ZYfAzcv8Ee+U/12oFmTJQ
 	First, Last int64  // the etags of the first and the last addition in Sum
@@ -93,8 +98,8 @@ func (ps Parts) Fits(replicaID string, delta int64) bool {
 	return exact || delta == 0 || (total > 0) != (delta > 0)
 }
 
-// Add adds delta to a replica's part, as the write with the given etag. The caller must have
-// checked delta with Fits.
+// Add adds delta to a replica's part, as the write with the given etag. Like append, it may modify
+// ps, and returns the updated parts. The caller must have checked delta with Fits.
 func (ps Parts) Add(replicaID string, delta, etag int64) Parts {
 	i, ok := ps.find(replicaID)
 	if !ok {
@@ -109,7 +114,8 @@ func (ps Parts) Add(replicaID string, delta, etag int64) Parts {
 	return ps
 }
 
-// Remove deletes all additions that ps contains. Concurrent additions on other replicas survive.
+// Remove marks all additions in ps as deleted, in place. The parts remain, so that concurrent
+// additions on other replicas survive a merge.
 func (ps Parts) Remove() {
 	for i := range ps {
 		ps[i].Removed, ps[i].RemovedSum = ps[i].Last, ps[i].Sum

@@ -16,7 +16,8 @@ import (
 const NameBytesMax = 512
 
 // Problem describes why r is not a valid group row, or returns "" if it is valid. It does not
-// verify the checksum.
+// verify the checksum. The lower-case counter names must be strictly ascending and not below
+// FieldFirst, so only the first of them may equal that field.
 func Problem(r *row.Row) string {
 	if r.Kind() != Kind || r.Fields() != Fields {
 		return fmt.Sprintf("a row of kind %d with %d fields is no group of counters", r.Kind(), r.Fields())

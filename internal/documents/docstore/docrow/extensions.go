@@ -15,7 +15,7 @@ type Extensions struct {
 }
 
 // extension describes one of the lists: its flag, and its metadata key in documents and in
-// revisions.
+// revisions. The keys are JSON text, with their quotes and colon.
 type extension struct {
 	flag          Flags
 	key           string
@@ -48,7 +48,8 @@ func (e *Extensions) Flags() Flags {
 }
 
 // AppendFlags appends a row's flags field: the flags, followed by each list of e that is not nil.
-// The HasExtensions bits are derived from e, and ignored in f.
+// The HasExtensions bits are derived from e, and ignored in f. HasOrigin is also ignored in f;
+// WithOrigin sets it.
 func AppendFlags(dst []byte, f Flags, e Extensions) []byte {
 	dst = binary.BigEndian.AppendUint32(dst, uint32(f&^(HasExtensions|HasOrigin)|e.Flags()))
 	for _, list := range e.lists() {
@@ -60,8 +61,8 @@ func AppendFlags(dst []byte, f Flags, e Extensions) []byte {
 	return dst
 }
 
-// DecodeFlags decodes a field written by AppendFlags and WithOrigin. ok is false if the field is
-// malformed.
+// DecodeFlags decodes a field written by AppendFlags and WithOrigin. f omits the internal flags
+// (see AllFlags), and the lists point into field. ok is false if the field is malformed.
 func DecodeFlags(field []byte) (f Flags, e Extensions, ok bool) {
 	if len(field) < flagsBytes {
 		return 0, Extensions{}, false

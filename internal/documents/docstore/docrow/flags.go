@@ -8,7 +8,16 @@ import (
 // Flags records which extensions a document has and where it comes from.
 type Flags uint32
 
-// The values of the flags are part of the disk format.
+// The flags that clients see in @flags. Their values are part of the disk format.
+//
+//   - HasRevisions, HasAttachments, HasCounters and HasTimeSeries mark a document that has such
+//     extensions.
+//   - Revision marks every revision, and DeleteRevision a revision that records a delete.
+//   - Conflicted marks a conflicting version, and a revision that was saved from a conflict.
+//   - Resolved marks a document whose last write resolved a conflict.
+//   - FromReplication is one of RavenDB's flags. The store does not set it on its own.
+//   - FromClusterTransaction marks a write of a cluster-wide transaction.
+//   - Reverted marks a document whose last write restored an earlier body.
 const (
 	HasRevisions Flags = 1 << iota
 	Revision
@@ -40,9 +49,9 @@ const (
 	// again, or a document or tombstone that resulted from merging two versions.
 	Late Flags = 1 << 28
 
-	// BeginsCommand is set on the first row with a flags field that a command writes, if the
-	// database has other replicas. It shows those replicas where a command starts, because they
-	// must apply all its writes atomically.
+	// BeginsCommand marks where a command starts. A command is a group of writes, such as one
+	// client's batch, that other replicas must apply atomically. The flag is set on the first row
+	// with a flags field that the command writes, if the database has other replicas.
 	BeginsCommand Flags = 1 << 27
 
 	// HasOrigin is set on a document, tombstone or conflicting version whose flags field ends with
@@ -50,7 +59,7 @@ const (
 	HasOrigin Flags = 1 << 26
 
 	// Cleanup is never stored. It marks a change, on its way to another cluster, that completes a
-	// tentative delete.
+	// tentative delete (see Origin.Tentative).
 	Cleanup Flags = 1 << 25
 
 	internalFlags = HasSchedule | FirstRevision | Forced | Late | BeginsCommand | HasOrigin | Cleanup

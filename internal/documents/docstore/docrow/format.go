@@ -44,7 +44,9 @@ const (
 // flagsBytes is the size of the flags. The lists follow them in the same field.
 const flagsBytes = 4
 
-// The row kinds.
+// The row kinds. Every row has its kind in its header, where it identifies the row's table.
+// ConflictKind is for conflicting versions, and RemovedKind for the records of removed revisions.
+// kinds.go lists the kinds of the extensions' rows.
 const (
 	DocumentKind  = 1
 	TombstoneKind = 2

@@ -30,8 +30,9 @@ func classifyArray(cell []byte) Kinds {
 	return a.foundKinds
 }
 
-// Elements returns the common element kind of arrays with the kinds k: NumberArray, BooleanArray or
-// TextArray.
+// ElementKind returns the kind to which the elements of arrays with the kinds k are converted. That
+// is NumberArray or BooleanArray if the arrays have only such elements, apart from NULL, and
+// otherwise TextArray.
 func Elements(k Kinds) Kinds {
 	if k &= NumberArray | BooleanArray | TextArray; k == NumberArray || k == BooleanArray {
 		return k
@@ -39,8 +40,8 @@ func Elements(k Kinds) Kinds {
 	return TextArray
 }
 
-// AppendArray appends a PostgreSQL array as a JSON array. elements must be the result of Elements
-// for a set of kinds that includes the cell's.
+// AppendArray appends a PostgreSQL array as a JSON array. elements must be the result of
+// ElementKind for a set of kinds that includes the kinds of the cell.
 func AppendArray(dst, cell []byte, elements Kinds) (_ []byte, ok bool) {
 	a := arrayParser{rest: cell, elements: elements, out: dst}
 	if !a.parseList(1) || len(a.rest) > 0 {

@@ -18,9 +18,12 @@ type date struct {
 	offset               int    // seconds east of UTC
 }
 
-// AppendDate appends a date as a JSON string in ISO 8601. order is DayFirst or MonthFirst, or 0 to
-// accept only unambiguous dates. A date that is already in ISO 8601 is unchanged. Any other date
-// with a time zone is converted to UTC, so that dates sort as strings.
+// AppendDate appends a date as a JSON string in ISO 8601. A date that is already in ISO 8601 is
+// unchanged. Any other date with a time zone is converted to UTC, so that dates sort as strings.
+//
+// order is DayFirst or MonthFirst, and decides the meaning of a date such as 01/02/2024. A date
+// that is valid only in the other order is rejected. If order is 0, a date is accepted only if it
+// has a single meaning, as 31/01/2024 and 01/01/2024 have.
 func AppendDate(dst, cell []byte, order Kinds) (_ []byte, ok bool) {
 	d, ok := parseDate(cell)
 	switch {

@@ -63,6 +63,7 @@ const (
 
 // Sets of kinds.
 const (
+	// LocaleDates are the kinds of dates whose notation depends on the locale.
 	LocalDates = DayFirst | MonthFirst | EitherFirst | SpelledDate
 	Dates      = ISODate | SQLTime | PostgresTime | LocalDates
 	Booleans   = Boolean | SheetBoolean
@@ -120,6 +121,8 @@ func (c *Classifier) Classify(cell []byte) Kinds {
 // shortBytesMax exceeds the length of any date or formatted number.
 const shortBytesMax = 48
 
+// classifyWord returns the kind of a keyword such as null or TRUE, or of a date that starts with
+// the name of a month. For any other cell it returns Word.
 func classifyWord(cell []byte) Kinds {
 	switch string(cell) {
 	case "null":
@@ -145,6 +148,7 @@ func classifyWord(cell []byte) Kinds {
 	return Word
 }
 
+// classifyDelimited returns the kind of a cell that starts with a bracket, a brace or a quote.
 func (c *Classifier) classifyNested(cell []byte) Kinds {
 	switch {
 	case string(cell) == "{}":

@@ -67,8 +67,9 @@ func leadingGroupSeparator(text []byte, decimal byte) []byte {
 	return groupSeparators[i]
 }
 
-// classifyJSONNumber returns the kind of a JSON number or of digits with a leading zero. For any
-// other cell it returns 0.
+// classifyJSONNumber returns the kind of a JSON number or of digits with a leading zero. It returns
+// 0 for any other cell, and for a number that is too large for a document. To be fast, it checks
+// the size only of numbers that are very long or have an exponent of three or more digits.
 func classifyJSONNumber(cell []byte) Kinds {
 	kind := classifyDigits(cell)
 	const finiteLengthMax = 200 // a number up to this length is finite if its exponent has at most two digits
@@ -132,7 +133,9 @@ func classifyDigits(cell []byte) Kinds {
 	return kind
 }
 
-// classifyFormatted returns the kind of a formatted number, or 0.
+// classifyFormatted returns the kind of a formatted number, or 0. It finds the kind by trying both
+// decimal separators. For an IP address such as 192.168.100.200, which would pass as PointGroups,
+// it returns Word.
 func classifyFormatted(cell []byte) Kinds {
 	var scratch [shortBytesMax + 2]byte
 	_, validWithPoint := AppendNumber(scratch[:0], cell, '.')

@@ -5,8 +5,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Dialect converts a value in the export format of one database. It appends the converted text of v
-// to c.text, and fills in d.
+// Dialect converts a value in the export format of one database. It appends the converted JSON text
+// of v to c.text, or appends nothing to skip the value. It may also set the ID, Unique and
+// Attachments in d. Convert sets d.Doc from the text.
 type Dialect func(c *Converter, v jsondoc.Value, d *Document) error
 
 // Document is the result of converting a value. It points into the Converter's buffers, and is

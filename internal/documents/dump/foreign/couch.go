@@ -41,6 +41,9 @@ func isCouchRow(v jsondoc.Value) bool {
 		hasKind(v, "id", jsondoc.String) && hasKind(v, "changes", jsondoc.Array)
 }
 
+// convertCouchDocument appends a document without CouchDB's own fields, and skips deleted, design
+// and local documents. If _id becomes the ID, it is removed from the document, unless the document
+// has @metadata, whose own @id would take precedence.
 func (c *Converter) convertCouchDocument(v jsondoc.Value, d *Document) error {
 	id := stringField(v, "_id")
 	switch {
@@ -92,8 +95,8 @@ func (c *Converter) convertCouchDocument(v jsondoc.Value, d *Document) error {
 	return nil
 }
 
-// extractCouchAttachments moves the attachments that have content into d. Stubs remain in the
-// document, to show what is missing.
+// extractCouchAttachments moves the attachments that have content into d. The others, which CouchDB
+// calls stubs, remain in the document, to show what is missing.
 func (c *Converter) extractCouchAttachments(fieldName, attachments jsondoc.Value, d *Document) error {
 	hasStubs := false
 	for i := range attachments.Len() {
@@ -125,8 +128,9 @@ func (c *Converter) extractCouchAttachments(fieldName, attachments jsondoc.Value
 	return nil
 }
 
-// IsCouch reports whether the first values of a file are CouchDB documents or rows, all of which
-// have a revision such as 1-967a00df….
+// IsCouch reports whether the first values of a file are CouchDB documents or rows. Every document
+// must have an _id and a revision such as 1-967a00df…. Rows whose document is null, because it was
+// deleted, are ignored.
 func IsCouch(sample []jsondoc.Value) bool {
 	for _, v := range sample {
 		if doc, ok := v.Field("doc"); ok && isCouchRow(v) {

@@ -6,7 +6,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Dynamo is the dialect for DynamoDB JSON. It accepts items, either bare or wrapped in {"Item":…}.
+// Dynamo is the dialect for DynamoDB JSON, in which each value is an attribute value: an object
+// whose only property is a type tag, as in {"S":"text"} or {"N":"1"}. Dynamo accepts items, either
+// bare or wrapped in {"Item":…}.
 func Dynamo(c *Converter, v jsondoc.Value, d *Document) error {
 	if item, ok := unwrapExportedItem(v); ok {
 		v = item
@@ -46,6 +48,8 @@ func (c *Converter) setDynamoID(item jsondoc.Value, d *Document) {
 	})
 }
 
+// keyAttribute returns the text inside the named attribute value of item, such as 1 for {"N":"1"},
+// or "" if there is none.
 func keyAttribute(item jsondoc.Value, name string) string {
 	if v, _ := item.Field(name); v.Len() == 1 {
 		return v.At(0).Str()

@@ -16,7 +16,8 @@ func Elastic(c *Converter, v jsondoc.Value, d *Document) error {
 	c.Log.Count(Finding{What: "documents taken from _source"})
 	if id := stringField(v, "_id"); id != "" && c.usesDialectKey() {
 		d.ID = escapeID(id, false)
-		if index := stringField(v, "_index"); index != "" { // a file can contain several indexes
+		// include the index, because a file can contain the same _id from several indexes
+		if index := stringField(v, "_index"); index != "" {
 			d.ID, d.Unique = escapeID(index, true)+"/"+d.ID, true
 		}
 		c.Log.Count(Finding{What: "IDs made of _index and _id"})
@@ -36,8 +37,9 @@ func IsElastic(sample []jsondoc.Value) bool {
 	return len(sample) > 0
 }
 
-// BulkAction parses the action line that precedes a document in the body of a _bulk request. verb
-// is empty if v is not an action.
+// BulkAction parses the action line that precedes a document in the body of a _bulk request, such
+// as {"index":{"_id":"1"}}. verb is the name of its only property, and target is the object with
+// _index and _id. verb is empty if v is not an action.
 func BulkAction(v jsondoc.Value) (verb string, target jsondoc.Value) {
 	if v.Kind() != jsondoc.Object || v.Len() != 1 {
 		return "", target

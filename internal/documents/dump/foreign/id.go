@@ -7,8 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// keyText returns the text of a scalar for use in an ID. It returns false for null and the empty
-// string.
+// keyText returns the text of a non-empty string, a number or a boolean, for use in an ID. It
+// returns false for any other value.
 func keyText(v jsondoc.Value) (string, bool) {
 	switch v.Kind() {
 	case jsondoc.String:

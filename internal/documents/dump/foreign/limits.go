@@ -1,6 +1,6 @@
 package foreign
 
-// These limits only shorten messages. They never cause input to be rejected.
+// These limits affect only the messages for users. They never cause input to be rejected.
 const (
 	// findingsMax limits the messages of a Log, some of which contain names from the file.
 	findingsMax = 100

@@ -53,6 +53,7 @@ func (l *Log) entry(f Finding) *logEntry {
 	return &l.entries[len(l.entries)-1]
 }
 
+// overflowFinding is counted in place of each new finding once a Log has findingsMax of them.
 var overflowFinding = Finding{"other items that were skipped", "compare the counts with the source"}
 
 // Append appends a message for each finding, to warnings if the finding has a Remedy, and otherwise

@@ -8,6 +8,8 @@ import (
 )
 
 // Mongo is the dialect for MongoDB's Extended JSON, in its canonical, relaxed and legacy forms.
+// Extended JSON expresses the types that JSON lacks with type wrappers, which are objects such as
+// {"$oid":…} and {"$date":…}.
 func Mongo(c *Converter, v jsondoc.Value, d *Document) error {
 	c.text = append(c.text, '{')
 	for i := range v.Len() {
@@ -25,8 +27,9 @@ func Mongo(c *Converter, v jsondoc.Value, d *Document) error {
 			return invalidf("_id is %s, which gives no ID", value.Raw())
 		}
 		c.Log.Count(Finding{What: "IDs taken from _id"})
-		// An ObjectId or UUID is removed from the document. Other keys are kept, because the ID
-		// does not preserve their type or parts.
+		// An _id that is an ObjectId or UUID is removed from the document, unless the document has
+		// @metadata, whose own @id would take precedence. Other keys are kept, because the ID does
+		// not preserve their type or parts.
 		if _, hasMetadata := v.Field(metadataName); d.Unique && !hasMetadata {
 			c.text = c.text[:fieldStart]
 		}
@@ -35,7 +38,8 @@ func Mongo(c *Converter, v jsondoc.Value, d *Document) error {
 	return nil
 }
 
-// mongoID returns the ID for the converted text of a key.
+// mongoID returns the ID for the converted JSON text of a key, or "" if the key yields none. unique
+// is true for an ObjectId or UUID, which is unique beyond its collection.
 func (c *Converter) mongoID(key []byte) (id string, unique bool) {
 	var err error
 	if c.scratch, err = c.parser.Append(c.scratch[:0], key); err != nil {
@@ -114,7 +118,7 @@ func HasExtendedJSON(v jsondoc.Value) bool {
 	if !mayBeExtended(v) {
 		return false
 	}
-	// these two are common in other data
+	// $regex and $code are no evidence, because they are common in other data
 	if name, ok := typeWrapperName(v); ok && name != "$regex" && name != "$code" {
 		return true
 	}

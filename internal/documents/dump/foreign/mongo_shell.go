@@ -6,8 +6,9 @@ import (
 	"sync"
 )
 
-// shellValue matches the non-JSON values that the shell and old versions of mongoexport write. It
-// also matches strings, so that their content is skipped.
+// shellValue matches the non-JSON values that the MongoDB shell and old versions of mongoexport
+// write. It also matches JSON strings, so that FromShell does not replace such notation inside a
+// string.
 var shellValue = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`"(?:[^"\\]|\\.)*"|[+-]?(?:NaN|Infinity)\b|\b(ObjectId|ISODate|NumberLong|NumberInt|NumberDecimal|UUID)\(\s*"?([^"()\\\s]*)"?\s*\)`)
 })

@@ -6,11 +6,12 @@ import (
 )
 
 // appendNumber appends a decimal number with all of its digits, in JSON syntax: no plus sign, no
-// leading zeros, and digits on both sides of the point. For any other text it appends nothing and
-// returns false.
+// leading zeros, and digits on both sides of the point. A number beyond the range of a float64 is
+// appended as a string. If text is not a decimal number, appendNumber appends nothing and returns
+// false.
 //
-// It logs numbers that a float64 may not preserve: those with more than 17 digits, which no printed
-// float64 has, and integers with more than 15.
+// It logs numbers that a float64 may not preserve: numbers with more than 17 digits, which no
+// printed float64 has, and integers with more than 15.
 func (c *Converter) appendNumber(text string) bool {
 	sign, rest := cutSign(text)
 	integer, rest := cutDigits(rest)

@@ -21,8 +21,9 @@ type Shape struct {
 }
 
 // DetectShape inspects the first document of a file that is not being converted. It returns false
-// if nothing is suspicious. Lists of objects are suspicious if they make up at least half of the
-// document's text, or if the document looks like the envelope of an API response.
+// if nothing is suspicious. An action line of an Elasticsearch bulk request and a DynamoDB item
+// with several attributes are always suspicious. Lists of objects are suspicious if they make up at
+// least half of the document's text, or if the document looks like the envelope of an API response.
 func DetectShape(v jsondoc.Value) (Shape, bool) {
 	if verb, _ := BulkAction(v); verb != "" {
 		return Shape{
@@ -58,8 +59,8 @@ func DetectShape(v jsondoc.Value) (Shape, bool) {
 	return Shape{Finding{what, "to import each as its own document, set the path to " + strings.Join(paths, " or ")}, certain}, true
 }
 
-// findLists calls visit for each outermost array of objects, and each outermost object whose values
-// are similar objects.
+// findLists calls visit for each outermost value in v that satisfies isList. path is the path of v
+// with a leading dot, or "" for the root. visit receives paths as a user would enter them.
 func findLists(v jsondoc.Value, path string, depth int, visit func(path string, list jsondoc.Value)) {
 	switch {
 	case isList(v) && path == "":
@@ -107,7 +108,8 @@ var envelopeNames = []string{
 	"took", "timedout", "shards", "scrollid", "aggregations", "@odata.context", "@odata.nextlink", "crs", "bbox",
 }
 
-// isEnvelope reports whether an object contains only a page of results and its paging information.
+// isEnvelope reports whether an object contains only a page of results and its paging information,
+// or is a GeoJSON FeatureCollection.
 func isEnvelope(v jsondoc.Value) bool {
 	if stringField(v, "type") == "FeatureCollection" {
 		return true

@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/timeseries"
 )
 
-// These limits keep an item far below the maximum item size, yet large enough that its header is
-// negligible.
+// These limits keep an item far below the maximum item size, yet large enough that the document ID
+// and collection, which each item repeats, are negligible.
 const (
 	CountersMax = 1024
 	EntriesMax  = 4096

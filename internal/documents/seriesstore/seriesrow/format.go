@@ -52,7 +52,7 @@ const (
 	roundBytes   = 4
 )
 
-// AppendDocument appends the common prefix of the keys of all of a document's series.
+// AppendDocumentPrefix appends the common prefix of the keys of all of a document's series.
 func AppendDocument(dst, document []byte) []byte { return append(append(dst, document...), 0) }
 
 // AppendSeriesKey appends the key of a series.
@@ -60,7 +60,8 @@ func AppendSeriesKey(dst, document []byte, name string) []byte {
 	return append(append(AppendDocument(dst, document), timeseries.FoldName(name)...), 0)
 }
 
-// DecodeRange decodes the first and last time of a deleted range from FieldFrom and FieldTo.
+// DecodeRange decodes the first and last time of a deleted range from FieldFrom and FieldTo. A
+// round at the end of FieldTo decodes as the tag of a key, and is ignored.
 func DecodeRange(from, to []byte) (first, last timeseries.Instant, err error) {
 	a, err := timeseries.DecodeKey(from)
 	if err != nil {
@@ -70,8 +71,8 @@ func DecodeRange(from, to []byte) (first, last timeseries.Instant, err error) {
 	return a.At, b.At, err
 }
 
-// AppendLast appends the content of FieldTo: the last time of a deleted range, and the highest
-// round that it deletes.
+// AppendRangeEnd appends the content of FieldTo: the last time of a deleted range, and the highest
+// round that the range deletes.
 func AppendLast(dst []byte, last timeseries.Instant, round uint32) []byte {
 	dst = timeseries.AppendKey(dst, timeseries.Key{At: last})
 	if round > 0 {

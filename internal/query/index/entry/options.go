@@ -17,19 +17,21 @@ type Options struct {
 	Analyzer string // for Search; empty means the default analyzer
 	// Stored stores the original values, so that they can be read from the index.
 	Stored bool
-	// Positions stores the position of each term, for phrases, proximity and highlighting.
+	// Positions reports that the definition asks for the positions of terms, for phrases, proximity
+	// and highlighting. It is only recorded: the index stores positions for every Search field.
 	Positions bool
 	// Suggestions enables the lookup of terms with a similar spelling.
 	Suggestions bool
 	Spatial     *Spatial // for spatial fields; nil means geographic coordinates with default settings
 }
 
-// Spatial specifies how a spatial field is indexed.
+// Spatial specifies how a spatial field is indexed. MinX, MaxX, MinY and MaxY are the bounds of the
+// grid that shapes are indexed in; if they enclose no area, the grid covers the Earth.
 type Spatial struct {
 	Cartesian  bool // a plane instead of the Earth
 	Miles      bool // distances without a unit are in miles rather than kilometers
 	BoxesOnly  bool // shapes are compared by their bounding boxes
-	Level      int  // level of the smallest cells; 0 means the default
+	Level      int  // the definition's MaxTreeLevel, or 0; only recorded, since the grid has a fixed depth
 	MinX, MaxX float64
 	MinY, MaxY float64
 }

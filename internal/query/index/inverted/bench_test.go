@@ -13,8 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// orders holds documents to index, with 1,000 companies, 100 countries, and nearly unique totals
-// and times.
+// orders holds purchase orders to index, with 1,000 companies, 100 countries, and nearly unique
+// values of Total and OrderedAt.
 type orders struct {
 	ids  []string
 	docs []jsondoc.Doc
@@ -38,7 +38,8 @@ func newOrders(b *testing.B, count int) *orders {
 	return o
 }
 
-// put buffers document i with the given number of fields.
+// put buffers document i with the first fieldCount of the fields Company, Total, OrderedAt and
+// Country.
 func (o *orders) put(b *testing.B, w *inverted.Writer, i, fieldCount int) {
 	b.Helper()
 	var all [4]entry.Field
@@ -80,7 +81,7 @@ func buildIndex(b *testing.B, env *storage.Env, w *inverted.Writer, o *orders, b
 	}
 }
 
-// BenchmarkBuild measures the documents per second of a full index build on disk.
+// BenchmarkBuild measures a full index build on disk, in documents per second of CPU time.
 func BenchmarkBuild(b *testing.B) {
 	o := newOrders(b, 400_000)
 	for _, fields := range []int{1, 2, 3} {
@@ -102,8 +103,12 @@ func BenchmarkBuild(b *testing.B) {
 	}
 }
 
-// BenchmarkChange measures adding one document, or rewriting it with a different total, in an index
-// of 200,000.
+// BenchmarkChange measures small batches in an index of 200,000 documents. The case "new" adds
+// documents. The case "changed" overwrites documents with the content of others, and spreads the
+// writes over the index by advancing in steps of the prime 7919.
+//
+// The metric ns/doc is the CPU time per document up to the end of Flush, and committed-ns/doc
+// includes the commit.
 func BenchmarkChange(b *testing.B) {
 	o := newOrders(b, 300_000)
 	const initialCount = 200_000

@@ -67,6 +67,8 @@ func appendBlock(dst, old []byte, changes []postingChange) []byte {
 // length alone decides: a full block has one byte, and a list has an even length below bitmapBytes.
 func isBitmapBlock(block []byte) bool { return len(block) == bitmapBytes || len(block) == 1 }
 
+// appendBitmapBlock is appendBlock for a block that is large or may become large. It applies the
+// changes to a bitmap, and appends that in whichever encoding fits the resulting number of rows.
 func appendBitmapBlock(dst, old []byte, changes []postingChange) []byte {
 	var rows bitmap
 	rows.add(old)

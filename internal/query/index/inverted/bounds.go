@@ -1,7 +1,9 @@
 package inverted
 
-// impliedBounds returns a range such that every row that matches q has a value of f within it, or
-// nil if no such range is known. A scan in the order of f can start and end at these bounds.
+// impliedBounds returns a range that contains the value of f in every row that matches q, or nil if
+// no such range is known. A scan in the order of f can start and end at these bounds. This does not
+// hold for a row with several values in f, since each operand of an And may be matched by another
+// value.
 func impliedBounds(q Query, f *Field) *termRange {
 	r := &termRange{field: f}
 	if f.isFullText() || !r.narrow(q) {
@@ -47,9 +49,9 @@ func (r *termRange) mergeBounds(other *termRange) {
 	}
 }
 
-// keyRange returns the keys [from, to) between which the terms of the range that start with mark
-// are stored. A long term is truncated in its key, so the result includes all long terms that share
-// their key prefix with a bound, even if they are outside the range.
+// keyRange returns the range of keys [from, to) that holds the terms within r. mark is the marker
+// of these terms: markNumber or markText. A long term is truncated in its key, so the result
+// includes all long terms that share their key prefix with a bound, even if they are outside r.
 func (r *termRange) keyRange(mark byte) (from, to []byte) {
 	from, to = fieldKey(r.field.number, []byte{mark}), fieldKey(r.field.number, []byte{mark + 1})
 	if r.low != nil {

@@ -18,7 +18,9 @@ func TestSearch_OrderByRangeField(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		idx, m := newIndex(t), model{}
 		defer func() { idx.close(t) }()
-		arrays := rapid.Bool().Draw(t, "arrays") // a single array disables the bounds of the scan
+		// If any matching row has several values, the scan ignores the range's bounds, so test both
+		// with and without arrays.
+		arrays := rapid.Bool().Draw(t, "arrays")
 		for i := range 40 {
 			id, row := fmt.Sprintf("D/%d", i), map[string]any{"row": i, "b": i % 3}
 			if value := rapid.SampledFrom(sampleValues()); arrays {

@@ -66,7 +66,8 @@ func (c *checker) checkFields() {
 }
 
 // checkRows verifies that each row is listed under its document and in the posting list of each of
-// its terms.
+// its terms. The ids tree lists four bytes per row; if a document has more than one row, each must
+// also have the meta term for that.
 func (c *checker) checkRows() {
 	cursor := c.rows.Cursor()
 	for ok := cursor.First(); ok && !c.stopped; ok = cursor.Next() {
@@ -94,6 +95,7 @@ func (c *checker) checkRows() {
 	c.report(cursor.Err())
 }
 
+// checkRecord verifies the postings of each field of a row, and the meta terms for its boosts.
 func (c *checker) checkRecord(row uint32, r *record) {
 	boosted := r.boost != 0
 	for rest := r.fields; len(rest) > 0; {
@@ -119,6 +121,8 @@ func (c *checker) checkRecord(row uint32, r *record) {
 	}
 }
 
+// checkFieldData verifies the postings of the terms and meta terms of one field of a row. For a
+// full-text field, it also verifies the stored length and term frequencies.
 func (c *checker) checkFieldData(row uint32, f *Field, data *fieldData) {
 	frequencies, termCount := map[string]int{}, 0
 	for terms := data.terms; len(terms) > 0; termCount++ {
@@ -177,8 +181,9 @@ func (c *checker) expectPosting(row uint32, field uint16, term []byte) {
 	}
 }
 
-// checkTerms counts the postings. checkRows has found every expected posting, so an extra posting
-// shows up as a wrong total.
+// checkTerms verifies the encoding of each posting block and the length statistics of each field,
+// and counts the postings and the stored counts. checkRows has found every expected posting and
+// count, so an extra one shows up as a wrong total.
 func (c *checker) checkTerms() {
 	postings, counts := 0, 0
 	cursor := c.terms.Cursor()

@@ -75,8 +75,9 @@ func costClass(q Query) int {
 	return costHigh
 }
 
-// filterRows returns the subset of rows that match q. For a termMatcher, it scans terms only as
-// long as that is cheaper than reading the record of each row.
+// filterRows returns the subset of rows that match q. If q is a termMatcher, filterRows starts to
+// scan the field's terms. Once that has cost as much as reading the record of each row would, it
+// aborts the scan and reads those records instead.
 func (s *searcher) filterRows(rows rowSet, q Query) (rowSet, error) {
 	if not, ok := q.(Not); ok {
 		matches, err := s.filterRows(rows, not.Term)
@@ -90,7 +91,7 @@ func (s *searcher) filterRows(rows rowSet, q Query) (rowSet, error) {
 		matches, err := s.evalQuery(q)
 		return rows.and(matches), err
 	}
-	const rowCost = 8 // reading a record costs as much as scanning this many terms
+	const rowCost = 8 // estimated number of terms that can be scanned in the time of reading one record
 	s.scanAllowance = rows.count * rowCost
 	builder := newRowSetBuilder(s.rowLimit)
 	err = matcher.collect(s, builder)

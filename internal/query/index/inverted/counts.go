@@ -8,8 +8,8 @@ import (
 // Scoring needs two kinds of counts per row: the length of a field in words, and the frequency of a
 // term if it is greater than one. Counts are stored in separate blocks of 512 rows, so that an
 // update writes little. A block is a sorted list with three bytes for each row that has a count.
-// They form a little-endian integer, with the row's offset in the block in the low 9 bits and the
-// count in the upper 15.
+// The three bytes form a little-endian integer, with the row's offset in the block in the low 9
+// bits and the count in the upper 15.
 const (
 	countBlockBits = 9
 	countBytes     = 3
@@ -64,6 +64,8 @@ type lengthStats struct{ rows, words int64 }
 
 func (l lengthStats) mean() float64 { return float64(l.words) / float64(max(l.rows, 1)) }
 
+// appendLengthStats appends l as two 8-byte integers. It appends nothing if no row has the field,
+// so that the stored value is deleted.
 func appendLengthStats(dst []byte, l lengthStats) []byte {
 	if l.rows == 0 {
 		return dst

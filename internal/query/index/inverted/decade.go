@@ -20,7 +20,8 @@ type decade struct {
 }
 
 // makeDecades returns all decades. Zero has a decade of its own, because the numbers just above it
-// are written in scientific notation.
+// are written in scientific notation. The decade that ends at 10 includes the fractions that are
+// written as 0.x, since they too have one digit before the decimal point.
 func makeDecades() []decade {
 	decades := []decade{
 		{from: 0, to: math.SmallestNonzeroFloat64, digits: 1},
@@ -35,7 +36,9 @@ func makeDecades() []decade {
 	return append(decades, decade{from: exponentFrom, to: math.Inf(1), scientific: true})
 }
 
-// numberRuns returns the sorted runs for the numbers of a field; see searcher.sortedRuns.
+// numberRuns returns the sorted runs for the numbers of a field whose text is at least minText; see
+// searcher.sortedRuns. There is one run for each decade and sign, and a last run for all numbers in
+// scientific notation.
 func (s *searcher) numberRuns(f *Field, from []byte, reverse bool) ([]*sortedRun, error) {
 	smallest, largest, ok, err := s.numberRange(f)
 	if !ok || err != nil {
@@ -68,7 +71,7 @@ func (s *searcher) numberRuns(f *Field, from []byte, reverse bool) ([]*sortedRun
 	return append(runs, scientific), nil
 }
 
-// bufferFrom appends to r.buffered the terms of other whose text is at least from.
+// bufferFrom drains source, and appends to r.buffered the terms whose text is at least minText.
 func (r *sortedRun) bufferFrom(other *sortedRun, from []byte) error {
 	for other.next() {
 		if bytes.Compare(other.text, from) >= 0 {
@@ -105,8 +108,10 @@ func (s *searcher) iterateDecade(f *Field, d decade, negative, reverse bool, sta
 	return s.iterateTerms(key(from), key(to), reverse)
 }
 
-// scanStart returns an absolute value at which to start a scan of the decade for texts that are at
-// least text. The value is close to the first such number, and never after it.
+// scanStart returns an absolute value at which to start a scan of the decade for numbers whose text
+// is at least minText. The value is close to the first such number, and never after it. If negative
+// is set, the texts start with a minus sign. A result of d.to means that the scan will find
+// nothing.
 func (d *decade) scanStart(text []byte, negative bool) number {
 	first := floatNumber(d.from)
 	if negative && len(text) > 0 {
@@ -118,7 +123,7 @@ func (d *decade) scanStart(text []byte, negative bool) number {
 		}
 		text = text[1:]
 	}
-	n := 0 // length of the prefix of text that a number in the decade can start with
+	n := 0 // length of the prefix of minText that a number in the decade can start with
 	for n < len(text) && d.allowsByte(n, text[n]) {
 		n++
 	}
@@ -139,6 +144,7 @@ func (d *decade) allowsByte(i int, c byte) bool {
 	return c-'0' <= 9
 }
 
+// maxByteAt returns the largest value that byte i of an unsigned number in the decade can have.
 func (d *decade) maxByteAt(i int) byte {
 	if i == d.digits {
 		return '.'
@@ -146,8 +152,9 @@ func (d *decade) maxByteAt(i int) byte {
 	return '9'
 }
 
-// padDigits returns the smallest number of the decade that starts with digits. If above is set, it
-// returns the first number after all numbers that start with digits.
+// padDigits returns the smallest number of the decade whose text starts with digits, by filling the
+// integer part with zeros. If above is set and digits has no fraction, it returns the first number
+// after all numbers that start with digits.
 func (d *decade) padDigits(digits []byte, above bool) number {
 	const exactDigits = 15 // a float64 always has this many exact digits
 	if len(digits) > d.digits && d.digits > exactDigits {

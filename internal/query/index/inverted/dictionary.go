@@ -19,7 +19,7 @@ type dictionaryEntry struct {
 	head, tail uint64 // first and last 8 bytes; they cover most terms, which avoids reading the arena
 	term       span
 	hash       uint32
-	// number of changes to the term; writeValues reuses it as an index into
+	// number of changes to the term; writeFieldPostings reuses it as an index into
 	// flushState.groupedChanges
 	changeCount uint32
 }
@@ -81,7 +81,8 @@ func (d *dictionary) grow() {
 	}
 }
 
-// sortedNumbers returns the numbers of all terms, in term order.
+// sortedNumbers returns the dictionary numbers of all terms, in term order. It reuses the memory of
+// numbers.
 func (d *dictionary) sortedNumbers(numbers []uint32, arena []byte) []uint32 {
 	numbers = numbers[:0]
 	for n := range d.terms {

@@ -19,9 +19,10 @@ func newTermArena(terms []string) (arena []byte, spans []span) {
 	return arena, spans
 }
 
-// The dictionary numbers terms as a map would. The generated terms are nearly identical: they
-// differ in one or two bytes at any position, including the middle that head and tail do not cover,
-// or only in length.
+// The dictionary assigns consecutive numbers to distinct terms, like a model built on a Go map. The
+// generated terms are nearly identical: they differ only in length, or in one or two bytes at any
+// position. That includes the middle of a term, which dictionaryEntry.head and dictionaryEntry.tail
+// do not cover.
 func TestDictionary_MatchesMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		terms := rapid.SliceOfN(rapid.StringMatching(`\x00{0,10}[\x00ab]{1,2}\x00{0,10}`), 0, 300).Draw(t, "terms")
@@ -39,8 +40,9 @@ func TestDictionary_MatchesMap(t *testing.T) {
 	})
 }
 
-// An attacker who knows the hash function can write values that all map to one slot, so that each
-// insert probes all earlier values. These terms collide under unseeded XXH3.
+// If the hash function were known, an attacker could write values that all map to one slot, so that
+// each insert probes all earlier values. The terms of this test collide under unseeded XXH3, and
+// must still take few probes.
 func TestDictionary_WithstandsACollisionFlood(t *testing.T) {
 	const count, slots = 1000, 2048
 	var terms []string

@@ -9,7 +9,8 @@ import (
 type fieldChanges struct {
 	terms       dictionary
 	termChanges []termChange
-	// changes to the field's meta terms: markPresent, markMultiValued and, below, markBoosted
+	// present, multiValued and boosted hold the changes to the posting lists of the field's meta
+	// terms markPresent, markMultiValued and markBoosted.
 	present, multiValued []postingChange
 	boosted              []postingChange
 
@@ -66,7 +67,8 @@ func (f *flushState) diffRows() {
 }
 
 // diffDocument records the changes between the old and the new rows of a document, which it pairs
-// by position. It marks the records that are identical in f.unchanged.
+// by position. It sets f.unchanged for each new record that equals the stored one. If the number of
+// rows changes, it also updates the meta term that lists the rows of documents with several rows.
 func (f *flushState) diffDocument(doc *replacement) {
 	rows := f.rowNumbers[doc.firstRecord : doc.firstRecord+doc.recordCount]
 	if (len(doc.old) > 1 || len(rows) > 1) && len(doc.old) != len(rows) {

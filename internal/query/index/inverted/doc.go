@@ -3,15 +3,17 @@
 //
 // Start at Writer.Put (writer.go) and Writer.Flush (flush.go) for the write path, and at
 // Reader.Search (result.go) for the read path. A Writer buffers the entries of a batch of documents
-// outside any transaction, and then updates the trees of one write transaction in key order. A
-// Reader searches one snapshot.
+// in one byte slice, its arena, outside any transaction. It then updates the trees of one write
+// transaction in key order. A Reader searches one snapshot. Each search has a budget, counted in
+// scanned terms, and fails when that is spent (searcher.go).
 //
 // Each index entry is stored as a row with a 32-bit number, which corresponds to a Lucene document
 // and its doc ID. One database document can have several rows. Each value of a field is encoded as
-// a term (term.go), and each term has a posting list of the rows that contain it (block.go). Each
-// row also has a record (record.go) with all of its terms. This forward index lets an update remove
-// exactly the old postings, and provides the values for sorting. docs/querying.md defines how
-// values compare and sort.
+// a term (term.go), and each term has a posting list of the rows that contain it (block.go). Meta
+// terms have posting lists for facts about a whole field, such as which rows have it (format.go).
+// Each row also has a record (record.go) with all of its terms. This forward index lets an update
+// remove exactly the old postings, and provides the values for sorting. docs/querying.md defines
+// how values compare and sort.
 //
 // The package knows nothing about stored documents, index definitions or RQL. It takes no locks and
 // starts no goroutines.

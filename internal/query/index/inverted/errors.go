@@ -15,8 +15,9 @@ func (e *FormatError) Error() string { return fmt.Sprintf("index: %s: %s", e.Wha
 
 var errTerm = &FormatError{What: "term", Reason: "it is none that there can be"}
 
-// RowError reports an entry of a document that cannot be indexed. Nothing of the document was
-// buffered.
+// RowError reports an entry of a document that cannot be indexed. Writer.Put has then buffered
+// nothing of that document. Writer.Flush also returns a RowError, with an empty ID, if the batch or
+// the index exceeds a limit.
 type RowError struct {
 	ID, Field, Reason string
 	TooLarge          bool // a limit was exceeded, as opposed to invalid data
@@ -36,7 +37,8 @@ func (e *RowError) Error() string {
 	return fmt.Sprintf("field %q of document %q cannot be indexed: %s", e.Field, e.ID, e.Reason)
 }
 
-// BudgetError reports a search that was aborted because it scanned too many terms.
+// BudgetError reports a search that was aborted because it scanned too many terms. Terms is the
+// limit that it exceeded.
 type BudgetError struct{ Terms int }
 
 func (*BudgetError) Kind() fault.Kind { return fault.TooLarge }

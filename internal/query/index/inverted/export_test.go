@@ -37,7 +37,8 @@ func DecodeRecord(record []byte) error {
 	return nil
 }
 
-// ChangeBlock returns old with rows removed and added.
+// ChangeBlock removes rows from and adds rows to the stored posting block old, and returns the new
+// block.
 func ChangeBlock(old []byte, removed, added []uint32) []byte {
 	changes := appendChanges(appendChanges(nil, removed, removePosting), added, addPosting)
 	slices.Sort(changes)
@@ -45,7 +46,7 @@ func ChangeBlock(old []byte, removed, added []uint32) []byte {
 }
 
 // DecodeBlock decodes one stored block as if its number were 0, so that rows are relative to the
-// block. It also returns the result of checkBlock.
+// block. problem describes what is wrong with the block, and is empty if the block is valid.
 func DecodeBlock(stored []byte) (rows []uint32, problem string) {
 	builder := newRowSetBuilder(blockRows)
 	builder.addBlock(0, stored)

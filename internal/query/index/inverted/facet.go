@@ -14,7 +14,8 @@ type Bucket struct {
 	Aggregates []Aggregate // one for each requested field, in order
 }
 
-// Aggregate holds statistics over the numbers of a field. Min and Max are undefined if Count is 0.
+// Aggregate holds statistics over the numbers of a field: how many there are, their sum (Total),
+// and the extremes. Min and Max are undefined if Count is 0.
 type Aggregate struct {
 	Count        int
 	Total        float64
@@ -41,8 +42,9 @@ func (a *Aggregate) add(x float64) {
 }
 
 // Buckets returns one bucket for each distinct value of field among the matching rows, sorted by
-// text. If any rows have no value, a bucket for them comes first. A row with several values is in
-// several buckets. Each bucket has one Aggregate for each name in aggregateFields.
+// text. If any rows have null or no value, one bucket for all of them comes first. A row with
+// several values is in several buckets. Each bucket has one Aggregate for each name in
+// aggregateFields.
 func (r *Result) Buckets(field string, aggregateFields ...string) ([]Bucket, error) {
 	f, err := r.search.field(field)
 	if err != nil {
@@ -87,7 +89,8 @@ func (r *Result) Bucket(q Query, aggregateFields ...string) (Bucket, error) {
 	return b, nil
 }
 
-// countByTerms counts by scanning the terms of the field, which is cheaper if many rows match.
+// countByTerms returns the buckets of f for the given rows, without aggregates. It scans the terms
+// of the field, which is cheaper than reading records if many rows match.
 func (s *searcher) countByTerms(f *Field, rows rowSet) ([]Bucket, error) {
 	scan := orderedScan{searcher: s, rows: rows, order: ordering{{Order: Order{By: ByText}, field: f}}}
 	multiValued, err := s.rowsWithMeta(markMultiValued, f.number)
@@ -99,7 +102,8 @@ func (s *searcher) countByTerms(f *Field, rows rowSet) ([]Bucket, error) {
 	if err != nil {
 		return nil, err
 	}
-	// rowsWithoutValue omits rows that have null in addition to other values.
+	// A row that has null in addition to other values also belongs in the null bucket, but
+	// rowsWithoutValue omits it.
 	nulls, err := s.rowsWithTerm(f.number, []byte{markNull})
 	if err != nil {
 		return nil, err

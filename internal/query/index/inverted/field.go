@@ -37,7 +37,9 @@ const (
 	spatialBoxes
 )
 
-// isCompatible reports whether the options of v agree with the options of f.
+// isCompatible reports whether v can be indexed in f. Both must be spatial, or neither. If v has
+// options of its own, they must have the same indexing mode, analyzer and storage as f, and the
+// same spatial options if they have any.
 func (f *Field) isCompatible(v *entry.Field) bool {
 	a, b := &f.Options, v.Options
 	if v.Spatial != (a.Spatial != nil) || b == nil {

@@ -109,8 +109,8 @@ func (f *flushState) sortDocuments() {
 }
 
 // assignRowNumbers gives each record a row number. The nth record of a document reuses the number
-// of its previous nth row, and otherwise gets a new one. It processes the documents in ID order and
-// updates the ids tree as it goes.
+// of the document's previous nth row, or gets a free number if there was no such row.
+// assignRowNumbers processes the documents in ID order and updates the ids tree as it goes.
 func (f *flushState) assignRowNumbers() {
 	for i := range f.rowNumbers {
 		f.rowNumbers[i] = unassignedRow // until it is assigned below
@@ -142,7 +142,7 @@ func (f *flushState) assignRowNumbers() {
 // unassignedRow is the row number of a record that a later Put in the same batch has replaced.
 const unassignedRow = RowsMax
 
-// findRows looks up the current rows of a document.
+// findRows looks up the stored rows of a document, and sets doc.old to them.
 func (f *flushState) findRows(doc *replacement, id []byte) {
 	stored, found, err := f.ids.Get(id)
 	if f.err = err; !found || err != nil {
@@ -220,7 +220,8 @@ func (f *flushState) removeUsedFreeRows() {
 	}
 }
 
-// writeRows writes the changed records in row order, and then deletes the removed rows.
+// writeRows writes the changed records in row order. It then deletes the removed rows, and adds
+// their numbers to the free tree.
 func (f *flushState) writeRows() {
 	if f.err != nil {
 		return

@@ -5,19 +5,22 @@ const (
 	fieldsName = "inverted/fields" // field name -> field number and options
 	idsName    = "inverted/ids"    // document ID -> row numbers
 	rowsName   = "inverted/rows"   // row number -> record: document ID, and each field's terms and stored value
-	termsName  = "inverted/terms"  // field, term, block number -> posting block
+	termsName  = "inverted/terms"  // field, term, block number -> block of postings or of counts
 	freeName   = "inverted/free"   // row numbers that can be reused
 )
 
-// Markers, which are the first byte of a term. Values sort by marker first. The first five markers
-// form meta terms, which describe a whole field: the marker is followed by the field's number, and
-// the term is stored under metaField, so that the keys that every update touches are adjacent.
+// Markers, which are the first byte of a term. Values sort by marker first. Booleans and objects
+// are indexed by their JSON text, under markText like strings.
+//
+// The first five markers form meta terms, which describe a whole field: the marker is followed by
+// the field's number, and the term is stored under metaField, so that the keys that every update
+// touches are adjacent.
 const (
 	markPresent     byte = 0x01 // rows with any value in the field; for metaField, all rows
 	markMultiValued byte = 0x02 // rows with several values; for metaField, rows of documents with several rows
 	markBoosted     byte = 0x03 // rows with a boost in the field; for metaField, rows with any boost
 	markLength      byte = 0x04 // each row's length in words, in a full-text field
-	markTotalLength byte = 0x05 // the total length of all rows in a full-text field
+	markTotalLength byte = 0x05 // the lengthStats of a full-text field: its number of rows and their total length
 	markNull        byte = 0x10
 	markEmpty       byte = 0x18 // nothing to compare: an empty array, or full text without any words
 	markNumber      byte = 0x30

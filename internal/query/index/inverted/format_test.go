@@ -68,6 +68,9 @@ func TestTerm_SortsLikeItsValue(t *testing.T) {
 	})
 }
 
+// After any changes, a posting block decodes to the same rows as a model set. Each change removes
+// about a third of the rows and adds up to 1,200, so the block can switch between a list and a
+// bitmap.
 func TestBlock_MatchesASet(t *testing.T) {
 	row := rapid.OneOf(rapid.Uint32Range(0, 8191), rapid.Uint32Range(0, 70))
 	rapid.Check(t, func(t *rapid.T) {
@@ -150,7 +153,8 @@ func TestBlock_FullBlockTakesOneByte(t *testing.T) {
 }
 
 // Totals and hits are right when a term's rows span more than one block, also after some of the
-// rows are deleted.
+// rows are deleted. The document IDs are distinct, and do not sort in the order in which they are
+// put.
 func TestSearch_CountsRowsAcrossBlocks(t *testing.T) {
 	idx := newIndex(t)
 	defer idx.close(t)

@@ -37,7 +37,8 @@ func newNotFullTextError(f *Field) error {
 	return &QueryError{Field: f.Name, Reason: "it is not indexed for full text: give it the option Indexing: Search"}
 }
 
-// searchWord returns the rows that contain a word, a wildcard match or a phrase.
+// searchWord returns the rows that contain w, which is a single word, a wildcard pattern or a
+// phrase.
 func (s *searcher) searchWord(f *Field, w *text.Word) (rowSet, error) {
 	builder := newRowSetBuilder(s.rowLimit)
 	term := w.Terms[0].Text
@@ -116,7 +117,7 @@ func (s *searcher) rowsWithAllTerms(f *Field, terms [][]byte) (rows rowSet, err 
 }
 
 // hasPhrase reports whether the terms of the phrase occur in one value at the same relative
-// positions.
+// positions. It searches a short list of positions linearly, and builds a set for a longer one.
 func hasPhrase(positions []termPosition, phrase []text.Term) bool {
 	has := func(want termPosition) bool { return slices.Contains(positions, want) }
 	if len(positions) > 16 {
@@ -166,8 +167,8 @@ func (s *searcher) searchProximity(f *Field, q *Proximity) (rowSet, error) {
 	return s.rowsWithPositions(f, terms, func(positions []termPosition) bool { return withinDistance(positions, len(terms), q.Distance) })
 }
 
-// withinDistance reports whether all of the words occur in one value with at most distance other
-// words between the first and the last.
+// withinDistance reports whether all of the query's wordCount distinct words occur in one value,
+// with at most distance other words between the first and the last.
 func withinDistance(positions []termPosition, words, distance int) bool {
 	// how often each word occurs in positions[start:i+1], and how many of the words occur there
 	freq, distinct := make([]int, words), 0

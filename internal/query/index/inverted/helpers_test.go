@@ -14,7 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/storagetest"
 )
 
-// testFieldOptions returns the field options for tests. The stored field "row" distinguishes rows.
+// testFieldOptions returns the field options for tests. The field "row" is only stored: a test puts
+// a unique value there to recognize the row in a hit.
 func testFieldOptions() map[string]entry.Options {
 	return map[string]entry.Options{"exact": {Indexing: entry.Exact}, "text": {Indexing: entry.Search}, "row": {Indexing: entry.No, Stored: true}}
 }
@@ -71,7 +72,9 @@ func (idx *testIndex) flush(t rapid.TB) {
 	idx.MustUpdate(t, idx.writer.Flush)
 }
 
-// put buffers the rows of a document. Each row is an object of its fields.
+// put buffers the rows of a document. Each row is an object of its fields. If idx.extensionItems is
+// set, put stores row i as extension item i of the document, and deletes the remaining items up to
+// rowsMax, which an earlier put may have stored.
 func (idx *testIndex) put(t rapid.TB, id string, rows ...jsondoc.Doc) {
 	t.Helper()
 	var err error
@@ -96,8 +99,8 @@ func (idx *testIndex) put(t rapid.TB, id string, rows ...jsondoc.Doc) {
 const rowsMax = 3
 
 // toEntries converts rows to index entries. To exercise boosts, every second row has a boost of 2,
-// and all fields have a boost of len(rows)-1, which takes effect from three rows on. A nil row
-// gives an empty entry.
+// and all fields have a boost of len(rows)-1. Boosts of 0 and 1 change nothing, so the fields are
+// boosted only if there are at least three rows. A nil row gives an empty entry.
 func toEntries(rows []jsondoc.Doc) []entry.Entry {
 	entries := make([]entry.Entry, len(rows))
 	for i, row := range rows {

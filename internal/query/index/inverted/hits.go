@@ -16,8 +16,9 @@ func (r *Result) Hits() iter.Seq2[Hit, error] { return r.HitsFrom(0) }
 // documents are not yielded either, and count as duplicates. Skipping is cheap if each document has
 // one row.
 //
-// Records are looked up in batches. From the last hit that Request.ExpectedHits announces, they are
-// looked up one at a time, so that none is read in vain.
+// Records are looked up in batches. If Request.ExpectedHits is set, the batch ends with the last
+// expected hit, and any further records are looked up one at a time, because the caller may stop at
+// any of them.
 func (r *Result) HitsFrom(start int) iter.Seq2[Hit, error] {
 	return func(yield func(Hit, error) bool) {
 		batch := hitBatchPool.Get().(*hitBatch)
@@ -54,9 +55,10 @@ func (r *Result) HitsFrom(start int) iter.Seq2[Hit, error] {
 // hitBatch collects rows so that their records can be looked up together.
 type hitBatch struct {
 	result *Result
-	start  int
-	seen   map[string]bool // the documents with several rows that were already seen
-	rows   []pendingHit
+	// start is the number of matching rows to skip; see HitsFrom.
+	start int
+	seen  map[string]bool // the documents with several rows that were already seen
+	rows  []pendingHit
 
 	buf     [btree.LookupsMax]pendingHit
 	records btree.Lookups
@@ -105,8 +107,9 @@ func (b *hitBatch) flush(yield func(Hit, error) bool) bool {
 	return true
 }
 
-// record returns the record of row, which is entry i of the batch lookup. If that lookup returned
-// nothing, a single lookup repeats it and reports the error.
+// record returns the record of row, which is entry i of the batch lookup. The batch lookup is only
+// a fast path that may leave a value nil; record then falls back to a single lookup, which also
+// reports any error.
 func (b *hitBatch) record(i int, row uint32) (record, error) {
 	if stored := b.records.Values[i]; stored != nil {
 		return decodeRecord(stored)
@@ -114,8 +117,9 @@ func (b *hitBatch) record(i int, row uint32) (record, error) {
 	return b.result.search.record(row)
 }
 
-// markSeen records a row of a document with several rows, and reports whether the row is yielded as
-// that document's hit.
+// markSeen records a row of a document with several rows, and reports whether to yield the row.
+// Only the first row of a document is yielded, and only if its position is not among the skipped
+// ones.
 func (b *hitBatch) markSeen(id string, position int) bool {
 	if b.seen == nil {
 		b.seen = map[string]bool{}

@@ -6,9 +6,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// searchID returns the rows that match q if q is a condition on FieldID; otherwise ok is false. An
-// ID is always compared as a lowercase string: it is never parsed as a date, and no number equals
-// it.
+// searchID returns the rows that match q if q is an Exists, Equal, Range or Match on FieldID;
+// otherwise ok is false. An ID is always compared as a lowercase string: it is never parsed as a
+// date, and a number matches no ID, whether as a value or as a bound.
 func (s *searcher) searchID(q Query) (rows rowSet, ok bool, err error) {
 	switch q := q.(type) {
 	case Exists:
@@ -66,8 +66,9 @@ func (s *searcher) idsMatching(q *Match) (rowSet, error) {
 	})
 }
 
-// collectIDs scans the document IDs starting at from, calls match for each, and returns the rows of
-// the IDs that match. It stops when match reports that no more matches can follow.
+// collectIDs scans the document IDs in order, starting at startID, calls match for each, and
+// returns the rows of the IDs that match. It stops when match reports that no more matches can
+// follow.
 func (s *searcher) collectIDs(from []byte, match func(id []byte) (match, more bool)) (rowSet, error) {
 	builder := newRowSetBuilder(s.rowLimit)
 	var rows []uint32

@@ -40,10 +40,12 @@ func (s *searcher) collectPostings(builder *rowSetBuilder, key []byte) error {
 	return s.spend(lookupCost)
 }
 
-// collectKeyRange adds the rows of all keys in [from, to) to builder, skipping the blocks that hold
-// counts. It reads a leaf at a time, because a range often covers half of the index. Keys hold only
-// a prefix of a long term, so collectKeyRange loads the whole term, and match decides whether it is
-// included.
+// collectKeyRange adds the rows of all keys in [from, to) to builder. It skips the blocks that hold
+// counts, which it recognizes by countsFlag in the first byte of the block number. It reads a leaf
+// at a time, because a range often covers half of the index.
+//
+// Keys hold only a prefix of a term that is longer than termBytesMax. For such a key,
+// collectKeyRange loads the whole term, and match decides whether its rows are included.
 func (s *searcher) collectKeyRange(builder *rowSetBuilder, f *Field, from, to []byte, match func(term []byte) bool) error {
 	cursor := s.terms.Cursor()
 	var leaf [256]btree.Pair
@@ -76,8 +78,9 @@ func (s *searcher) collectKeyRange(builder *rowSetBuilder, f *Field, from, to []
 	return cursor.Err()
 }
 
-// collectNumbers adds the rows that have a number whose text is accepted by match. It starts at the
-// text given by from, and ends each sorted run when match reports that no more matches can follow.
+// collectNumbers adds the rows that have a number whose text is accepted by match. The numbers are
+// scanned as several runs, each sorted by text; see sortedRun. The scan of each run starts at
+// minText, and ends when match reports that no more matches can follow.
 func (s *searcher) collectNumbers(builder *rowSetBuilder, f *Field, from []byte, match func(text []byte) (match, more bool)) error {
 	runs, err := s.numberRuns(f, from, false)
 	for _, r := range runs {

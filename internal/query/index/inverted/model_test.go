@@ -222,6 +222,8 @@ func compareRows(a, b modelRow, orders []inverted.Order) int {
 	return 0
 }
 
+// compareByOrder compares two rows in the ascending form of o, by their first value that o can
+// sort. compareRows negates the result if o is descending.
 func compareByOrder(a, b modelRow, o inverted.Order) int {
 	if o.By == inverted.ByID {
 		return strings.Compare(a.id, b.id)
@@ -241,7 +243,9 @@ func compareByOrder(a, b modelRow, o inverted.Order) int {
 	textA, valueA, okA := firstSortValue(a)
 	textB, valueB, okB := firstSortValue(b)
 	switch {
-	case okA != okB && o.Nulls != inverted.NullsDefault: // an explicit null order is not reversed by Descending
+	case okA != okB && o.Nulls != inverted.NullsDefault:
+		// Descending must not reverse an explicit null order, so cancel the negation in
+		// compareRows.
 		c := cmp.Compare(btoi(okA), btoi(okB))
 		if (o.Nulls == inverted.NullsFirst) == o.Descending {
 			c = -c

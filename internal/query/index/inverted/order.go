@@ -16,11 +16,13 @@ import (
 // ordering is a list of Orders, prepared for one search.
 type ordering []orderKey
 
+// orderKey is one Order with what a search needs to apply it. It is not itself a sort key;
+// appendKey computes that for a row.
 type orderKey struct {
 	Order
 	field  *Field     // nil if no row has the field
 	scores *scorer    // for ByScore
-	bounds *termRange // bounds of the field's values in the matches, if known; only for the first key
+	bounds *termRange // bounds of the field's values in the matches, if known; set only for the first Order
 }
 
 func (s *searcher) newOrdering(orders []Order) (ordering, error) {
@@ -51,8 +53,8 @@ func (s *searcher) newOrdering(orders []Order) (ordering, error) {
 	return keys, nil
 }
 
-// sortRows yields rows in the order o, with ties in row order. It scans the terms of the first key
-// if many rows match, and otherwise sorts them in a heap.
+// sortRows yields rows in the order o, with ties in row order. It scans the terms of the first
+// Order's field if many rows match, and otherwise sorts the rows in a heap.
 func (s *searcher) sortRows(rows rowSet, o ordering) iter.Seq2[uint32, error] {
 	switch {
 	case len(o) == 0:

@@ -33,8 +33,8 @@ func (f *flushState) writeTerms() {
 	}
 }
 
-// writeValues updates the posting lists of one field. If withCounts is set, it also updates the
-// term frequencies.
+// writeFieldPostings updates the posting lists of the terms of one field, whose key prefix is
+// prefix. If withCounts is set, it also updates the term frequencies.
 func (f *flushState) writeValues(prefix []byte, c *fieldChanges, withCounts bool) {
 	f.sortedTerms = c.terms.sortedNumbers(f.sortedTerms, f.w.arena)
 	next := uint32(0)
@@ -69,9 +69,12 @@ func (f *flushState) writeValues(prefix []byte, c *fieldChanges, withCounts bool
 	}
 }
 
-// computeNetChanges reduces the sorted changes of one term to their net effect. It sets f.changes
-// to the postings to add or remove, and f.counts to the frequencies that change and are or were
-// greater than one.
+// computeNetChanges reduces the sorted changes of one term to their net effect. When a field of a
+// row changes, there is one removal for each old occurrence of the term and one addition for each
+// new occurrence, so their numbers are the old and the new frequency.
+//
+// It sets f.changes to the postings to add or remove, and f.counts to the frequencies that change
+// and are or were greater than one.
 func (f *flushState) computeNetChanges(changes []postingChange) {
 	f.changes, f.counts = f.changes[:0], f.counts[:0]
 	for i := 0; i < len(changes); {

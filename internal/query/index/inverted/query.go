@@ -8,7 +8,8 @@ const FieldID = "id()"
 // Query is a condition on rows. Fields are named as in the index, and values compare as
 // docs/querying.md specifies.
 //
-// The types in this file are the only queries that a Reader can evaluate.
+// The types in this file are the only queries that a Reader can evaluate. Their struct fields named
+// Term and Terms hold the operands of a compound query, not terms of the index.
 type Query interface{ query() }
 
 // All matches every row.
@@ -26,13 +27,14 @@ type Or struct{ Terms []Query }
 // Not matches the rows that do not match Term.
 type Not struct{ Term Query }
 
-// Equal matches the rows that have Value in Field. An array in Value is compared as a whole.
+// Equal matches the rows that have Value in Field. An array in Value is compared by its JSON text,
+// and so does not match an indexed array, whose items are separate values.
 type Equal struct {
 	Field string
 	Value jsondoc.Value
 }
 
-// Range matches the rows that have a value within the bounds. A nil bound leaves that side
+// Range matches the rows that have a value within the bounds. A nil or null bound leaves that side
 // unbounded. The bounds must both be numbers or both be strings.
 type Range struct {
 	Field     string
@@ -41,7 +43,7 @@ type Range struct {
 	HighOpen  bool
 }
 
-// Exists matches the rows that have any value in Field, including null.
+// Exists matches the rows that have any value in Field, including null and an empty array.
 type Exists struct{ Field string }
 
 // Pattern is the kind of a Match.

@@ -44,6 +44,8 @@ func (r *termRange) isNumeric() bool {
 	return r.low != nil && r.low[0] == markNumber || r.high != nil && r.high[0] == markNumber
 }
 
+// containsTerm reports whether the bytes of term are between the bounds. Unlike matches, it neither
+// checks the kind of the term nor converts a number to text.
 func (r *termRange) containsTerm(term []byte) bool {
 	if r.low != nil {
 		if c := bytes.Compare(term, r.low); c < 0 || c == 0 && r.lowOpen {
@@ -62,7 +64,8 @@ func (r *termRange) isAbove(term []byte) bool {
 	return c > 0 || c == 0 && r.highOpen
 }
 
-// collect adds the rows that have a value in the range to builder.
+// collect adds the rows that have a value in the range to builder. If the bounds are strings, that
+// includes the rows with a number whose text is in the range.
 func (r *termRange) collect(s *searcher, builder *rowSetBuilder) error {
 	switch {
 	case r.isUnbounded():

@@ -14,7 +14,7 @@ type Reader struct {
 	fields, ids, rows, terms btree.View
 	rowLimit                 uint32 // all row numbers are less than this
 
-	totals *totalTable // nil if totals are not cached
+	totals *totalTable // cached number of rows per term, or nil; see TotalCache
 	txID   storage.TxID
 }
 
@@ -37,7 +37,8 @@ func NewReader(tx storage.Tx) (*Reader, error) {
 // RowCount returns the number of rows.
 func (r *Reader) RowCount() int { return int(r.rows.Entries()) }
 
-// DocumentCount returns the number of documents that have rows.
+// DocumentCount returns the number of documents that have rows. In an index of extension items, it
+// counts the items.
 func (r *Reader) DocumentCount() int { return int(r.ids.Entries()) }
 
 // Fields returns every field that any row has or ever had, sorted by name.

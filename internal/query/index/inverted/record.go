@@ -18,6 +18,7 @@ type record struct {
 
 // fieldData is one field of a record.
 type fieldData struct {
+	// field is the number of the field.
 	field     uint16
 	boost     float64     // 0 means 1
 	stored    jsondoc.Doc // nil if the field is not stored
@@ -35,6 +36,8 @@ const (
 	fieldFlagBits = 3 // number of bits for the flags
 )
 
+// appendRecordHead appends the part of a record before its fields: the length-prefixed ID, one byte
+// of flags, and the boost if there is one.
 func appendRecordHead(dst, id []byte, boost float64) []byte {
 	dst = binary.AppendUvarint(dst, uint64(len(id)))
 	dst = append(dst, id...)

@@ -27,8 +27,11 @@ const (
 	NullsLast
 )
 
-// Order is one sort key. By default, rows without a value come first, and Descending reverses the
-// whole order.
+// Order is one criterion for sorting rows. By default, rows without a value come first, and
+// Descending reverses the whole order.
+//
+// Seed applies only to ByRandom, and Key only to ByKey. Latitude, Longitude, Miles and RoundTo
+// apply only to ByDistance; distances are in kilometers unless Miles is set.
 type Order struct {
 	Nulls      Nulls
 	By         SortType
@@ -49,7 +52,10 @@ type SortKeyFunc func(dst, value []byte) ([]byte, error)
 // Request describes a search.
 type Request struct {
 	Query Query
-	Order []Order // in order of precedence; if empty, by score if Query has scores, and otherwise unspecified
+	// Order lists the sort criteria in order of precedence. If it is empty, the rows are sorted by
+	// score if Query gives scores or the index has boosts, and their order is otherwise
+	// unspecified.
+	Order []Order
 	// KeepDuplicates returns a document once for each of its matching rows, rather than only for
 	// the first.
 	KeepDuplicates bool
@@ -64,8 +70,9 @@ type Request struct {
 
 // Hit is one matching row.
 type Hit struct {
-	Row      uint64 // identifies the row within its snapshot, for Reader.Stored
-	ID       string // lowercase document ID
+	Row uint64 // identifies the row within its snapshot, for Reader.Stored
+	ID  string // lowercase document ID
+	// Score is 1 if the search computes no scores.
 	Score    float64
 	Distance float64 // for the first ByDistance order, in its unit; infinite if the row has no location
 }

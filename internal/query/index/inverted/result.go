@@ -15,7 +15,7 @@ type Result struct {
 
 	search       *searcher
 	matches      rowSet // the matching rows; not built yet while termKey is set, so read it through matchSet
-	termKey      []byte // on the single-term fast path, until matches is built: the term's key prefix
+	termKey      []byte // on the fast path of searchSingleTerm, until matches is built: the term's key prefix
 	expectedHits int
 	scores       *scorer   // nil if all rows have the same score
 	distance     *orderKey // the first ByDistance order

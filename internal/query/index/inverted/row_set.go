@@ -50,7 +50,8 @@ func (r *rowSetBuilder) add(row uint32) {
 	}
 }
 
-// addBlock adds the rows of a stored block.
+// addBlock adds the rows of a stored block with the given block number. rows is a list, a bitmap,
+// or the single byte of a full block; see block.go.
 func (r *rowSetBuilder) addBlock(block uint32, rows []byte) {
 	base := block << blockBits
 	if !isBitmapBlock(rows) {
@@ -155,7 +156,7 @@ func (r *rowSetBuilder) toBitmap() {
 // build returns the collected set.
 func (r *rowSetBuilder) build() rowSet {
 	if r.bits == nil && !r.sorted && len(r.list) > int(r.rowLimit/64)/8 {
-		r.toBitmap() // cheaper than sorting
+		r.toBitmap() // cheaper than sorting, once the list has more than one row per eight words of the bitmap
 	}
 	if r.bits != nil {
 		return rowSet{bits: r.bits, count: countBits(r.bits)}
@@ -175,6 +176,7 @@ func countBits(words []uint64) int {
 	return n
 }
 
+// newListSet returns the set of the given rows, which must be in strictly ascending order.
 func newListSet(rows []uint32) rowSet { return rowSet{list: rows, count: len(rows)} }
 
 func (s *rowSet) has(row uint32) bool {

@@ -7,7 +7,8 @@ type FieldTerms struct {
 	Texts []string // NullText for null
 }
 
-// RowTerms returns the terms of a row, sorted by field name.
+// RowTerms returns the terms of a row, sorted by field name. Apart from null, it omits the terms
+// that have no text, such as spatial terms.
 func (r *Reader) RowTerms(row uint64) ([]FieldTerms, error) {
 	fields, err := r.Fields()
 	if err != nil {

@@ -28,10 +28,10 @@ type scorer struct {
 	boosted windowedSet    // rows with a row-level boost
 	clauses []clauseScorer // in the order in which their scores are added
 
-	window   uint32 // the window that scores belongs to
-	complete bool   // scores is filled for all rows of the window
+	window   uint32 // number of the current window, to which scores belongs
+	complete bool   // scores is filled for all rows of the current window
 	scores   [windowRows]float64
-	last     scoredRow // the row that ranked yielded last
+	last     scoredRow // the last row that scorer.ranked has yielded, with its score
 }
 
 // clauseScorer scores one word of a search, or one clause that is not a full-text search.
@@ -95,8 +95,8 @@ func (s *scorer) rowScore(row uint32) (float64, error) {
 	return s.scores[row%windowRows], nil
 }
 
-// add adds the clauses of q. They apply only to the rows in within, which match the enclosing
-// conditions.
+// add adds the clauses of q, with their scores multiplied by factor. The clauses apply only to the
+// rows in eligible, which match the enclosing conditions.
 func (s *scorer) add(q Query, within rowSet, factor float64) error {
 	switch q := q.(type) {
 	case nil, All, None, Not:

@@ -37,6 +37,9 @@ func (idx *testIndex) rankedIDs(t *testing.T, q inverted.Query, orders ...invert
 	return strings.Join(ids, " ")
 }
 
+// Hits come best first by default. ByScore also sorts the best first, so with Descending it sorts
+// the worst first. An explicit order by the field "a", which holds the length of the text,
+// overrides the scores.
 func TestSearch_OrdersByScore(t *testing.T) {
 	idx := newIndex(t)
 	defer idx.close(t)

@@ -16,8 +16,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// sampleValues returns a small set of values, so that many rows share them. They cluster around the
-// boundaries of the encodings.
+// sampleValues returns a small set of values, so that many rows share them. They are the edge cases
+// of the term encoding, such as strings that look like numbers or dates, strings around the length
+// at which terms are truncated, integers around 2^53 and 2^63, and numbers whose text switches to
+// scientific notation.
 func sampleValues() []any {
 	long := strings.Repeat("long ", 60)
 	all := []any{
@@ -52,6 +54,8 @@ func drawValue(t *rapid.T) any {
 
 var fieldNames = []string{"a", "b", "exact"}
 
+// drawQuery draws a query in which And, Or, Not, Intersect and Boost are nested at most depth
+// levels deep.
 func drawQuery(t *rapid.T, depth int) inverted.Query {
 	field := rapid.SampledFrom(append(fieldNames, "missing")).Draw(t, "field")
 	value := toDoc(t, rapid.SampledFrom(sampleValues()).Draw(t, "value")).Root()
@@ -90,6 +94,9 @@ func drawQuery(t *rapid.T, depth int) inverted.Query {
 	return inverted.Not{Term: drawQuery(t, depth-1)}
 }
 
+// drawRange draws a Range with a lower bound, an upper bound or both. The lower bound is low, and
+// the upper bound is a number exactly if low is one. If low is null or an object, the Range has no
+// bounds.
 func drawRange(t *rapid.T, field string, low jsondoc.Value) inverted.Query {
 	q := inverted.Range{Field: field, LowOpen: rapid.Bool().Draw(t, "low open"), HighOpen: rapid.Bool().Draw(t, "high open")}
 	if k := low.Kind(); k == jsondoc.Null || k == jsondoc.Object {
@@ -191,7 +198,8 @@ func TestSearch_MatchesModel(t *testing.T) {
 }
 
 // wantSearchMatchesModel checks that a search returns the same documents and totals as the model,
-// in an order that is consistent with orders.
+// in an order that is consistent with orders. Every row must have a unique integer tag in its field
+// "row", by which a hit is matched to the model's row.
 func wantSearchMatchesModel(t *rapid.T, idx *testIndex, m model, q inverted.Query, orders []inverted.Order) {
 	t.Helper()
 	wantIDs, wantRows := m.search(q)

@@ -14,7 +14,8 @@ type searcher struct {
 	*Reader
 	ctx       context.Context //nolint:containedctx // the struct lives for one call
 	remaining int             // the unspent part of budget
-	budget    int
+	// budget is the number of terms that the search may scan in total; see Request.TermsMax.
+	budget int
 	// scanAllowance is the number of terms that a scan may still read before a cheaper plan takes
 	// over. It is 0 if there is no such plan; see filterRows.
 	scanAllowance int
@@ -59,7 +60,8 @@ func (s *searcher) loadRecord(row uint32) (record, error) {
 	return s.record(row)
 }
 
-// field returns the field with the given name, or nil if no row ever had it.
+// field returns the field with the given name, or nil if no row ever had it. It returns a
+// *QueryError for a field that is only stored and not indexed.
 func (s *searcher) field(name string) (*Field, error) {
 	if f, ok := s.fields[name]; ok {
 		return f, nil

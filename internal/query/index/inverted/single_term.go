@@ -61,8 +61,9 @@ func (s *searcher) countPostings(key []byte) (int, error) {
 	return rows, nil
 }
 
-// rowsAreIndependent reports whether no row is boosted and no duplicate documents have to be
-// removed.
+// canYieldRowsAsStored reports whether the rows of a posting list can be returned in their stored
+// order, without filtering. That is so if no row is boosted and no duplicate documents have to be
+// removed. A boosted row exists if the meta term markBoosted has any block.
 func (s *searcher) rowsAreIndependent(keepDuplicates bool) (bool, error) {
 	if !keepDuplicates {
 		if extensions, err := s.hasExtensionItems(); extensions || err != nil || s.RowCount() != s.DocumentCount() {
@@ -75,8 +76,8 @@ func (s *searcher) rowsAreIndependent(keepDuplicates bool) (bool, error) {
 	return true, nil
 }
 
-// postingBlocks yields the blocks of the term with the given key prefix, in order. It stops at the
-// first error.
+// postingBlocks yields the posting blocks of the term with the given key prefix, in order. It omits
+// the term's blocks of counts, which follow them, and stops at the first error.
 func (s *searcher) postingBlocks(key []byte) iter.Seq2[postingBlock, error] {
 	return func(yield func(postingBlock, error) bool) {
 		cursor := s.terms.Cursor()

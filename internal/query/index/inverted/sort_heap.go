@@ -11,7 +11,7 @@ import (
 
 // sortEntry is a row with its sort key.
 type sortEntry struct {
-	head uint64 // the first bytes of key, for fast comparisons
+	head uint64 // the first eight bytes of key as an integer, for fast comparisons
 	key  []byte
 	row  uint32
 }
@@ -23,8 +23,9 @@ func (e *sortEntry) compare(b *sortEntry) int {
 	return cmp.Or(bytes.Compare(e.key, b.key), cmp.Compare(e.row, b.row))
 }
 
-// heapRowsMax is the number of rows that are sorted in one pass. A caller that takes more rows
-// causes another pass over all matches. The limit is small in tests, to exercise that often.
+// heapRowsMax returns the number of rows that one pass over all matches keeps when there are too
+// many to keep all. A caller that takes more rows causes another pass. The number is small in test
+// builds with invariant.Enabled, to exercise the later passes.
 func heapRowsMax() int {
 	if invariant.Enabled {
 		return 8
@@ -56,9 +57,13 @@ func (s *searcher) sortByHeap(rows rowSet, o ordering) iter.Seq2[uint32, error] 
 	}
 }
 
-// buildHeap returns a heap of the first rows that sort after last, or the first rows overall if
-// last is nil. The heap has at least heapRowsMax rows, if that many remain. To bound memory,
-// buildHeap drops the larger half whenever it has collected twice that many.
+// buildHeap makes one pass over rows, and returns a heap of the first rows that sort after last, or
+// of the first rows overall if last is nil.
+//
+// To bound memory, buildHeap drops the larger half whenever it has collected twice heapRowsMax
+// rows. The heap ends up with heapRowsMax rows, or with all remaining rows if there are fewer. The
+// exception is a first pass that never had to drop rows: it keeps them all, so that no second pass
+// is needed.
 func (s *searcher) buildHeap(last *sortEntry, rows rowSet, o ordering) (sortHeap, error) {
 	rowsMax := heapRowsMax()
 	h := make(sortHeap, 0, min(rows.count, 2*rowsMax))

@@ -15,7 +15,7 @@ import (
 // prefersTermScan reports whether a term scan is the cheaper way to process count matches. To fill
 // a page of 25 hits, the scan reads about 25 × RowCount / count terms. Six terms cost as much as
 // one record, so that equals about 4 × RowCount / count records, against count records without the
-// scan.
+// scan. Up to rowsMin matches are always sorted without a scan.
 func (s *searcher) prefersTermScan(count int) bool {
 	const rowsMin = 256
 	if invariant.Enabled { // tests have few rows
@@ -24,7 +24,8 @@ func (s *searcher) prefersTermScan(count int) bool {
 	return count > rowsMin && count > 4*s.RowCount()/count
 }
 
-// canScan reports whether terms or IDs are stored in this order.
+// canScan reports whether sortByScan supports this sort key, which requires that the document IDs
+// or the terms of the field can be read in the key's order.
 func (o *orderKey) canScan() bool {
 	return o.By == ByID || o.field != nil && (o.By == ByValue || o.By == ByText || o.By == ByLong || o.By == ByDouble)
 }
@@ -52,6 +53,8 @@ type orderedScan struct {
 	key         []byte
 }
 
+// run emits all matches in order. The matches without a value in the sort field come before or
+// after all others, as Order.Nulls and Order.Descending determine.
 func (o *orderedScan) run() error {
 	first := &o.order[0]
 	if first.By == ByID {
@@ -62,7 +65,9 @@ func (o *orderedScan) run() error {
 		return err
 	}
 	o.multiValued = multiValued.and(o.rows)
-	if o.multiValued.count > 0 { // such rows sort by their first value, which need not be the matching one
+	// A multi-valued row sorts by its first value, which may be outside the bounds if another value
+	// matched. The scan must then cover the whole field.
+	if o.multiValued.count > 0 {
 		first.bounds = nil
 	}
 	steps, needsValuelessRows := o.steps()
@@ -84,9 +89,11 @@ func (o *orderedScan) run() error {
 	return nil
 }
 
-// steps returns the phases of the scan over values, in ascending order. needsValuelessRows reports
-// whether the caller must also emit the matches without a value. It is false if the bounds restrict
-// the scan, because every match then has a value.
+// steps returns the functions that each emit the matches with one kind of value, in ascending
+// order. If the bounds are of strings but the order is numeric, it discards the bounds.
+//
+// needsValuelessRows reports whether the caller must also emit the matches without a value. It is
+// false if the bounds restrict the scan, because every match then has a value.
 func (o *orderedScan) steps() (steps []func() error, needsValuelessRows bool) {
 	first := &o.order[0]
 	numbersOnly := first.bounds != nil && first.bounds.isNumeric()
@@ -112,8 +119,8 @@ func (o *orderedScan) emitWithoutValue() error {
 
 // emit yields rows that are equal in the first sort key, sorted by the remaining keys.
 func (o *orderedScan) emit(rows rowSet) error {
-	// There is nothing to sort. A single row is the usual case for the terms that a scan passes on
-	// its way to a late page of results.
+	// There is nothing to sort if there is only one row or no further sort key. A single row is the
+	// usual case for the terms that a scan passes on its way to a late page of results.
 	if rows.count == 1 || len(o.order) == 1 {
 		for row := range rows.all() {
 			if o.stopped = !o.yield(row, nil); o.stopped {

@@ -16,8 +16,9 @@ type sortedRun struct {
 	searcher *searcher
 	field    *Field
 	terms    *termIterator
-	reverse  bool           // descending by text; terms may iterate in the opposite direction
-	peeked   bool           // terms is positioned on a term that has not been returned yet
+	// the run is in descending text order; for negative numbers, r.terms iterates the opposite way
+	reverse  bool
+	peeked   bool           // r.terms is positioned on a term that has not been returned yet
 	buffered []bufferedTerm // sorted terms to return before those of the iterator
 	buf      []byte
 }
@@ -99,8 +100,8 @@ func (r *sortedRun) sortBuffered() {
 	})
 }
 
-// sortedRuns returns the sorted runs of a field. They cover the texts that are at least from, or
-// all texts if from is empty or reverse is set.
+// sortedRuns returns the sorted runs of a field. They cover the texts that are greater than or
+// equal to minText, or all texts if minText is empty or reverse is set.
 func (s *searcher) sortedRuns(f *Field, from []byte, reverse bool) ([]*sortedRun, error) {
 	stringRun, err := s.stringRun(f, from, reverse)
 	if err != nil {
@@ -123,8 +124,8 @@ func (s *searcher) stringRun(f *Field, from []byte, reverse bool) (*sortedRun, e
 	return r, r.skipBelow(from)
 }
 
-// skipBelow skips the terms whose text is less than from. The initial seek is approximate, because
-// it may have used only a prefix of from.
+// skipBelow skips the terms whose text is less than minText. The initial seek of the run is
+// approximate, because it may have used only a prefix of minText.
 func (r *sortedRun) skipBelow(from []byte) error {
 	if len(from) == 0 || r.reverse {
 		return nil

@@ -96,8 +96,9 @@ func (s *searcher) collectPoints(matches *rowSetBuilder, filter *spatialFilter, 
 	return nil
 }
 
-// cellKey returns the key prefix of the field's terms at a grid position. mark is markPoint or
-// markCell; both kinds of terms continue with the position.
+// cellKey returns the key prefix of the field's terms at a grid position (see spatial_terms.go).
+// mark is markPoint or markCell. Both kinds of terms start with the marker and the position, so
+// cellKey builds a cell term, cuts off its level, and replaces its marker.
 func (s *searcher) cellKey(f *Field, mark byte, cell uint64) []byte {
 	key := appendCellTerm(nil, geo.Cell{First: cell})[:cellBytes-1]
 	key[0] = mark
@@ -173,8 +174,9 @@ func (f *Field) decodeShapes(r *record, limit int) (shapes []*geo.Shape, err err
 	return shapes, nil
 }
 
-// distance returns the distance from the order's point to the row's first shape, in the order's
-// unit. It uses the center of a shape, and is infinite if the row has none.
+// distance returns the distance from the order's point to the center of the first shape in the
+// row's record, in the order's unit. If RoundTo is set, the distance is rounded down to a multiple
+// of it. The distance is infinite if the row has no shape.
 func (o *orderKey) distance(r *record) (float64, error) {
 	if o.field == nil {
 		return math.Inf(1), nil

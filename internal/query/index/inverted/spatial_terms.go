@@ -10,14 +10,15 @@ import (
 	"github.com/rookerydb/rookery/internal/query/geo"
 )
 
-// Lengths of spatial terms. A point has a marker, its grid position, X and Y. A cell has a marker,
-// its first grid position and its level.
+// Lengths of spatial terms. The term of a point consists of a marker, the point's grid position, X
+// and Y. The term of a cell consists of a marker, the first grid position in the cell, and the
+// cell's level. A grid position is the number of a smallest cell of the grid; see geo.Grid.At.
 const (
 	pointBytes = 1 + 8 + 8 + 8
 	cellBytes  = 1 + 8 + 1
 )
 
-// space returns the space of a spatial field.
+// space returns the surface on which the shapes of a spatial field lie: a plane or the Earth.
 func (f *Field) space() geo.Space { return geo.Space{Plane: f.Options.Spatial.Cartesian} }
 
 // grid returns the grid by which a spatial field is indexed.
@@ -73,6 +74,8 @@ func isPoint(v jsondoc.Value) bool {
 	return (a == jsondoc.Number || a == jsondoc.Null) && (b == jsondoc.Number || b == jsondoc.Null)
 }
 
+// appendPoint appends the markPoint term of p. Unless the field is Cartesian, it fails if p is not
+// a valid latitude and longitude.
 func (f *Field) appendPoint(dst []byte, p geo.Point) ([]byte, error) {
 	if !f.Options.Spatial.Cartesian && (math.Abs(p.Y) > 90 || math.Abs(p.X) > 180) {
 		return dst, fmt.Errorf("there is no latitude %v with longitude %v", p.Y, p.X)
@@ -89,6 +92,8 @@ func decodePoint(term []byte) geo.Point {
 	}
 }
 
+// appendShape appends the terms of a shape that is not a point: a markCell term for each grid cell
+// that covers part of it, and a markShape term with text, which is the shape in WKT.
 func (f *Field) appendShape(dst []byte, shape *geo.Shape, text string) []byte {
 	for _, box := range f.space().Boxes(f.normalizeShape(shape, UnitOfField)) {
 		for _, c := range f.grid().CellsAround(box) {

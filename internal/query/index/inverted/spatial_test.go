@@ -147,6 +147,9 @@ func TestSearch_SpatialMatchesFullScan(t *testing.T) {
 	})
 }
 
+// A radius is in the unit of the query or, by default, of the field. An order by distance with
+// RoundTo treats "here" and "near", which are less than 100 apart, as a tie that the next order
+// breaks. Documents without a location come last.
 func TestSearch_SpatialUnits(t *testing.T) {
 	idx := newIndex(t)
 	defer idx.close(t)

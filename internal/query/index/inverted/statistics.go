@@ -7,10 +7,11 @@ import (
 	"github.com/rookerydb/rookery/internal/query/text"
 )
 
-// TermStats is a term of one text with its frequencies.
+// TermStats describes how often a term occurs: in the document or text that was examined, and in
+// the whole index.
 type TermStats struct {
 	Text     string
-	TermFreq int // number of occurrences in the text
+	TermFreq int // number of occurrences in the examined document or text
 	DocFreq  int // number of rows in the index that contain the term
 }
 
@@ -62,7 +63,8 @@ func (r *Reader) AnalyzeText(field, s string) ([]TermStats, error) {
 	return r.termStats(f, freqs)
 }
 
-// termStats looks up the document frequency of each term.
+// termStats returns the statistics of terms, sorted by text. freqs maps each encoded term to its
+// TermFreq, and termStats looks up its DocFreq.
 func (r *Reader) termStats(f *Field, freqs map[string]int) ([]TermStats, error) {
 	stats := make([]TermStats, 0, len(freqs))
 	for term, n := range freqs {
@@ -100,7 +102,8 @@ func (r *Reader) MatchOffsets(field, s string, q Query) ([]TextRange, error) {
 		if !slices.ContainsFunc(words, func(w text.Word) bool { return matchesWord(t.Text, &w) }) {
 			continue
 		}
-		if last := len(ranges) - 1; last >= 0 && t.Start < ranges[last].End { // overlapping tokens of the same word
+		// Tokens of the same word can overlap. Merge them into one range.
+		if last := len(ranges) - 1; last >= 0 && t.Start < ranges[last].End {
 			ranges[last].End = max(ranges[last].End, t.End)
 			continue
 		}

@@ -21,7 +21,7 @@ const (
 	NGram
 )
 
-// FuzzyOptions configures Reader.Suggest.
+// SuggestOptions configures Reader.Suggest.
 type FuzzyOptions struct {
 	Distance      StringDistance
 	SimilarityMin float64 // 1 accepts only the same word, and 0 accepts anything
@@ -62,8 +62,9 @@ func (r *Reader) Suggest(ctx context.Context, field, word string, opts FuzzyOpti
 	return best.terms(), texts.err()
 }
 
-// lengthsDifferTooMuch reports whether strings of a and b characters cannot reach the minimum
-// Levenshtein similarity.
+// lengthsDifferTooMuch reports whether two strings with the lengths a and b, in characters, cannot
+// reach the minimum Levenshtein similarity. The similarity is 1 - distance/min(a, b), and the edit
+// distance is at least the difference of the lengths. The 1e-9 allows for rounding errors.
 func lengthsDifferTooMuch(a, b int, similarityMin float64) bool {
 	return float64(max(a, b)-min(a, b)) > (1-similarityMin)*float64(min(a, b))+1e-9
 }
@@ -102,7 +103,7 @@ func suggestionOrder(byFrequency bool) func(a, b suggestion) int {
 }
 
 // add adds a candidate. To amortize the cost of sorting, it truncates the list only when the list
-// has twice the limit, and more than 64, candidates.
+// has grown to twice the limit and has more than 64 candidates.
 func (s *topSuggestions) add(candidate suggestion) {
 	if s.candidates = append(s.candidates, candidate); len(s.candidates) >= min(2*s.limit, math.MaxInt32) && len(s.candidates) > 64 {
 		s.truncate()

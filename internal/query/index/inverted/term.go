@@ -27,7 +27,7 @@ func appendTerm(dst []byte, v jsondoc.Value, exact bool) []byte {
 	case jsondoc.String:
 		var buf [64]byte
 		return appendTextTerm(dst, v.Bytes(buf[:0]), exact)
-	default: // booleans and objects
+	default: // booleans and objects are indexed as their JSON text
 		return appendPlainTerm(dst, v.Raw(), exact)
 	}
 }
@@ -50,7 +50,8 @@ func appendPlainTerm(dst, text []byte, exact bool) []byte {
 	} else {
 		dst = appendFolded(dst, text)
 	}
-	// In the common case there is nothing to escape, and appending an empty string adds just the
+	// sortkey.AppendString escapes zero bytes and adds a terminator. In the common case the text
+	// has no zero byte, so it stays in place, and appending an empty string adds just the
 	// terminator.
 	if bytes.IndexByte(dst[start:], 0) < 0 {
 		return sortkey.AppendString(dst, "")
@@ -58,7 +59,8 @@ func appendPlainTerm(dst, text []byte, exact bool) []byte {
 	return sortkey.AppendString(dst[:start], bytes.Clone(dst[start:]))
 }
 
-// cutTerm splits the first term off a sequence of terms.
+// cutTerm splits the first term off a sequence of terms. A string term ends with a terminator of
+// two bytes: a zero byte, followed by any byte other than escapedZero.
 func cutTerm(terms []byte) (term, rest []byte, err error) {
 	if len(terms) == 0 {
 		return nil, nil, errTerm
@@ -93,8 +95,9 @@ func cutTerm(terms []byte) (term, rest []byte, err error) {
 	return nil, nil, errTerm
 }
 
-// termText returns the text of a term, without copying if possible. ok is false if the term has no
-// text.
+// termText returns the text of a number or string term. ok is false for any other term. The text
+// points into term if possible, as for a string without escaped bytes, and is otherwise appended to
+// buf[:0].
 func termText(buf, term []byte) (text []byte, ok bool) {
 	switch term[0] {
 	case markNumber:

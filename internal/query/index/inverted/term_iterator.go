@@ -10,7 +10,7 @@ import (
 // termIterator iterates over a range of the terms of one field, in ascending or descending order,
 // like Lucene's TermsEnum.
 type termIterator struct {
-	term   []byte         // in its key form; valid until the transaction ends
+	term   []byte         // as stored in keys, so truncated if it is long; valid until the transaction ends
 	blocks []postingBlock // the term's posting blocks, in any order; valid until the next call to next
 
 	cursor   btree.Cursor
@@ -19,7 +19,7 @@ type termIterator struct {
 	err      error
 }
 
-// postingBlock is a stored block of a posting list; see block.go.
+// postingBlock is a stored block of a posting list. Its rows are still encoded; see block.go.
 type postingBlock struct {
 	number uint32
 	rows   []byte
@@ -51,8 +51,8 @@ func (r *Reader) iterateTerms(from, to []byte, reverse bool) *termIterator {
 	return it
 }
 
-// next advances to the next term. It returns false at the end, or after an error, which is in
-// i.err.
+// next advances to the next term and collects its posting blocks, skipping its blocks of counts. It
+// returns false at the end, or after an error, which is in i.err.
 func (i *termIterator) next() bool {
 	i.term, i.blocks = nil, i.blocks[:0]
 	for ; i.cursor.Valid(); i.step() {
@@ -93,6 +93,7 @@ func (i *termIterator) inRange(key []byte) bool {
 	return bytes.Compare(key, i.to) < 0
 }
 
+// blockNumber decodes the block number at the end of a key. b holds its three bytes, big-endian.
 func blockNumber(b []byte) uint32 { return uint32(b[0])<<16 | uint32(b[1])<<8 | uint32(b[2]) }
 
 // anyRow returns some row that has the current term.

@@ -17,7 +17,10 @@ type Term struct {
 const NullText = "NULL_VALUE"
 
 // Terms yields the terms of a field: null first, and then all others, including numbers, in text
-// order. If after is not empty, it starts after that text. It stops at the first error.
+// order. It stops at the first error.
+//
+// If the parameter after is not empty, Terms yields only the terms that sort after that text. If it
+// is NullText, Terms skips only null.
 func (r *Reader) Terms(ctx context.Context, field, after string) iter.Seq2[Term, error] {
 	return func(yield func(Term, error) bool) {
 		s := newSearcher(ctx, r, 0)

@@ -97,6 +97,8 @@ func (idx *testIndex) withReader(t *testing.T, fn func(*inverted.Reader)) {
 	})
 }
 
+// Each expected suggestion is written as the term followed by its number of rows: "fox2" is the
+// term fox, which two rows have.
 func TestReader_Suggest(t *testing.T) {
 	idx := newSampleIndex(t)
 	defer idx.close(t)
@@ -122,6 +124,8 @@ func TestReader_Suggest(t *testing.T) {
 	wantSuggestions("missing", "x", inverted.FuzzyOptions{}, "")
 }
 
+// Each expected TermStats lists the term, its occurrences in the document or text, and the number
+// of rows in the index that have it.
 func TestReader_TermStats(t *testing.T) {
 	idx := newSampleIndex(t)
 	defer idx.close(t)
@@ -167,8 +171,9 @@ func TestReader_MatchOffsets(t *testing.T) {
 	wantHighlighted("The Red fox", inverted.Search{Field: "other", Text: "fox"}, "The Red fox")
 }
 
-// To start after a text, the scan increments its leading digits; see decade.padDigits. Here those
-// digits are the largest int64, which cannot be incremented.
+// To find the numbers whose text sorts after a given text, Terms may increment the number that the
+// leading digits of that text form; see decade.padDigits. Here those digits are the largest int64,
+// which cannot be incremented.
 func TestReader_TermsAfterMaxInt64(t *testing.T) {
 	idx := newIndex(t)
 	defer idx.close(t)

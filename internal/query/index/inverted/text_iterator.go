@@ -5,9 +5,9 @@ import (
 	"errors"
 )
 
-// textIterator merges the sorted runs of a field, to iterate over all terms that have a text in
-// ascending or descending text order. Terms with the same text, such as the number 7 and the string
-// "7", are returned together.
+// textIterator merges the sorted runs of a field, to iterate over all its string and number terms
+// in ascending or descending text order. Terms with the same text, such as the number 7 and the
+// string "7", are returned together.
 type textIterator struct {
 	text   []byte // valid until the next call to next
 	blocks []postingBlock
@@ -16,8 +16,8 @@ type textIterator struct {
 	runs   []*sortedRun
 }
 
-// iterateTexts returns an iterator over the texts that are at least from, or over all texts if from
-// is empty or reverse is set.
+// iterateTexts returns an iterator over the texts that are greater than or equal to minText, or
+// over all texts if minText is empty or reverse is set.
 func (s *searcher) iterateTexts(f *Field, from []byte, reverse bool) (*textIterator, error) {
 	runs, err := s.sortedRuns(f, from, reverse)
 	if err != nil {
@@ -32,7 +32,8 @@ func (s *searcher) iterateTexts(f *Field, from []byte, reverse bool) (*textItera
 	return t, nil
 }
 
-// next advances to the next text. It returns false at the end, or after an error, which err
+// next advances to the next text, which is the smallest current text of the active runs, or the
+// largest if the runs are reversed. It returns false at the end, or after an error, which t.err
 // returns.
 func (t *textIterator) next() bool {
 	if len(t.active) == 0 {

@@ -17,11 +17,12 @@ import (
 // is WAND (Broder et al., "Efficient Query Evaluation using a Two-Level Retrieval Process", 2003),
 // applied to 64 rows at a time because the sets are bitmaps.
 //
-// Each clause has an upper bound on the score that it can give a row. The invariant is that a row
-// is skipped only if the sum of the bounds of its clauses is below the kth best score so far, so
-// pruning never changes the result.
+// A clause is one search word or one other condition of the query; see clauseScorer. Each clause
+// has an upper bound on the score that it can give a row. The invariant is that a row is skipped
+// only if the sum of the bounds of the clauses that it matches is below the kth best score so far,
+// so pruning never changes the result.
 
-// scoredRow is a row with its score.
+// scoredRow is a row with its score. The zero value, in which valid is false, means "no row".
 type scoredRow struct {
 	score float64
 	row   uint32
@@ -61,7 +62,8 @@ func (s *scorer) ranked(expected int) iter.Seq2[uint32, error] {
 		if n <= 0 {
 			n = defaultTopK()
 		}
-		// a caller that takes more than expected usually takes many
+		// Each pass finds eight times as many rows as the previous one, because a caller that takes
+		// more rows than expected usually takes many more.
 		for remaining := s.rows.count; remaining > 0; n *= 8 {
 			n = min(n, heapRowsMax())
 			best, err := s.nextBest(s.last, n)
@@ -82,8 +84,8 @@ func (s *scorer) ranked(expected int) iter.Seq2[uint32, error] {
 }
 
 // nextBest returns the best n rows that rank after last, or the best n overall if last is not
-// valid. Whenever it has collected 2n candidates, it keeps the better half and raises the pruning
-// threshold to the nth.
+// valid. Whenever it has collected 2n candidates, it keeps the best n, and makes the worst of these
+// the pruner's threshold, which later rows must beat.
 func (s *scorer) nextBest(last scoredRow, n int) ([]scoredRow, error) {
 	best := make([]scoredRow, 0, min(s.rows.count, 2*n))
 	pruner := s.newPruner()
@@ -133,8 +135,8 @@ type topKPruner struct {
 	sufficient []uint
 }
 
-// prunerClausesMax limits the clauses that are tracked individually. Six clauses have at most 20
-// minimal subsets.
+// prunerClausesMax limits the clauses that are tracked individually. With six clauses,
+// topKPruner.sufficient holds at most 20 subsets.
 const prunerClausesMax = 6
 
 func (s *scorer) newPruner() *topKPruner {
@@ -166,8 +168,10 @@ func (p *topKPruner) raiseThreshold(threshold scoredRow) {
 	}
 }
 
-// canCompete reports whether a row that matches only this subset of clauses can score above the
-// threshold. An equal score is not enough, because the later row loses the tie.
+// canCompete reports whether a row that matches only this subset of p.clauses can score above the
+// threshold. It assumes that the row also matches all clauses that are not tracked. An equal score
+// is not enough, because the later row loses the tie. While the threshold is not a positive number,
+// every row can compete.
 func (p *topKPruner) canCompete(subset uint) bool {
 	const rounding = 1 + 1e-9 // allows for rounding differences that depend on the order of addition
 	bound := p.restMax

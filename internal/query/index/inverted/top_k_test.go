@@ -34,7 +34,8 @@ type rankedRow struct {
 	boost, fieldBoost float64
 }
 
-// newRankingModel indexes enough rows for several windows, with both very common and rare words.
+// newRankingModel indexes enough rows for several scoring windows of 512 rows, with both very
+// common and rare words. If boosted is set, every fifth row has a row boost and a field boost.
 func newRankingModel(t *testing.T, boosted bool) *rankingModel {
 	t.Helper()
 	r := &rankingModel{idx: newIndex(t)}
@@ -175,8 +176,8 @@ func (r *rankingModel) drawQuery(t *rapid.T, depth int) inverted.Query {
 	return inverted.Search{Field: "text", Text: strings.Join(words, " ")}
 }
 
-// However many hits are expected or taken, they come in score order, none is missing, and the
-// scores equal the formula bit for bit.
+// Hits come in score order, none is missing, and the scores equal the BM25 formula bit for bit.
+// This holds for any Request.ExpectedHits, whether the caller reads fewer or more hits than that.
 func TestSearch_RanksByBM25(t *testing.T) {
 	for _, boosted := range []bool{false, true} {
 		t.Run(fmt.Sprintf("boosted=%t", boosted), func(t *testing.T) {
@@ -189,8 +190,8 @@ func TestSearch_RanksByBM25(t *testing.T) {
 	}
 }
 
-// wantRanked searches with ExpectedHits set to expected, and compares the first taken hits with the
-// model.
+// wantRanked searches with Request.ExpectedHits set to expectedHits, reads at most hitsToRead hits,
+// and compares them with the model.
 func (r *rankingModel) wantRanked(t *rapid.T, q inverted.Query, expected, taken int) {
 	t.Helper()
 	var want []inverted.Hit

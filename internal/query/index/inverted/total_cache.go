@@ -8,13 +8,15 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// Counting the rows of a term reads all of its blocks, whereas a page of results needs only the
-// first few. A large index therefore caches requested totals, each until its term changes.
+// The total of a term is the number of rows that have it. Counting them reads all blocks of the
+// term, whereas a page of results needs only the first few. A large index therefore caches the
+// totals that searches request, each until its term changes. The cache is a table with a fixed
+// number of slots, and the hash of a term selects its slot.
 //
 // Before a transaction commits, the Writer stores the transaction's ID in the slot of each term
-// that it changes. A total that was counted in one snapshot is valid for another if the slot's ID
-// is not newer than either snapshot. Terms that share a slot invalidate each other, which costs
-// only a recount.
+// that it changes. A total that was counted in one snapshot is valid for another if the transaction
+// ID in the slot is not newer than either snapshot. Terms that share a slot invalidate each other,
+// which costs only a recount.
 
 // TotalCache caches the number of rows per term. It is shared by the Writers and Readers of one
 // open environment. The zero value is ready to use, and takes no memory while the index is small.
@@ -49,8 +51,9 @@ func (w *Writer) UseCache(c *TotalCache, tx storage.Tx) {
 // UseCache makes r use c. tx is the transaction that r was created from.
 func (r *Reader) UseCache(c *TotalCache, tx *storage.ReadTx) { r.totals, r.txID = c.current(), tx.ID() }
 
-// allocateIfLarge allocates the table once the index is large enough. No write transaction after tx
-// may have started, because its changes would not have been recorded in the table.
+// allocateIfLarge allocates the table once the index is large enough. The caller must ensure that
+// no write transaction later than tx has started, because the changes of such a transaction would
+// not be recorded in the table.
 func (c *TotalCache) allocateIfLarge(tx storage.Tx) {
 	if c == nil || c.current() != nil {
 		return
@@ -60,6 +63,7 @@ func (c *TotalCache) allocateIfLarge(tx storage.Tx) {
 	}
 }
 
+// loadTable returns the table, or nil if c is nil or the index is still too small to have one.
 func (c *TotalCache) current() *totalTable {
 	if c == nil {
 		return nil
@@ -82,8 +86,9 @@ func (t *totalTable) get(key []byte, txID storage.TxID) (rows int, ok bool) {
 		return 0, false
 	}
 	slot := t.slot(key)
-	// Load the total before changedTxID, so that changedTxID covers every change that the total
-	// reflects.
+	// Load the total before changedTxID. In the opposite order, a writer could change the term and
+	// a newer snapshot cache its total between the two loads, and the outdated changedTxID would
+	// make that total look valid.
 	cached := slot.total.Load()
 	if cached == nil || cached.key != string(key) || !t.isUnchangedSinceTx(slot, min(txID, cached.txID)) {
 		return 0, false
@@ -101,6 +106,8 @@ func (t *totalTable) put(key []byte, txID storage.TxID, rows int) {
 	}
 }
 
+// isUnchangedSinceTx reports whether it is certain that no transaction after txID has changed a
+// term in slot.
 func (t *totalTable) isUnchangedSinceTx(slot *totalSlot, tx storage.TxID) bool {
 	return max(t.since, storage.TxID(slot.changedTxID.Load())) <= tx
 }

@@ -10,8 +10,9 @@ import (
 )
 
 // The test indexes enough rows for two blocks, because only totals of several blocks are cached. It
-// then changes the value of random rows, through commits, detached chunks and rolled-back
-// transactions. Old and new snapshots share the cache, and each must see its own totals.
+// then changes the value of random rows in three ways: by an ordinary flush, by flushing the Writer
+// that Writer.Detach returns, and by a flush that is rolled back. Old and new snapshots share the
+// cache, and each must see its own totals.
 func TestTotalCache_IsCorrectForEverySnapshot(t *testing.T) {
 	const documents, values, seed = 8300, 3, 1
 	t.Log("seed", seed)

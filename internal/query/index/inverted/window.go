@@ -8,8 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
-// windowRows is the number of rows that are scored together. It equals the number of rows in a
-// block of counts.
+// windowRows is the size of a window, which is a range of consecutive row numbers that are scored
+// together. It equals the number of rows in a block of counts; see counts.go.
 const windowRows = 1 << countBlockBits
 
 // window has one bit for each row of a window.
@@ -41,7 +41,7 @@ func (w *window) all() iter.Seq[uint32] {
 // windowedSet reads a rowSet one window at a time.
 type windowedSet struct {
 	rowSet
-	pos int // index in list; all earlier rows precede the last requested window
+	pos int // index in rowSet.list; all earlier rows precede the last requested window
 }
 
 // window returns the rows in window n. Ascending access is the cheapest.
@@ -79,13 +79,15 @@ func (w *windowedSet) seek(n uint32) {
 	w.pos += gallop(w.list[w.pos:], first)
 }
 
-// countReader reads the counts that are stored under a term, one window at a time.
+// countReader reads the counts that are stored under a term, one window at a time. The count of a
+// row is a term frequency or the length of a field; counts.go describes their encoding.
 type countReader struct {
 	counts [windowRows]uint16 // valid for the requested rows; 0 if a row has no count
 
 	key    []byte // key of the last requested block; nil if no row has a count
 	window uint32 // the last requested window
 	rows   window // the requested rows in that window
+	// loaded is set if the last load succeeded, so that counts matches window and rows.
 	loaded bool
 	cursor btree.Cursor // positioned on that window's block, or on the next entry
 }

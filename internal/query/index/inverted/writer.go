@@ -33,7 +33,7 @@ type Writer struct {
 	flush    flushState
 }
 
-// span is a range of the arena.
+// span is a range of the arena, given by its offset and its length in bytes.
 type span struct{ off, bytes uint32 }
 
 // pendingDoc is a buffered document whose rows will be replaced.
@@ -43,8 +43,9 @@ type pendingDoc struct {
 	recordCount uint32 // number of records; 0 deletes the document
 }
 
-// NewWriter returns a Writer for the index in tx. options applies to the fields whose entries carry
-// no options; a field that is not in the map gets the zero Options.
+// NewWriter returns a Writer for the index in tx. The options map provides the options of a new
+// field, by name, if its entry.Field has none; a field that is not in the map gets the zero
+// Options.
 func NewWriter(tx storage.Tx, options map[string]entry.Options) (*Writer, error) {
 	w := &Writer{fieldOptions: options, fields: map[string]*Field{}, byNumber: []*Field{nil}}
 	fields, err := loadFields(tx)
@@ -125,7 +126,8 @@ func (w *Writer) spanFrom(start int) span { return span{uint32(start), uint32(le
 
 func (w *Writer) at(s span) []byte { return w.arena[s.off : s.off+s.bytes : s.off+s.bytes] }
 
-// appendRecord appends the record of one row; see record.go.
+// appendRecord appends the record of one row to the arena; see record.go. The record holds
+// foldedID, the lowercase document ID. id is the original ID, for errors.
 func (w *Writer) appendRecord(foldedID span, id string, e *entry.Entry) error {
 	w.arena = appendRecordHead(w.arena, w.at(foldedID), e.Boost)
 	for i := range e.Fields {
@@ -144,7 +146,8 @@ func (w *Writer) appendRecord(foldedID span, id string, e *entry.Entry) error {
 	return nil
 }
 
-// field returns the Field for v, creating it if there is none with that name.
+// field returns the Field for v, creating it if there is none with that name. It fails if the
+// options of v conflict with an existing field, or if a new field is invalid or exceeds a limit.
 func (w *Writer) field(v *entry.Field) (*Field, *RowError) {
 	f, ok := w.fields[v.Name]
 	if ok && (v.Options == nil && !v.Spatial || f.isCompatible(v)) {

@@ -10,9 +10,10 @@ import (
 // IDs.
 type GroupID uint64
 
-// String returns the name under which an index stores the group's result: a letter that encodes the
-// number of digits, followed by the ID in decimal. Names therefore sort like IDs, so results that
-// are found consecutively are also stored next to each other.
+// String returns the name that serves as the document ID of the group's result in the inverted
+// index: a letter that encodes the number of digits, followed by the ID in decimal, as in "a7" and
+// "b42". Names therefore sort like IDs, so results that are adjacent in the inverted index are also
+// stored next to each other by this package.
 func (g GroupID) String() string {
 	text := strconv.AppendUint([]byte{'a'}, uint64(g), 10)
 	text[0] += byte(len(text) - 2)
@@ -32,7 +33,7 @@ func ParseGroupID(s string) (GroupID, bool) {
 type Change struct {
 	Group GroupID
 	// Key is the encoded group key. Unlike Group, it is the same in every index with the same
-	// definition. It is valid for as long as Row is.
+	// definition. It is valid for as long as Result is.
 	Key []byte
 	Row jsondoc.Doc // the new result; nil if there is none
 	// Err is set if the group has rows but the reduce function failed. The function is retried when

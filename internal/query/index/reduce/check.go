@@ -87,6 +87,8 @@ func (c *checker) checkDocuments() {
 	c.yieldError(cursor.Err())
 }
 
+// add records that the document with the given number contributes to the group. data is its encoded
+// contribution to the totals, and is empty if the group stores its rows.
 func (c *contributions) add(document uint64, data []byte) {
 	c.documents++
 	c.digest += hashDocumentNumber(document)
@@ -144,6 +146,8 @@ func (c *checker) checkTotals(r groupRecord, want *contributions) {
 	}
 }
 
+// checkRows checks that the tree of a group has rows of exactly the documents in want. The state of
+// the record is the level of the root in one byte, followed by the root's items.
 func (c *checker) checkRows(r groupRecord, want *contributions) {
 	found := contributions{}
 	if len(r.state) == 0 {

@@ -53,7 +53,9 @@ func parseDecimal(text []byte) decimal {
 			}
 			d.digits = 10*d.digits + int64(c-'0')
 			d.exponent -= int32(afterPoint)
-		default: // the exponent; jsondoc allows an extreme one only for zero and for tiny numbers
+		default:
+			// c is the e of an exponent. jsondoc accepts an exponent beyond ±400 only if the number
+			// is zero or tiny.
 			e, err := strconv.Atoi(string(text[i+1:]))
 			if d.digits == 0 || err != nil || e < -400 || e > 400 {
 				return parseWide(text)
@@ -69,8 +71,10 @@ func parseDecimal(text []byte) decimal {
 }
 
 // parseWide is the slow path of parseDecimal, for numbers with many digits or an extreme exponent.
+// A number with more than digitsMax digits, or with a magnitude below 1e-300, is rounded to the
+// nearest float64.
 func parseWide(text []byte) decimal {
-	f, _ := strconv.ParseFloat(string(text), 64) // an out-of-range number saturates
+	f, _ := strconv.ParseFloat(string(text), 64) // a number that is out of range gives 0 or infinity
 	if f == 0 {
 		return decimal{}
 	}

@@ -4,11 +4,15 @@
 // A map turns documents into map results, which this package calls rows. Rows with the same key
 // form a group, and a reduce function combines them into one result. There are two writers:
 //   - RowWriter (row_writer.go) supports any reduce function. It stores the rows of each group in a
-//     tree whose nodes each cache a partial result (tree.go).
+//     tree whose nodes each cache a partial result (tree.go). The rows are ordered by document
+//     number, a sequence number that a document gets when its rows are first stored.
 //   - TotalsWriter (totals_writer.go) computes counts and sums. These can be undone by subtraction,
 //     so it stores no rows, only the contribution of each document.
 //
-// Both buffer a batch. Writer.Flush (writer.go) applies the batch to the trees of one write
+// Each group has a stored record with its key, its result, and either the root of its tree or its
+// totals.
+//
+// Both writers buffer a batch. Writer.Flush (writer.go) applies the batch to the trees of one write
 // transaction in key order, and reports the changed and deleted results. View (view.go) reads
 // results, and Inspector (tree_path.go) shows how a result derives from its rows.
 //

@@ -2,8 +2,8 @@ package reduce
 
 import "github.com/rookerydb/rookery/internal/base/jsondoc"
 
-// CanonicalDecimal round-trips a JSON number through its stored form, and returns it as a sum would
-// be written.
+// CanonicalDecimal round-trips a JSON number through its stored form, and returns its canonical
+// text, which is the form that sums have in results.
 func CanonicalDecimal(number []byte) string {
 	d := decoder{src: appendEncodedDecimal(nil, parseDecimal(number))}
 	a := d.decimal()
@@ -23,7 +23,7 @@ func AddWithRoundTrip(a, b, c []byte) string {
 // EncodeKey returns the group key for v.
 func EncodeKey(v jsondoc.Value) []byte { return AppendKey(nil, v) }
 
-// KeyText returns the JSON text of a key.
+// KeyText returns the first component of an encoded group key as JSON, and the rest of the key.
 func KeyText(key []byte) (text, rest []byte, err error) { return appendKeyText(nil, key) }
 
 // DecodeAll runs every decoder on b.

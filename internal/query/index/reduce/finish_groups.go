@@ -8,7 +8,8 @@ import (
 )
 
 // finishGroups updates every group of the batch in ID order, and calls onChange for each group
-// whose result has changed.
+// whose result has changed. It skips groups without an ID, whose rows were all discarded before the
+// flush.
 func (w *Writer) finishGroups(ctx context.Context, onChange func(Change) error) error {
 	order := make([]int, 0, len(w.groups.entries))
 	for i, g := range w.groups.entries {
@@ -71,8 +72,8 @@ func (w *Writer) finishGroup(ctx context.Context, i int) (change Change, changed
 	return change, reduceErr != nil || !bytes.Equal(oldResult, rec.result), err
 }
 
-// deleteGroup deletes a group that has no rows left. recordKey is its key in groupsTree, and key is
-// the value that its rows are grouped by.
+// deleteGroup deletes a group that has no rows left. recordKey is its key in groupsTree, and
+// groupKey is the encoded value that its rows are grouped by.
 func (w *Writer) deleteGroup(recordKey, key []byte) error {
 	if _, err := w.store.groups.Delete(recordKey); err != nil {
 		return err

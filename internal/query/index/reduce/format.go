@@ -46,7 +46,8 @@ const (
 	groupBytes = 8
 )
 
-// appendGroupKey appends the key under which groupsTree stores a group: its ID.
+// appendGroupID appends the stored form of a group ID, which is the key of the group's record in
+// groupsTree and the value in keysTree.
 func appendGroupKey(dst []byte, g GroupID) []byte {
 	return binary.BigEndian.AppendUint64(dst, uint64(g))
 }
@@ -81,8 +82,8 @@ func decodeRecord(src []byte) (record, error) {
 	return r, d.err(groupsTree)
 }
 
-// decoder reads the fields of a value in order. After the first truncated field, all reads return
-// zero.
+// decoder reads the fields of a value in order. The first field that is truncated or out of range
+// sets truncated, and all later reads return zero.
 type decoder struct {
 	src       []byte
 	truncated bool

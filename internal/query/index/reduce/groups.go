@@ -92,8 +92,8 @@ func (a *arena) reserve(n int) []byte {
 	return a.block[len(a.block):]
 }
 
-// commit makes b permanent. b is the slice from reserve after appending, whether or not that has
-// reallocated it.
+// commit keeps b valid until the arena is reset, and returns it. b is the slice from reserve after
+// appending, whether or not appending has reallocated it.
 func (a *arena) commit(b []byte) []byte {
 	free := a.block[len(a.block):cap(a.block)]
 	if len(b) > 0 && len(free) > 0 && &free[0] == &b[0] {

@@ -14,9 +14,9 @@ const (
 	objectMark = 0x60 // followed by the JSON text as a string
 )
 
-// keyBytesMax is the length of the longest key that is stored whole, which keeps groups with
-// similar keys together. A longer key is stored as a prefix and a collision-resistant hash. The
-// tree would accept keys four times as long, but fewer would fit in a page.
+// keyBytesMax is the length of the longest group key that keysTree stores whole, which keeps groups
+// with similar keys together. A longer key is stored as a prefix and a collision-resistant hash. A
+// B+tree would accept keys four times as long, but fewer would fit in a page.
 const keyBytesMax = 480
 
 // AppendKey appends v as one component of a group key. Values that belong to the same group have
@@ -95,8 +95,9 @@ func appendArrayText(dst, key []byte) (text, rest []byte, err error) {
 	return append(dst, ']'), rest, nil
 }
 
-// lookupKey returns the form of key in keysTree. It may append to buf[:0]. A hashed key has
-// keyBytesMax+1 bytes, so it cannot equal a key that is stored whole.
+// toStoredKey returns the form in which keysTree stores a group key: the key itself, or a prefix
+// and a hash, which it appends to buf[:0]. A hashed key has keyBytesMax+1 bytes, so it cannot equal
+// a key that is stored whole.
 func lookupKey(buf, key []byte) []byte {
 	if len(key) <= keyBytesMax {
 		return key

@@ -3,10 +3,11 @@ package reduce
 import "github.com/rookerydb/rookery/internal/base/jsondoc"
 
 // A document can contribute several rows to one group. They are reduced immediately, and their
-// result takes their place. While the group is small, the original rows are stored next to that
-// result, and the group is reduced from them. The function then sees all rows of the group
-// together, rather than a mix of rows and partial results. This makes many functions that cannot
-// re-reduce their own output, such as a plain average, correct for small groups.
+// result takes their place. While the group is small enough to fit in its root node, the original
+// rows are stored next to that result, and the group is reduced from them. The function then sees
+// all rows of the group together, rather than a mix of rows and partial results. This makes many
+// functions that cannot re-reduce their own output, such as a plain average, correct for small
+// groups.
 
 // multiRowMark is the first byte of an item that holds several rows. An item with one row is just
 // that row, which starts like any jsondoc.Doc.

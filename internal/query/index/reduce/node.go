@@ -54,18 +54,20 @@ func decodeItems(level uint8, src []byte) ([]item, error) {
 	return items, d.err(groupsTree)
 }
 
-// child is a node whose parent is being rebuilt.
+// child is a node whose parent is being rebuilt. The embedded item is the parent's old entry for
+// the node.
 type child struct {
 	item
 	items []item
-	// items holds the node's new content, which must be written; otherwise items is nil
+	// dirty is set if the node must be written. The field items then holds its new content, and is
+	// otherwise nil.
 	loaded bool
-	// the batch has made the node smaller
+	// shrunk is set if the batch has made the node smaller.
 	shrunk bool
 }
 
-// mergeSmallChildren merges children that have shrunk below nodeBytesMin with a neighbor, so that
-// small nodes do not accumulate.
+// mergeSmallChildren merges each child that has shrunk below nodeBytesMin with a neighbor, so that
+// small nodes do not accumulate. level is the level of the children.
 func (t *treeAggregator) mergeSmallChildren(level uint8, children []child) ([]child, error) {
 	for i := 0; i < len(children) && len(children) > 1; {
 		if c := children[i]; !c.shrunk || itemsSize(c.items) >= nodeBytesMin {

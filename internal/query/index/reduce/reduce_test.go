@@ -20,7 +20,8 @@ import (
 )
 
 // sumReducer is a reduce function that groups by K and computes Count, Sum and Max. It fails for
-// rows with a field named Bad.
+// rows with a field named Bad, and whenever failIf is set and returns true. calls counts the calls
+// of Reduce, and rows the rows passed to them.
 type sumReducer struct {
 	calls, rows int
 	failIf      func(rows []jsondoc.Value) bool
@@ -106,6 +107,8 @@ type flusher interface {
 // resultTracker applies the reported changes to a copy of the results, as an index does.
 type resultTracker map[reduce.GroupID]string
 
+// flush flushes w and applies the reported changes to r. It checks that groups are reported in ID
+// order, and only if their result has changed or their reduce has failed.
 func (r resultTracker) flush(t rapid.TB, env *storagetest.Env, w flusher) {
 	t.Helper()
 	last := reduce.GroupID(0)
@@ -181,7 +184,8 @@ func reduceFromScratch(docs map[string]testDocument) (results []string) {
 	return results
 }
 
-// After any sequence of changes, the results equal a reduce over all rows at once.
+// After any sequence of changes, the results equal a reduce over all rows at once. Put fails if it
+// has to reduce a bad row immediately, and the document then keeps its previous rows.
 func TestRows_EqualRecomputation(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		env := storagetest.NewEnv(t)
@@ -257,8 +261,8 @@ func TestRows_RetriesFailedNodes(t *testing.T) {
 	tracker.check(t, env, reduceFromScratch(docs))
 }
 
-// averageReducer computes a naive average, as users often write it. It is wrong when applied to its
-// own results, because it ignores their weights.
+// averageReducer computes a naive average, as users often write it, and returns it in the field
+// Sum. It is wrong when applied to its own results, because it ignores their weights.
 type averageReducer struct{ sumReducer }
 
 func (*averageReducer) Reduce(_ context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error) {
@@ -273,7 +277,8 @@ func (*averageReducer) Reduce(_ context.Context, dst []byte, rows []jsondoc.Valu
 }
 
 // The function receives all rows of a small group at once, from however many documents, and never
-// receives the result for one document alone.
+// receives the result for one document alone. Otherwise averageReducer would get the averages
+// wrong, which are in the field Sum of the expected results.
 func TestRows_SmallGroupsAreReducedOnce(t *testing.T) {
 	env, w, tracker := storagetest.NewEnv(t), reduce.NewRowWriter(&averageReducer{}), resultTracker{}
 	defer env.MustClose(t)

@@ -12,6 +12,7 @@ import (
 // group.
 type RowWriter struct {
 	Writer
+	// trees is the aggregator, which maintains the tree of each group.
 	trees      treeAggregator
 	keyValues  []jsondoc.Value
 	encodedKey []byte
@@ -45,6 +46,8 @@ func (w *RowWriter) Put(ctx context.Context, id string, rows []entry.Entry) erro
 	return nil
 }
 
+// putRows encodes rows, finds their groups, and appends them to w.rows. For the size of the batch,
+// it estimates an overhead of 32 bytes per row.
 func (w *RowWriter) putRows(rows []entry.Entry) error {
 	for _, e := range rows {
 		data, err := w.encodeEntry(e)

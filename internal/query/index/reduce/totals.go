@@ -50,6 +50,8 @@ func (t *totalsAggregator) reset() {
 	t.counts, t.sums = resetSlice(t.counts), resetSlice(t.sums)
 }
 
+// replace subtracts a document's old contribution from the pending totals of a group, and adds its
+// new contribution, data.
 func (t *totalsAggregator) replace(group int, _ uint64, old, data []byte) error {
 	for group >= len(t.counts) {
 		t.counts = append(t.counts, 0)
@@ -85,6 +87,8 @@ func (t *totalsAggregator) add(group int, d *decoder, subtract bool) {
 	}
 }
 
+// finish adds the totals that are stored in r to the group's pending changes, and stores the sum in
+// r as the new state and result.
 func (t *totalsAggregator) finish(_ context.Context, _ *store, group int, _ GroupID, r *record) (hasRows bool, reduceErr, err error) {
 	if len(r.state) > 0 {
 		d := decoder{src: r.state}

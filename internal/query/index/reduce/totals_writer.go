@@ -9,6 +9,10 @@ import (
 )
 
 // TotalsWriter maintains Totals over documents.
+//
+// To produce the rows of a document, it splits the paths of the keys into segments, and binds each
+// segment to one value at a time, like the variables of nested loops. A segment that names an array
+// is bound to each item in turn. Every combination of bound values is one row.
 type TotalsWriter struct {
 	Writer
 	totals      totalsAggregator
@@ -33,7 +37,8 @@ type valueSource struct {
 	path       string
 }
 
-// metadataName is the field whose full value is not in the body of a document.
+// metadataName is the name of the metadata field. The body of a document has only part of the
+// metadata, so paths through this field read the meta argument of Put instead.
 const metadataName = "@metadata"
 
 // NewTotalsWriter returns a TotalsWriter for def.
@@ -111,8 +116,9 @@ func (w *TotalsWriter) Put(id string, doc, meta jsondoc.Value) (rows int, err er
 }
 
 // expand emits the rows for every combination of values of the segments from i on, with the earlier
-// segments bound. A missing value or an empty array counts as one null. The rows of the document
-// start at index firstRow.
+// segments bound. A missing value or an empty array counts as one null. The top-level segment
+// metadataName takes its value from w.meta, unless that is null. The rows of the document start at
+// index firstRow of w.rows.
 func (w *TotalsWriter) expand(i, firstRow int) error {
 	if i == len(w.segments) {
 		return w.emitRow(firstRow)
@@ -148,7 +154,8 @@ func (w *TotalsWriter) bindEach(i int, v jsondoc.Value, firstRow int) (found boo
 }
 
 // emitRow adds a row for the current values of the segments. The row's data is a count of 1
-// followed by its sums.
+// followed by its sums. The sizes are estimates: 16 bytes for each of these numbers, and an
+// overhead of 32 bytes per row.
 func (w *TotalsWriter) emitRow(firstRow int) error {
 	if len(w.rows)-firstRow == rowsMax {
 		return fault.Errorf(fault.TooLarge, "more than %d rows of one document", rowsMax)

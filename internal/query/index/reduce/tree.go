@@ -50,7 +50,8 @@ type treeAggregator struct {
 	reduceErr error // the first error of the function
 }
 
-// rowChange replaces the row of one document in a group.
+// rowChange replaces the row of one document in a group. group is an index in Writer.groups, and
+// document is the document number.
 type rowChange struct {
 	group    int
 	document uint64
@@ -84,6 +85,9 @@ func (t *treeAggregator) groupChanges(group int) []rowChange {
 	return t.changes[from:to]
 }
 
+// finish applies a group's changes to its tree, and stores the new root and result in r. If the
+// items of the root are unchanged, it calls the function only if the group has no result because an
+// earlier call failed.
 func (t *treeAggregator) finish(ctx context.Context, s *store, group int, id GroupID, r *record) (hasRows bool, reduceErr, err error) {
 	t.tree, t.counters, t.ctx, t.group, t.reduceErr = s.groups, &s.counters, ctx, id, nil
 	t.memory.reset()
@@ -98,8 +102,8 @@ func (t *treeAggregator) finish(ctx context.Context, s *store, group int, id Gro
 	if err != nil {
 		return false, nil, err
 	}
-	// The root is stored in the group's record, together with the key and the result, which reduce
-	// the space for its items.
+	// The root is stored in the group's record, together with the key and the result, so these two
+	// leave less space for the root's items.
 	capacity := max(nodeBytesMax-len(r.key)-len(r.result), nodeBytesMin)
 	if level == 0 && itemsSize(items) > capacity {
 		stripRows(items)

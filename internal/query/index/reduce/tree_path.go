@@ -60,7 +60,7 @@ const (
 // most pathsMax. id must be lowercase.
 func (in *Inspector) PathsFromDocument(id string) (paths []TreePath, err error) {
 	c := in.View.documents.Cursor()
-	// Visit the document and each of its extension items.
+	// Visit the key of the document and the keys of its extension items; see documentIDFromKey.
 	for ok := c.Seek([]byte(id)); ok && documentIDFromKey(c.Key()) == id; ok = c.Next() {
 		d := decoder{src: c.Value()}
 		for number := d.uint(); d.hasMore() && len(paths) < pathsMax; {
@@ -87,8 +87,9 @@ func (in *Inspector) PathsFromDocument(id string) (paths []TreePath, err error) 
 	return paths, in.resolveDocumentIDs()
 }
 
-// documentIDFromKey returns the document ID in a key. For an extension item, a zero byte and a hash
-// follow the ID.
+// documentIDFromKey returns the document ID in a key of documentsTree. An index of counters or time
+// series puts each such extension item of a document separately, and in its key a zero byte and a
+// hash follow the document ID.
 func documentIDFromKey(key []byte) string {
 	id, _, _ := bytes.Cut(key, []byte{0})
 	return string(id)
@@ -99,6 +100,8 @@ func documentIDFromKey(key []byte) string {
 const pathsMax = 64
 
 // setMapResult sets treePath.MapResult to the contribution of the document with the given number.
+// If the groups store only totals, data is that contribution as documentsTree stores it. Otherwise
+// the document's row is taken from the last node of the path.
 func (in *Inspector) setMapResult(treePath *TreePath, number uint64, data []byte) (err error) {
 	if in.Totals != nil {
 		treePath.MapResult, err = in.Totals.contributionJSON(treePath.key, data)
@@ -278,8 +281,8 @@ func (in *Inspector) resolveDocumentIDs() error {
 	return c.Err()
 }
 
-// contributionJSON returns a document's contribution to a group with these totals, in the form of a
-// result.
+// contributionJSON returns a document's encoded contribution, data, to the group with the given
+// key. The JSON has the same fields as a result of t.
 func (t *Totals) contributionJSON(key, data []byte) ([]byte, error) {
 	d := decoder{src: data}
 	count, sums := int64(d.uint()), make([]decimal, len(t.Sums))

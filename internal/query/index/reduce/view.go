@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/btree"
 )
 
-// View reads the results as one transaction sees them. The documents that it returns point into the
+// View reads the results as one transaction sees them. The results that it returns point into the
 // transaction's pages. It is safe for concurrent use if the transaction is.
 type View struct{ documents, keys, groups btree.View }
 
@@ -57,8 +57,9 @@ func (v View) Finder() func(GroupID) (jsondoc.Doc, bool, error) {
 	}
 }
 
-// Results yields the groups with IDs greater than after, in ID order. Change.Row is nil if the
-// function failed. It stops at the first error.
+// Results yields the groups whose IDs are greater than the parameter after, in ID order. It sets
+// only Change.Group and Change.Result, which is nil if the reduce function failed. It stops at the
+// first error.
 func (v View) Results(after GroupID) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
 		for r, err := range v.records(after) {
@@ -75,6 +76,9 @@ type groupRecord struct {
 	group GroupID
 }
 
+// records yields the records of the groups whose IDs are greater than the parameter after, in ID
+// order. The nodes of a group follow its record in groupsTree, so records seeks to each next ID to
+// skip them.
 func (v View) records(after GroupID) iter.Seq2[groupRecord, error] {
 	return func(yield func(groupRecord, error) bool) {
 		cursor := v.groups.Cursor()

@@ -21,15 +21,17 @@ type Writer struct {
 	groups     groupTable
 	batchBytes int
 	store      store // valid during Flush
-	scratch    struct{ key, value, groups []byte }
+	// scratch holds reusable buffers: a key and a value to write, and a copy of a record from
+	// groupsTree.
+	scratch struct{ key, value, groups []byte }
 }
 
 // aggregator is the strategy by which the state of groups is maintained. It identifies a group by
 // its index in Writer.groups.
 type aggregator interface {
-	// replace records that a document contributes data to a group instead of old. data is nil if
-	// the document no longer contributes. old is empty if it did not contribute before, or if
-	// needsOldData is false.
+	// replace records that the document with the given number now contributes data to a group, in
+	// place of the contribution old. data is nil if the document no longer contributes. old is
+	// empty if the document did not contribute before, or if needsOldData is false.
 	replace(group int, document uint64, old, data []byte) error
 	// finish applies the recorded changes to r, the record of a group, and reports whether the
 	// group still has rows. reduceErr is an error of the reduce function, which leaves the group
@@ -37,7 +39,8 @@ type aggregator interface {
 	finish(ctx context.Context, s *store, group int, id GroupID, r *record) (hasRows bool, reduceErr, err error)
 	// reset discards all recorded changes.
 	reset()
-	// needsOldData reports whether replace needs old, which must then be stored with the document.
+	// needsOldData reports whether replace needs the old contribution of a document, which must
+	// then be stored in documentsTree.
 	needsOldData() bool
 }
 
@@ -66,7 +69,7 @@ func (w *Writer) Delete(id string) { w.addDocument(id, len(w.rows)) }
 func (w *Writer) Bytes() int { return w.batchBytes }
 
 // Flush writes the batch to tx, and calls onChange for each group whose result has changed, in ID
-// order. Change.Row is valid only during the call. If a document was put several times, the last
+// order. Change.Result is valid only during the call. If a document was put several times, the last
 // call wins. The batch is empty afterwards, even after an error.
 //
 // Errors of the reduce function are reported in Change.Err. Flush itself returns a *CorruptError,
@@ -90,7 +93,8 @@ func (w *Writer) Flush(ctx context.Context, tx *storage.WriteTx, onChange func(C
 	return w.store.groups.Put(idCountersKey[:], appendIDCounters(nil, w.store.counters))
 }
 
-// addDocument buffers a document whose rows start at index from.
+// addDocument buffers a document whose rows are w.rows[from:]. For the size of the batch, it
+// estimates an overhead of 64 bytes per document.
 func (w *Writer) addDocument(id string, from int) {
 	w.documents = append(w.documents, document{id: id, from: from, to: len(w.rows)})
 	w.batchBytes += len(id) + 64
@@ -122,7 +126,7 @@ func (w *Writer) openTrees(tx *storage.WriteTx) (err error) {
 	return err
 }
 
-// idCountersKey is the key of the idCounters in groupsTree.
+// idCountersKey is the key of the idCounters in groupsTree: the group ID 0, which no group has.
 var idCountersKey [groupBytes]byte
 
 // sortDocuments sorts the buffered documents by ID, and keeps only the last put or delete for each
@@ -181,8 +185,7 @@ func (w *Writer) assignGroupID(i int) error {
 	return nil
 }
 
-// replaceRows compares the stored contributions of each document with the buffered ones, and stores
-// the latter.
+// replaceRows calls replaceDocument for each buffered document, and checks ctx from time to time.
 func (w *Writer) replaceRows(ctx context.Context) error {
 	for i, d := range w.documents {
 		if i%1024 == 0 && ctx.Err() != nil {
@@ -230,8 +233,9 @@ func (w *Writer) replaceDocument(d document) error {
 	return w.store.documents.Put(key, value)
 }
 
-// diffRows merges the old and the new rows of a document, both ordered by group ID, and passes the
-// differences to the aggregator. It returns the new value for documentsTree.
+// diffRows merges the old and the new rows of a document, both ordered by group ID. For each group
+// in either list, it passes the old and the new contribution to the aggregator, even if they are
+// equal. It returns the document's new value for documentsTree.
 func (w *Writer) diffRows(document uint64, old *decoder, rows []row) ([]byte, error) {
 	value := appendUint(w.scratch.value[:0], document)
 	keepData := w.aggregator.needsOldData()

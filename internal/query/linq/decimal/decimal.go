@@ -108,7 +108,8 @@ func (d Decimal) Quo(e Decimal) (quotient Decimal, ok bool) {
 	}
 	q, rem := x.quo(y.low)
 	// Long division: compute 19 more digits at a time, until the quotient is exact or is wider than
-	// a coefficient, so that fit has a digit to round by.
+	// a coefficient. In the second case the function fit drops at least one digit, which it needs
+	// to decide the direction of rounding.
 	for rem != 0 && q.bitLen() <= bitsMax {
 		high, low := bits.Mul64(rem, powersOfTen[chunkDigits])
 		var nextDigits uint64
@@ -120,8 +121,9 @@ func (d Decimal) Quo(e Decimal) (quotient Decimal, ok bool) {
 
 // quoWide implements Quo for divisors wider than 64 bits.
 func quoWide(x, y uint192, scale int, negative bool) (Decimal, bool) {
-	// Scale x by enough digits to make the quotient wider than 96 bits. 30103/100000 approximates
-	// log10(2).
+	// Multiply x by 10^shift, which is large enough to make the quotient wider than 96 bits, so
+	// that the function fit has an extra digit to round. 30103/100000 approximates log10(2), and
+	// converts bits to digits.
 	shift := max(0, y.bitLen()-x.bitLen()+bitsMax+2)*30103/100000 + 1
 	n := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(shift)), nil)
 	rem := new(big.Int)

@@ -19,6 +19,9 @@ func parse(t testing.TB, s string) decimal.Decimal {
 	return d
 }
 
+// The result "refused" means that the operation returns false: the result overflows, or is so small
+// that 28 decimal places hold fewer of its digits than a float64 would.
+// 79228162514264337593543950335 is 2^96 - 1, the largest Decimal.
 func TestDecimal_CalculatesLikeDotNet(t *testing.T) {
 	operations := map[string]func(a, b decimal.Decimal) (decimal.Decimal, bool){
 		"+": decimal.Decimal.Add, "*": decimal.Decimal.Mul, "/": decimal.Decimal.Quo,
@@ -117,7 +120,8 @@ func toRat(d decimal.Decimal) *big.Rat {
 	return r
 }
 
-// Every result is correctly rounded: its error is at most half a unit of its last digit.
+// Every operation that succeeds is correctly rounded: its error is at most half a unit of the last
+// digit that a Decimal can hold.
 func TestDecimal_MatchesRationalNumbers(t *testing.T) {
 	number := rapid.Custom(func(t *rapid.T) decimal.Decimal {
 		d := decimal.FromParts(rapid.Uint64().Draw(t, "low"), rapid.Uint32().Draw(t, "high"),
@@ -137,7 +141,9 @@ func TestDecimal_MatchesRationalNumbers(t *testing.T) {
 			}
 			_, _, scale, _ := got.Parts()
 			diff := new(big.Rat).Sub(toRat(got), want)
-			// A Decimal has room for at least this many fractional digits.
+			// got may have a small scale only because trailing zeros were removed. A Decimal holds
+			// at least 28 digits, so the digits that the integer part leaves unused must be correct
+			// decimal places.
 			minPlaces := max(0, 28-len(strings.TrimLeft(strings.Split(got.String(), ".")[0], "-0")))
 			lastDigitUnit := new(big.Rat).SetFrac(big.NewInt(1), new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(max(minPlaces, int(scale)))), nil))
 			if diff.Abs(diff).Add(diff, diff).Cmp(lastDigitUnit) > 0 {

@@ -6,7 +6,7 @@ const bitsMax = 96
 // Rounding is a rounding mode.
 type Rounding uint8
 
-// The rounding modes of .NET.
+// The rounding modes of .NET. Down and Up are the floor and the ceiling.
 const (
 	ToEven       Rounding = iota // to nearest, ties to even
 	AwayFromZero                 // to nearest, ties away from zero
@@ -69,9 +69,11 @@ func (r Rounding) roundsAway(coeff uint192, dropped discarded, negative bool) bo
 }
 
 // fit returns coeff / 10^scale, rounded half to even to the precision of a Decimal. sticky is true
-// if the exact value has further nonzero digits after the last digit of coeff. A negative scale is
-// multiplied out first, assuming at most 4 bits per digit. fit returns false on overflow, or if
-// rounding leaves fewer than float64Digits digits.
+// if the exact value has further nonzero digits after the last digit of coeff. fit returns false on
+// overflow, or if rounding loses nonzero digits and leaves fewer than float64Digits digits.
+//
+// A Decimal has no negative scale, so for such a scale coeff is first multiplied by 10^-scale. The
+// check that this product fits in 192 bits counts 4 bits for each factor of ten.
 func fit(coeff uint192, scale int, negative, sticky bool) (Decimal, bool) {
 	if scale < 0 {
 		if coeff.bitLen()-scale*4 > 192 && coeff != (uint192{}) {
@@ -116,7 +118,8 @@ func normalize(coeff uint192, scale int, negative bool) Decimal {
 	return Decimal{low: coeff.low, high: uint32(coeff.mid), scale: uint8(scale), negative: negative}
 }
 
-// Round returns d rounded to at most the given number of decimal places.
+// Round returns d rounded to at most the given number of decimal places. It returns false on
+// overflow, which is possible only if places is negative.
 func (d Decimal) Round(places int, mode Rounding) (Decimal, bool) {
 	drop := int(d.scale) - places
 	if drop <= 0 {

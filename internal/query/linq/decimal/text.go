@@ -41,8 +41,10 @@ func appendPadded(dst []byte, n uint64, digits int) []byte {
 
 func (d Decimal) String() string { return string(d.Append(nil)) }
 
-// Parse parses a number in JSON syntax. ok is false if s is not a number, is too large, or is so
-// small that a float64 would be more precise.
+// Parse parses a number in JSON syntax, and rounds it half to even if it has more digits than a
+// Decimal holds. ok is false if s is not a number, is too large, or is so small that a float64
+// would be more precise. An exponent beyond ±400 is treated as out of range, unless the number is
+// zero, as in 0e999.
 func Parse(s string) (d Decimal, ok bool) {
 	var coeff uint192
 	i, scale, sawPoint, sticky, sawDigit := 0, 0, false, false, false

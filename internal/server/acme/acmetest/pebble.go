@@ -31,7 +31,12 @@ echo "$request" | sed 's/"Name":"\([^"]*\)"/"Host":"\1."/' | curl -fsS --noproxy
 `
 
 // Pebble is a running test CA. It resolves every name to 127.0.0.1. Its profiles are "6", "45" and
-// "90", named after the certificate lifetime in days.
+// "90", named after the certificate lifetime in days. It refuses to issue a certificate for
+// blocked.test.
+//
+// Directory is the URL of the CA, and CAPath is a file with the root certificate that verifies its
+// HTTPS server. Resolver is the address of the test DNS server, and Hook is a program that sets and
+// removes TXT records there.
 type Pebble struct {
 	Directory, CAPath string
 	Resolver          string
@@ -43,8 +48,12 @@ type Pebble struct {
 	client             *http.Client
 }
 
-// Start starts a CA that is stopped when the test ends. It skips the test unless ROOKERY_PEBBLE
-// names the directory that holds Pebble's programs.
+// Start starts a CA that is stopped when the test ends. It skips the test unless the environment
+// variable ROOKERY_PEBBLE names the directory that holds Pebble's programs.
+//
+// It uses six free addresses, in this order: the ACME API, Pebble's management API, the DNS server,
+// the management API of the DNS server, and the ports on which Pebble validates HTTP-01 and
+// TLS-ALPN-01 challenges.
 func Start(tb testing.TB) *Pebble {
 	tb.Helper()
 	if os.Getenv("ROOKERY_PEBBLE") == "" {
@@ -156,11 +165,14 @@ func (p *Pebble) send(method, url string, body any) []byte {
 	return text
 }
 
+// startProgram starts one of Pebble's programs, which runs until the test ends. Its output goes to
+// the file <name>.log.
 func (p *Pebble) run(name string, args ...string) {
 	log, err := os.Create(filepath.Join(p.dir, name+".log"))
 	must(p.tb, err)
 	cmd := exec.CommandContext(p.tb.Context(), filepath.Join(os.Getenv("ROOKERY_PEBBLE"), name), args...)
-	// With these settings, Pebble keeps its default of rejecting one nonce in 20.
+	// Pebble validates without its random delays, and does not reuse authorizations, so that every
+	// order needs its challenges solved. It keeps its default of rejecting one nonce in 20.
 	cmd.Env, cmd.Stdout, cmd.Stderr = []string{"PEBBLE_VA_NOSLEEP=1", "PEBBLE_AUTHZREUSE=0"}, log, log
 	must(p.tb, cmd.Start())
 	// the canceled test context has already killed the process

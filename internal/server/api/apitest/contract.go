@@ -124,7 +124,8 @@ func foldEnumCase(v any) {
 	}
 }
 
-// Check returns a description of each deviation of trip from the OpenAPI document.
+// Check returns a description of each deviation of trip from the OpenAPI document. It checks the
+// request only if it has succeeded, because tests send invalid requests on purpose.
 func (c *Contract) Check(trip *RoundTrip) (problems []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -151,6 +152,8 @@ func (c *Contract) Check(trip *RoundTrip) (problems []string) {
 	return append(problems, c.checkResponse(op, pointer, trip)...)
 }
 
+// checkQuery checks a query string against the parameters of op, the route's operation object in
+// the OpenAPI document. Parameter names are case-insensitive.
 func (c *Contract) checkQuery(op map[string]any, query string) (problems []string) {
 	received := map[string][]string{}
 	for _, p := range web.ParseParams(query) {
@@ -199,6 +202,8 @@ func matchesSchema(s map[string]any, v string) bool {
 	return !ok || slices.Contains(values, any(v))
 }
 
+// checkBody checks the request body against op, the route's operation object. pointer is the JSON
+// Pointer to op in the OpenAPI document.
 func (c *Contract) checkBody(op map[string]any, pointer string, trip *RoundTrip) []string {
 	if trip.Body == "" || trip.BodyCut {
 		return nil
@@ -210,6 +215,13 @@ func (c *Contract) checkBody(op map[string]any, pointer string, trip *RoundTrip)
 	return validate(c.requests, "the request body", content, pointer+"/requestBody/content", trip.Type, trip.Body)
 }
 
+// checkResponse checks the status and the body of the response. op and pointer are as for
+// checkBody.
+//
+// An error response is checked against the "default" response, which describes the standard error
+// body, if the route does not list its status or if its body has the property Type. That test tells
+// a standard error from a listed response with the same status, such as the 404 of a missing
+// document.
 func (c *Contract) checkResponse(op map[string]any, pointer string, trip *RoundTrip) []string {
 	status := strconv.Itoa(trip.Status)
 	response, ok := lookup(op, "responses", status).(map[string]any)
@@ -227,7 +239,13 @@ func (c *Contract) checkResponse(op map[string]any, pointer string, trip *RoundT
 	return validate(c.responses, "the response", content, pointer+"/responses/"+status+"/content", trip.AnswerType, trip.Answer)
 }
 
-// validate checks a body against the schema of its media type, if there is one.
+// validate checks a body against the schema of its media type, if there is one. content maps the
+// described media types to their schemas, pointer is the JSON Pointer to content, and subject names
+// the body in the problems that validate returns.
+//
+// If contentType is not described, the body is accepted if the route allows any type, and is
+// otherwise checked as JSON. A body without a content type is also accepted on a route that
+// describes only types other than JSON.
 func validate(c *jsonschema.Compiler, subject string, content map[string]any, pointer, contentType, body string) []string {
 	media, _, _ := mime.ParseMediaType(contentType)
 	mediaSpec, ok := content[media].(map[string]any)

@@ -58,8 +58,8 @@ func (n *Node) GetArchive(path string) map[string]string {
 	return files
 }
 
-// StartWithFastFeeds is like Start, but its feeds have short batch and ping intervals and a short
-// write timeout.
+// StartWithFastFeeds is like Start, but the node's feeds, which send events to clients over
+// WebSockets, have short batch and ping intervals and a short write timeout.
 func StartWithFastFeeds(t testing.TB) *Node {
 	t.Helper()
 	return StartWith(t, memfs.New(memfs.WithoutCrashes()), func(o api.Options) *api.Handler {
@@ -97,8 +97,9 @@ func (n *Node) WantSockets(want int) {
 	}
 }
 
-// StartBlockedQuery starts a query that waits for a stopped index, and returns the channel that
-// receives its response.
+// StartBlockedQuery starts a query that waits for a stale index, and returns the channel that
+// receives its response. To make the index stale, it stores users/1, queries it, stops the indexing
+// of db1, and stores users/2.
 func (n *Node) StartBlockedQuery() <-chan Response {
 	n.T.Helper()
 	n.Want(http.StatusCreated, "PUT", DocsPath+"?id=users/1", `{"Name":"Ada","@metadata":{"@collection":"Users"}}`)

@@ -24,7 +24,8 @@ const (
 	CertificatesPath  = "/admin/certificates"
 )
 
-// OrderJSON returns a typical document of about 1 KB.
+// OrderJSON returns a typical document of about 1 KB in the collection Orders. Only its Company
+// depends on i: it is companies/<i%91>-A.
 func OrderJSON(i int) string {
 	var lines strings.Builder
 	for l := range 5 {
@@ -105,7 +106,7 @@ func CounterOps(id, ops string) string {
 // UsersByName is the definition of an index on the documents of PutUsers.
 const UsersByName = `{"Name":"Users/ByName","Maps":["from u in docs.Users select new { u.name, Double = u.age * 2 }"],"Fields":{"name":{"Storage":"Yes"}}}`
 
-// PutUsers stores users with these names.
+// PutUsers stores users with these names, as users/1, users/2 and so on. Their ages count up from 0.
 func PutUsers(n *Node, names ...string) {
 	n.T.Helper()
 	for i, name := range names {
@@ -122,7 +123,8 @@ func WaitForIndex(n *Node, name string) {
 }
 
 // AwaitOperation polls the state of an operation until the operation ends, and returns its last
-// state. path is the prefix of the operation routes, such as /databases/db1/operations.
+// state. path is the prefix of the operation routes, such as /databases/db1/operations. id must be
+// a float64, as Response.Get returns it.
 func (n *Node) AwaitOperation(path string, id any) Response {
 	n.T.Helper()
 	for {

@@ -170,9 +170,9 @@ func NewWithFeedTiming(o api.Options, batchInterval, pingInterval, writeTimeout 
 	return api.New(o)
 }
 
-// WantAsAdmin sends a request to a full node as its administrator, and checks the response as
-// Node.Want does. It is for routes whose behavior is tested in package node and under test/, and
-// only checks that their successful responses match their descriptions.
+// WantAsAdmin sends a request to a node from StartFullNode as its administrator, and checks the
+// response as Node.Want does. It is for routes whose behavior is tested in package node and under
+// test/, and only checks that their successful responses match their descriptions.
 func WantAsAdmin(t *testing.T, n *nodetest.Node, status int, method, path, body string) Response {
 	t.Helper()
 	trip := &RoundTrip{Method: method, Target: path, Body: body, Status: status, Answer: n.Want(n.Admin, status, method, path, body)}
@@ -183,7 +183,8 @@ func WantAsAdmin(t *testing.T, n *nodetest.Node, status int, method, path, body 
 	return Response{Status: status, Body: trip.Answer}
 }
 
-// StartFullNode starts a secured node on the real disk. It skips the test in short mode.
+// StartFullNode starts a secured node on the real disk. Unlike a Node, it is assembled by package
+// node as in production, with its real listeners. StartFullNode skips the test in short mode.
 func StartFullNode(t *testing.T, settings ...string) *nodetest.Node {
 	t.Helper()
 	if testing.Short() {

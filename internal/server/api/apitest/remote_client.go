@@ -19,7 +19,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/login/logintest"
 )
 
-// Paths, an origin and permissions for tests of API keys.
+// Constants for tests of API keys. LoginKeyPath serves the public key that a client needs to log
+// in. OwnOrigin is the origin under which a RemoteClient reaches the node. ReaderGrant and
+// OperatorGrant are JSON properties for Node.CreateAPIKey.
 const (
 	APIKeysPath   = "/admin/api-keys"
 	WhoAmIPath    = "/certificates/whoami"
@@ -29,7 +31,10 @@ const (
 	OperatorGrant = `"SecurityClearance":"Operator"`
 )
 
-// RemoteClient calls a handler directly, with requests that appear to come from its own address.
+// RemoteClient calls a handler directly, with requests that appear to come from another machine.
+// Each client has its own RemoteAddr, so that the server does not count its failed attempts to
+// authenticate against other clients. Origin is the scheme and host to which it sends requests,
+// Headers holds pairs of name and value, and Cert is its certificate, or nil.
 type RemoteClient struct {
 	t          *testing.T
 	Handler    http.Handler
@@ -97,8 +102,9 @@ func (c RemoteClient) Want(status int, method, path, body string) Response {
 	return resp
 }
 
-// WantRefused checks that a request is refused with the given error code and exception class.
-// Clients use the class to decide whether to log in again.
+// WantRefused checks that a request is refused with the given error code and exception class. class
+// is the name without the suffix "Exception". Clients use the class to decide whether to log in
+// again.
 func (c RemoteClient) WantRefused(class string, code *errcode.Descriptor, method, path, body string) Response {
 	c.t.Helper()
 	resp := c.Want(http.StatusForbidden, method, path, body)

@@ -14,7 +14,8 @@ type Response struct {
 	Body   string
 }
 
-// Get returns the value at a path of field names and array indexes in the body.
+// Get returns the value at a path of field names and array indexes in the body. It returns nil if
+// the last field is missing, and fails the test if any other part of the path is.
 func (r Response) Get(t testing.TB, path ...any) any {
 	t.Helper()
 	var v any
@@ -62,7 +63,8 @@ func (r Response) WantError(t testing.TB, class, substring string) {
 	}
 }
 
-// RecordETag returns the first Etag field of the body, quoted for a header.
+// DatabaseRecordETag returns the etag of the database record in the body, quoted for a header. It
+// takes the first property named Etag.
 func (r Response) RecordETag(t *testing.T) string {
 	t.Helper()
 	_, rest, _ := strings.Cut(r.Body, `"Etag":`)

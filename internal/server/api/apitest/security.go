@@ -17,16 +17,21 @@ import (
 	"github.com/rookerydb/rookery/internal/server/node/nodetest"
 )
 
-// CallerKind is a kind of caller, and a column of testdata/access.tsv.
+// CallerKind is a kind of caller, and a column of testdata/access.tsv in package api.
 type CallerKind struct {
 	Name         string
-	Permission   string              // its permission for the database db1
+	Permission   string              // the name of its highest permission for the database db1
 	Authenticate func(*http.Request) // adds its credentials to a request that came over TLS
 }
 
-// CallerKinds registers and returns every kind of caller. A new kind of credential needs a line
-// here, and "make golden". The last caller must be allowed everything, because tests look for its
-// entry in the audit log.
+// CallerKinds registers and returns every kind of caller. The caller "none" has no credentials, and
+// "unknown" has a certificate that is not registered. "no database" is a valid user without access
+// to any database, and "other admin" administers only db2. "read", "read-write" and "admin" have
+// that access to db1. Only "read-write key" uses an API key instead of a certificate.
+//
+// A new kind of credential needs a line here, and "make golden". The last caller must be allowed
+// everything: tests call a route with each caller in turn, and then expect the newest entry in the
+// audit log to be a success.
 func (n *Node) CallerKinds(t *testing.T) []CallerKind {
 	t.Helper()
 	revoked := n.RegisterCertificate(0, "ClusterAdmin", "")
@@ -76,14 +81,15 @@ func StartSecured(t *testing.T) *Node {
 		"--Security.UnsecuredAccessAllowed=Local")
 }
 
-// CertificateBody returns the body of a request that registers c.
+// CertificateBody returns the body of a request that registers c. permissions holds the properties
+// of a JSON object without its braces, such as `"db1":"Read"`.
 func CertificateBody(c *x509.Certificate, clearance, permissions string) string {
 	return fmt.Sprintf(`{"Name":"user","Certificate":%q,"SecurityClearance":%q,"Permissions":{%s}}`,
 		base64.StdEncoding.EncodeToString(c.Raw), clearance, permissions)
 }
 
 // RegisterCertificate registers a new certificate that is valid for one hour, starting at the
-// current time plus startsIn.
+// current time plus startsIn. clearance and permissions are as for CertificateBody.
 func (n *Node) RegisterCertificate(startsIn time.Duration, clearance, permissions string) *x509.Certificate {
 	c := nodetest.ForeignCertificate(n.T, time.Now().Add(startsIn)).Leaf
 	n.Want(http.StatusNoContent, "PUT", CertificatesPath, CertificateBody(c, clearance, permissions))

@@ -9,7 +9,8 @@ import (
 )
 
 // getClusterTopology returns the nodes, the leader, and the state of this node's connections to its
-// peers.
+// peers. Here Members, Promotables and Watchers are the roles of nodes in Raft (see state.Role),
+// and not the roles of replicas in a database group.
 func (h *handler) getClusterTopology(r *web.Request) error {
 	st, leadership := h.server.Cluster().State(), h.server.Cluster().Leadership()
 	r.Str(`{"Topology":{"TopologyId":`)
@@ -95,6 +96,7 @@ func (h *handler) writeNodeMap(r *web.Request, st *state.State, include func(sta
 }
 
 // roleName returns the name that clients use for the role of a node, or "None" for an unknown tag.
+// state.Member needs a case of its own, because its value is the empty string.
 func roleName(st *state.State, tag string) string {
 	n, ok := st.Node(tag)
 	switch {
@@ -160,8 +162,10 @@ func readRemoval(r *web.Request) (membership.Removal, error) {
 	return membership.Removal{Tag: tag, RequestID: r.RaftRequestID(), Force: force}, err
 }
 
+// promoteNode makes a node a voter in Raft.
 func (h *handler) promoteNode(r *web.Request) error { return h.changeRole(r, state.Member) }
 
+// demoteNode makes a node a watcher, which receives the Raft log but does not vote.
 func (h *handler) demoteNode(r *web.Request) error { return h.changeRole(r, state.Watcher) }
 
 func (h *handler) changeRole(r *web.Request, role state.Role) error {
@@ -190,9 +194,10 @@ func nodeTagParam(r *web.Request) (string, error) {
 // these clients expect an empty response, they fail if it has a body.
 func expectsEmptyResponse(r *web.Request) bool { return r.Header["Raven-Client-Version"] != nil }
 
-// writeMemberResult writes the result of a membership change. After the removal of a node, that
-// includes the databases that the cluster has lost with it. If err is not nil, it returns err
-// instead.
+// writeMemberResult writes the result of a change to the cluster's nodes. If a node was removed,
+// the result lists the databases that had no replica on any other node, and are therefore gone.
+// Official clients get an empty response instead (see expectsEmptyResponse). If err is not nil,
+// writeMemberResult writes nothing and returns err.
 func (h *handler) writeMemberResult(r *web.Request, result cluster.MemberResult, err error, warnings ...string) error {
 	if err != nil {
 		return err
@@ -239,6 +244,7 @@ func (h *handler) awaitIndex(r *web.Request) error {
 	return nil
 }
 
+// reelectLeader makes the leader transfer its leadership to another voter.
 func (h *handler) reelectLeader(r *web.Request) error {
 	if err := h.membership.Reelect(r.HTTP.Context()); err != nil {
 		return err
@@ -247,6 +253,7 @@ func (h *handler) reelectLeader(r *web.Request) error {
 	return nil
 }
 
+// startElection makes this node start an election, as if its election timeout had passed.
 func (h *handler) startElection(r *web.Request) error {
 	if err := h.server.Cluster().Campaign(r.HTTP.Context()); err != nil {
 		return err
@@ -265,13 +272,15 @@ func (h *handler) putReplica(r *web.Request) error {
 	})
 }
 
+// promoteReplica makes the replica of a database on the given node a member of its database group.
 func (h *handler) promoteReplica(r *web.Request) error {
 	return h.changeGroup(r, func(name string) (state.Command, error) {
 		return state.PromoteReplica{Name: name, Tag: r.Params.Get("node")}, nil
 	})
 }
 
-// reorderMembers sets the order in which clients prefer the nodes of a database.
+// reorderMembers sets the order in which clients prefer the nodes of a database. For official
+// clients, it discards the response that changeGroup has written (see expectsEmptyResponse).
 func (h *handler) reorderMembers(r *web.Request) error {
 	err := h.changeGroup(r, func(name string) (state.Command, error) {
 		body, err := r.ReadObject()
@@ -292,8 +301,9 @@ func (h *handler) reorderMembers(r *web.Request) error {
 	return err
 }
 
-// modifyTopology places a database on exactly the nodes listed in the body. New replicas become
-// members once they have caught up.
+// modifyTopology places a database on exactly the nodes listed in the body. The lists Members,
+// Promotables and Rehabs are joined, and only the first is required. New replicas become members
+// once they have caught up, regardless of which list names them.
 func (h *handler) modifyTopology(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {

@@ -61,6 +61,10 @@ func waitForState(n *apitest.Node, description string, done func(*state.State) b
 
 // This test takes a node through its life cycle as an operator would: the node joins, changes its
 // role in the cluster and in a database group, and is removed.
+//
+// Node b first deletes the db1 that every test node starts with, because a node that has databases
+// cannot join. It cannot join with the tag FRGN, which has a special meaning in change vectors
+// (changevector.ForeignTag), and its URL cannot be changed to the URL of node a.
 func TestCluster_NodeLifeCycle(t *testing.T) {
 	t.Parallel()
 	a, b := startMember(t, 1), startMember(t, 2)

@@ -27,8 +27,9 @@ type clusterStatusResponse struct {
 	ObserverSuspended bool
 }
 
-// clusterNode is the status of one node. LastHeard is the time of its last report, and AwaySince is
-// the time at which the leader marked it as not responding.
+// clusterNode is the status of one node. Role is "Leader" for the leader, and otherwise the result
+// of roleName. LastHeard is the time of the node's last health report, and AwaySince is the time at
+// which the leader marked it as not responding.
 type clusterNode struct {
 	Tag       string
 	URL       string `json:"Url"`
@@ -45,6 +46,8 @@ type clusterNode struct {
 	Load      nodeLoad
 }
 
+// nodeLoad describes how busy a node is. CPU is the usage of the server process, and MachineCPU the
+// usage of the whole machine. Both are fractions of all cores, from 0 to 1, or nil if unknown.
 type nodeLoad struct {
 	CPU                     *float64 `json:"Cpu"`
 	MachineCPU              *float64 `json:"MachineCpu"`
@@ -176,9 +179,8 @@ func databaseStatus(overview *monitor.ClusterOverview, d *state.Database) cluste
 	return status
 }
 
-// lagReason explains why the target of link lags behind its source, which is the replica on the
-// node that from describes. It returns "" if the target is up to date, or if nothing is known to be
-// wrong with the link.
+// lagReason explains why the replica that link leads to lags behind the replica on the node source.
+// It returns "" if the target is up to date, or if nothing is known to be wrong with the link.
 func lagReason(overview *monitor.ClusterOverview, d *state.Database, from monitor.NodeOverview, link gossip.Link) string {
 	to, _ := overview.Node(link.To)
 	switch {

@@ -18,7 +18,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/logbuffer"
 )
 
-// A node without a leader responds with a status that makes clients fail over.
+// A node without a leader responds with a status that makes clients fail over. The test starts only
+// node A of a cluster of three, so no leader can be elected.
 func TestCluster_RespondsWith503WithoutLeader(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New()

@@ -77,11 +77,12 @@ func readCompactionRequest(body jsondoc.Value) (req compactionRequest, err error
 	return req, nil
 }
 
-// compactionProgress is the progress report of a running compaction.
+// compactionProgress is the progress report of a running compaction. Message is the name of the
+// current stage, and TreeName is the structure that is being copied.
 type compactionProgress struct {
 	Message                  string
 	TreeName                 string
-	GlobalProgress           uint64 // number of entries copied
+	GlobalProgress           uint64 // number of entries copied, out of GlobalTotal
 	GlobalTotal              uint64
 	BytesBefore, BytesCopied int64
 }
@@ -93,6 +94,8 @@ type compactionResult struct {
 	BytesBefore, BytesAfter                           int64
 }
 
+// compact is the work of the operation that postCompact starts. It compacts the documents, if
+// requested, and then starts to rebuild the requested indexes. It does not wait for the indexes.
 func (h *handler) compact(ctx context.Context, req compactionRequest, report func(any)) (any, error) {
 	var summary compactionResult
 	if req.documents {

@@ -8,11 +8,12 @@ import (
 )
 
 // The test drivers of official clients form clusters and simulate node failures by sending scripts
-// to the admin console. The node recognizes the few statements that they send, emulates their
-// effect, and rejects all others.
+// to the admin console. In RavenDB, such a script calls the server's internal objects, such as
+// server.ServerStore. Rookery has no such objects: the node recognizes the few statements that the
+// drivers send, emulates their effect, and rejects all others.
 
 // ConsolePath is the path of the admin console. It is the only route that a node still serves after
-// a script has silenced it.
+// a script has simulated its failure (see consoleSilence).
 const ConsolePath = "/admin/console"
 
 // consoleStatement is a statement that the console supports. In its pattern, VALUE and BOOL are
@@ -109,6 +110,9 @@ func (h *handler) consoleBootstrap(_ *web.Request, args []string) error {
 	return nil
 }
 
+// consoleAddNode adds a node to the cluster. The arguments of the statement are the node's URL, its
+// tag, whether to fail if the cluster already has a node with that URL, and whether the node joins
+// as a watcher, which does not vote.
 func (h *handler) consoleAddNode(r *web.Request, args []string) error {
 	url, tag, rejectExistingURL, watcher := args[0], args[1], args[2] == "true", args[3] == "true"
 	if rejectExistingURL {
@@ -122,8 +126,8 @@ func (h *handler) consoleAddNode(r *web.Request, args []string) error {
 	return err
 }
 
-// consoleAwaitTopology waits until the node has applied an entry of its cluster's log. A node that
-// has just joined knows only about itself.
+// consoleAwaitTopology waits until the node has applied an entry of its cluster's log. Until then,
+// a node that has just joined knows only about itself, and not about the other nodes.
 func (h *handler) consoleAwaitTopology(r *web.Request, _ []string) error {
 	return h.server.AwaitIndex(r.HTTP.Context(), 1)
 }

@@ -56,6 +56,9 @@ func parseStatements(script string) (list []statement, err error) {
 	}
 }
 
+// nextToken splits the first token off text, which must not be empty. A token is a string in single
+// or double quotes, a word or number, or one byte of punctuation. Strings with escapes are not
+// supported.
 func nextToken(text string) (tok token, rest string, err error) {
 	if quote := text[0]; quote == '"' || quote == '\'' {
 		value, rest, terminated := strings.Cut(text[1:], text[:1])

@@ -14,7 +14,8 @@ const consolePath = "/admin/console?serverScript=true"
 
 func scriptBody(script string) string { return `{"Script":` + strconv.Quote(script) + `}` }
 
-// Test drivers form clusters with these scripts. test/e2e covers their effect on several nodes.
+// The test drivers of the official clients form clusters by sending these scripts to the admin
+// console. test/e2e covers their effect on several nodes.
 func TestConsole_AcceptsTestDriverScripts(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -31,7 +32,9 @@ func TestConsole_AcceptsTestDriverScripts(t *testing.T) {
 	wantResult(fmt.Sprintf(`server.ServerStore.Cluster.WaitForIndexNotification("%v").Wait()`, index), nil)
 }
 
-// A script with one unsupported statement has no effect at all.
+// A script with one unsupported statement has no effect at all. To show that, several scripts begin
+// with the supported statement silence, which would make the node reject further requests. The last
+// request checks that the node still serves them.
 func TestConsole_RejectsOtherScripts(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -45,7 +48,8 @@ func TestConsole_RejectsOtherScripts(t *testing.T) {
 	wantError(http.StatusNotImplemented, silence+`return 1 + 1`, "return 1 + 1")
 	wantError(http.StatusNotImplemented, silence+`server.ServerStore.ValidateFixedPort = true`, "ValidateFixedPort = true is not supported")
 	wantError(http.StatusNotImplemented, silence+`server.Dispose`, "server.Dispose")
-	wantError(http.StatusNotImplemented, `server.Dispose()`, "end the program") // the node is embedded in the test process
+	// the node is embedded in the test process
+	wantError(http.StatusNotImplemented, `server.Dispose()`, "end the program")
 	wantError(http.StatusBadRequest, silence+`server.ServerStore.EnsureNotPassiveAsync(null, "A`, "string")
 	wantError(http.StatusBadRequest, `server.ServerStore.EnsureNotPassiveAsync(null, "B").Wait()`, "as which it has started")
 	wantError(http.StatusBadRequest, `server.ServerStore.Cluster.WaitForIndexNotification("x").Wait()`, "RaftCommandIndex")
@@ -54,6 +58,8 @@ func TestConsole_RejectsOtherScripts(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats", "")
 }
 
+// Test drivers simulate the failure of a node with this script. The silenced node rejects requests
+// with status 503 until it is restarted, even requests for a database that does not exist.
 func TestConsole_SilencesANode(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -87,8 +87,8 @@ func writeDatabaseEntry(r *web.Response, db *state.Database, backupSummaryJSON [
 // Promotables and rehabs do not count, since they lack data.
 func survivesNodeLoss(db *state.Database) bool { return len(db.Topology.Members) > 1 }
 
-// getDatabaseRecord returns the record of a database. If there is none, it responds with 404, which
-// clients turn into null.
+// getDatabaseRecord returns the record of the database that the query parameter name selects. If
+// there is none, it responds with 404, which clients turn into null.
 func (h *handler) getDatabaseRecord(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {
@@ -194,7 +194,9 @@ func (h *handler) checkRecord(r *web.Request, req dbrecord.Request) (dbrecord.Re
 }
 
 // definitionChecker returns a function that validates the index, analyzer and sorter definitions in
-// record, in the same way as the routes that store them individually.
+// record, in the same way as the routes that store them individually. The function checks one
+// definition: property is the property of the record that contains it, such as "Indexes", name is
+// its key there, and value is its JSON text.
 func (h *handler) definitionChecker(ctx context.Context, record []byte) func(property, name string, value []byte) error {
 	// Indexes can use both the server-wide analyzers and the analyzers in the record. Malformed
 	// analyzers are left out.
@@ -271,7 +273,9 @@ func recordEtag(header http.Header) (uint64, bool) {
 	return n, err == nil && n > 0
 }
 
-// deleteDatabases deletes databases and waits until this node has removed them.
+// deleteDatabases deletes databases, and waits until all reachable nodes have removed their
+// replicas, or until the timeout in the request has passed. PendingDeletes in the response lists
+// the nodes that still have a replica.
 func (h *handler) deleteDatabases(r *web.Request) error {
 	body, err := r.ReadObject()
 	if err != nil {

@@ -16,6 +16,9 @@ func TestDatabases_LockPreventsDeletion(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db1/info/tcp", "")
 }
 
+// This test creates, disables, enables, deletes and recreates a database, and then tries invalid
+// names ("con" is a reserved device name on Windows). The first request has the ETag "undefined",
+// which some clients send when they create a database.
 func TestDatabases_LifeCycle(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

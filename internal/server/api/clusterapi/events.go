@@ -32,7 +32,8 @@ type eventPage struct {
 	Results []eventlog.Event
 }
 
-// getEvents lists this node's event log.
+// getEvents lists this node's event log. It requests one event more than the page holds, to find
+// out whether there are more.
 func (h *handler) getEvents(r *web.Request) error {
 	q, err := readEventQuery(r)
 	if err != nil {

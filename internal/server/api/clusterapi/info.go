@@ -37,13 +37,16 @@ func (h *handler) getBuildVersion(r *web.Request) error {
 	return nil
 }
 
+// writeBuildInfo writes the object from which clients read the server's version. It has the version
+// of the protocol (see web.CompatibleVersion), and not the release of Rookery.
 func writeBuildInfo(r *web.Response) {
 	r.Str(`{"ProductVersion":"` + web.ProductVersion + `"`)
 	r.IntField(`,"BuildVersion":`, web.BuildNumber)
 	r.Str(`,"CommitHash":"rookery","FullVersion":"` + web.CompatibleVersion + `"}`)
 }
 
-// getHealth succeeds if the database is open and accepts writes.
+// getHealth succeeds if the database is open and accepts writes, and the node has no disk problem
+// because of which clients should prefer another node.
 func (h *handler) getHealth(r *web.Request) error {
 	if err := h.monitor.DiskProblem(); err != nil {
 		return err

@@ -14,8 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/subscriptions"
 )
 
-// getInfoTCP returns the TCP address at which workers and other nodes can reach this node. Clients
-// also use it as a health check.
+// getInfoTCP returns the TCP address at which subscription workers and other nodes can reach this
+// node. Clients also use it as a health check.
 func (h *handler) getInfoTCP(r *web.Request) error {
 	h.writeWorkerPort(r, h.subscriptions.OwnWorkerPort(localAddr(r)))
 	return nil

@@ -9,6 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
+// TestMain also fails if one of the package's routes never responded successfully to a test. The
+// route in the last argument is exempt from that check.
 func TestMain(m *testing.M) {
 	os.Exit(apitest.Main(m, clusterapi.Routes(new(web.Env), nil), "POST /admin/operations/kill"))
 }

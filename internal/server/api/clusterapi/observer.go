@@ -81,7 +81,8 @@ func requiredBoolParam(r *web.Request, name string) (bool, error) {
 }
 
 // getMaintenanceStats returns the input to the observer's decisions: the status of each node and of
-// each replica on it.
+// each replica on it. A node is "Away" if the leader has marked it as not responding, and "Suspect"
+// if it is not marked, but its last health report is too old for the observer to use.
 func (h *handler) getMaintenanceStats(r *web.Request) error {
 	type replica struct {
 		Role                string
@@ -129,9 +130,10 @@ func replicaRole(d *state.Database, tag string) string {
 	return "Member"
 }
 
-// replicaStatus returns the status of the replica of d on the node tag, and its problem, if any.
-// The node counts as not responding if this node has no recent report from it, or if it has not
-// reported since the leader marked it as away.
+// replicaStatus returns the status of the replica of d on the node with the given tag, and its
+// problem, if any. That node counts as not responding if this node has no recent report from it, or
+// if the leader has marked it as not responding (state.Node.AwaySince) and it has not reported
+// since.
 func replicaStatus(overview *monitor.ClusterOverview, d *state.Database, tag string) (status state.ReplicaStatus, problem string) {
 	member, _ := overview.State.Node(tag)
 	n, _ := overview.Node(tag)
@@ -141,7 +143,9 @@ func replicaStatus(overview *monitor.ClusterOverview, d *state.Database, tag str
 	return observer.ReplicaStatus(d, tag, &n.Record)
 }
 
-// catchUpStatus describes a promotable or rehab replica in the cluster status.
+// catchUpStatus describes a promotable or rehab replica in the cluster status. Node, Mentor and
+// Replaces are node tags. Replaces is set if the observer has added this replica to replace the
+// replica on another node.
 type catchUpStatus struct {
 	Node, Role       string
 	Mentor, Replaces *string

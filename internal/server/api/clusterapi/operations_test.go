@@ -70,7 +70,8 @@ func TestCompact_RebuildsIndexesSideBySide(t *testing.T) {
 		WantError(t, "IndexDoesNotExistException", "ByTotal")
 }
 
-// Requests during a compaction are rejected with a Retry-After header.
+// Requests to a database that is being compacted are rejected with a Retry-After header. Other
+// databases are not affected.
 func TestCompact_ConcurrentRequestsGetRetryAfter(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -106,6 +107,9 @@ func startBlockedCompaction(n *apitest.Node, name string) (release chan struct{}
 	return release, outcome
 }
 
+// A failed operation has the exception result that clients expect. A canceled one has the status
+// "Canceled", which version 4 clients need spelled "Cancelled". An ID that is only reserved counts
+// as in progress. The routes for the server's operations do not find an operation of a database.
 func TestOperations_ReportFinalStatesInClientFormat(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

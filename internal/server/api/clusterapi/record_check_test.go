@@ -44,6 +44,10 @@ func TestPutDatabase_RejectsUnsupportedAndInvalidProperties(t *testing.T) {
 	n.Want(http.StatusNotFound, "GET", "/admin/databases?name=refused", "")
 }
 
+// The first record must cause no warning: it configures supported features validly, and has only
+// empty, default or disabled values for unsupported features and for "Novel", a property that the
+// server does not know. The second record, and the settings after it, are accepted with a warning
+// for each part that has no effect.
 func TestPutDatabase_AcceptsDefaultsAndWarns(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -111,7 +115,8 @@ func TestPutDatabase_WarnsAboutIgnoredProperties(t *testing.T) {
 // A stored record may have unsupported or invalid properties. The test creates such a record by
 // proposing it directly, which bypasses validation. An update must be accepted if it leaves those
 // properties as they are, and rejected if it changes one of them to another unsupported or invalid
-// value.
+// value. An unchanged property that the server ignores, here EtagForBackup, must not cause a
+// warning either.
 func TestPutDatabase_AcceptsUnchangedLegacyProperties(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

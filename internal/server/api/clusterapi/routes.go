@@ -28,8 +28,9 @@ type handler struct {
 	stop          func() // shuts the process down; nil for an embedded node
 }
 
-// Routes returns the routes for nodes, databases, topology and operations. The console calls stop
-// to end the process; stop is nil for an embedded node.
+// Routes returns the routes for nodes, databases, topology and operations. stop ends the process,
+// and is called when a script sent to the admin console (see ConsolePath) requests that. It is nil
+// for a node that is embedded in another program.
 func Routes(env *web.Env, stop func()) []web.Route {
 	h := &handler{
 		env:           env,

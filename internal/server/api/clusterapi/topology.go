@@ -8,8 +8,12 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// getDatabaseTopology returns the nodes that host a database. It is the first request of every
-// client.
+// getDatabaseTopology returns the nodes to which clients may send requests for a database: the
+// members of its group, followed by the rehabs. Promotables are not listed. It is the first request
+// of every client.
+//
+// The property RetryableWrites announces that the nodes recognize write IDs (web.WriteIDHeader), so
+// that a client can safely retry a write on another node.
 func (h *handler) getDatabaseTopology(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {
@@ -54,9 +58,12 @@ func (h *handler) nodeURL(r *web.Request, st *state.State, tag string) string {
 	return n.URL
 }
 
-// getClientConfiguration returns the client configuration of a database. Etag must be the first
-// property, with no whitespace, because clients search for it in the raw text. An Etag of -2 means
-// that no configuration is set.
+// getClientConfiguration returns the client configuration of a database. As with the topology,
+// clients keep a copy, and fetch it again when a response header reports that their copy is
+// outdated.
+//
+// Etag must be the first property, with no whitespace, because clients search for it in the raw
+// text. An Etag of -2 means that no configuration is set.
 func (h *handler) getClientConfiguration(r *web.Request) error {
 	st := h.server.Cluster().State()
 	db, ok := st.Database(r.DBName)

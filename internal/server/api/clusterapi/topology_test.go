@@ -8,6 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// Besides the two topologies, this test calls the other small routes with which clients inspect a
+// node. ProductVersion is the RavenDB version that the server is compatible with, not Rookery's own
+// version.
 func TestTopology_DescribesSingleNodeCluster(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -14,16 +14,18 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
-// PolicyFields maps the name of each policy's definition file, without ".json", to its property in
-// the database record.
+// PolicyFields maps the name of each policy to its property in the database record. When the
+// definitions of a database are kept as files (see package deploy), a policy's file has this name
+// followed by ".json".
 var PolicyFields = map[string]string{
 	"revisions": "Revisions", "conflict-revisions": "RevisionsForConflicts",
 	"conflict-resolution": "ConflictSolverConfig", "expiration": "Expiration", "refresh": "Refresh",
 	"time-series": "TimeSeries", "compression": "DocumentsCompression",
 }
 
-// CheckPolicy validates the JSON text of a policy, and returns it in normalized form. name is a key
-// of PolicyFields.
+// CheckPolicy validates the JSON text of a policy, and returns the text to store. That is text
+// itself, except for the time series policy, which is encoded again in normalized form. name is a
+// key of PolicyFields.
 func CheckPolicy(env *web.Env, name string, text []byte) (_ []byte, err error) {
 	switch PolicyFields[name] {
 	case "Revisions":

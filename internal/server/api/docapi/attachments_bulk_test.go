@@ -9,7 +9,8 @@ import (
 )
 
 // A bulk request returns one stream: the metadata of each attachment, then the contents of the
-// attachments that exist.
+// attachments that exist. The test also checks that an attachment cannot be read from a leased
+// snapshot.
 func TestAttachments_BulkReturnsMetadataThenContents(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

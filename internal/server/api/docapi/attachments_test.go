@@ -96,7 +96,8 @@ func TestAttachments_BlockScriptsInBrowsers(t *testing.T) {
 	}
 }
 
-// Range requests follow RFC 9110. An unsatisfiable range gets the usual JSON error.
+// Range requests follow RFC 9110. An unsatisfiable range gets the usual JSON error. The last
+// argument of checkRange is the expected body or, for status 416, a substring of the error.
 func TestAttachments_ServeByteRanges(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -25,8 +25,9 @@ type bulkRequest struct {
 	r       *web.Request
 	buffers *bulkBuffers
 
-	// generatedPuts maps an ID that the server completes, such as "users/", to the last put with
-	// that ID. A later command that uses the same ID refers to that put's document.
+	// generatedPuts maps an ID that the server completes because it ends in "/" or "|", such as
+	// "users/", to the last put with that ID. A later AttachmentPUT that uses the same ID refers to
+	// that put's document.
 	generatedPuts map[string]*database.Put
 
 	form *multipart.Reader // positioned after the commands; nil if the body is plain JSON
@@ -61,7 +62,8 @@ func newBulkKinds() []bulkKind {
 	}
 }
 
-// postBulkDocs runs a batch of commands atomically, in one transaction.
+// postBulkDocs runs a batch of commands atomically, in one transaction on this node. If the body
+// has the TransactionMode ClusterWide, it passes the batch to postClusterWide instead.
 func (h *handler) postBulkDocs(r *web.Request) error {
 	buffers, _ := bulkBufferPool.Get().(*bulkBuffers)
 	b := &bulkRequest{h: h, r: r, buffers: buffers, generatedPuts: map[string]*database.Put{}, uploads: r.DB.NewUploads()}
@@ -120,7 +122,12 @@ func (h *handler) postBulkDocs(r *web.Request) error {
 }
 
 // run commits commands, waits for the replicas and indexes that the client requested, and writes
-// the response.
+// the response. A batch with no commands, no read set and no write ID skips the commit and the
+// wait.
+//
+// If the request has a write ID, the response is stored in a receipt and sent from there. For a
+// retry, the commands do not run again, so the collections that they wrote are unknown, and run
+// waits as if they had written to all collections.
 func (b *bulkRequest) run(commands []bulkCommand, readSet database.ReadSet, hasReadSet bool, wait *batchWait) error {
 	r := b.r
 	idempotency, err := readIdempotency(r, func(stored *web.Response) { writeBatchResults(stored, commands) })

@@ -9,7 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// An invalid command is rejected with its position in the batch, and nothing is written.
+// A batch with an invalid command is rejected, and nothing is written, not even the valid put that
+// precedes the command. An error in decoding a command gives the command's position in the batch.
+// The second half of the test has bodies that are invalid as a whole.
 func TestBulkDocs_RejectsInvalidCommands(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -63,6 +65,10 @@ func TestBulkDocs_RejectsInvalidCommands(t *testing.T) {
 	wantBodyError(400, parseError, "line 2, column 3", "{\"Commands\":\n[ }")
 }
 
+// Clients differ in the order of properties, the case of command types, and the nulls and unknown
+// properties that they send; all are accepted. The second half of the test checks the parameters
+// that make a batch wait for replicas and indexes: an invalid or impossible value is rejected
+// before anything is written.
 func TestBulkDocs_AcceptsClientVariations(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

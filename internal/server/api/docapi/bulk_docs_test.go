@@ -10,6 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// Each command has one result, with the properties that clients expect. The server completes the ID
+// "users/" with the etag of the write, here 2, and the node's tag.
 func TestBulkDocs_RespondsInClientFormat(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -61,7 +63,8 @@ func TestBulkDocs_DeletesByPrefix(t *testing.T) {
 }
 
 // When one of many concurrent batches is rejected, the others that were merged into the same
-// transaction are still stored.
+// transaction are still stored. Writer 37 sends the rejected batch, in which a put expects a wrong
+// change vector.
 func TestBulkDocs_RejectedBatchDoesNotAffectOthers(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -12,7 +12,9 @@ import (
 
 // This file decodes the document commands of a batch.
 
-// decodePut decodes a PUT.
+// decodePut decodes a PUT. The ForceRevisionCreationStrategy "Before" saves the stored document as
+// a revision before the put replaces it. A put whose ID ends in "/" or "|" is recorded in
+// b.generatedPuts.
 func (b *bulkRequest) decodePut(v jsondoc.Value) (bulkCommand, error) {
 	strategy, err := web.StringField(v, "ForceRevisionCreationStrategy")
 	if err != nil {
@@ -83,7 +85,7 @@ func (*bulkRequest) decodeSaveRevision(v jsondoc.Value) (bulkCommand, error) {
 }
 
 // expectedField reads the property ChangeVector as a concurrency check. If it is null or absent,
-// there is no check.
+// there is no check. An empty string requires that the document does not exist.
 func expectedField(v jsondoc.Value) (docstore.Expected, error) {
 	cv, present, err := web.LookupStringField(v, "ChangeVector")
 	return expectedFromChangeVector(cv, present), err

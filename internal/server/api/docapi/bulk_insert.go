@@ -55,13 +55,14 @@ func (h *handler) runBulkInsert(r *web.Request) (*bulkInsert, error) {
 	}
 	spec := r.OperationSpec("BulkInsert", "Bulk insert into "+r.OperationScope())
 	// The request's context is canceled as soon as the connection closes, but the commands received
-	// until then must still be stored. The reader notices the closed connection by itself.
+	// until then must still be stored. The operation does not need the cancellation: it ends when
+	// reading the body fails.
 	_, err = operations.Run(context.WithoutCancel(r.HTTP.Context()), id, spec, web.Throttled(r.DB, insert.run))
 	return insert, err
 }
 
-// cleanup waits for the reader, discards whatever the client still sends, and releases the
-// resources of all batches.
+// cleanup waits for the goroutine that reads the body, discards whatever the client still sends,
+// and releases the resources of all batches.
 func (b *bulkInsert) cleanup() {
 	b.r.ExtendReadDeadline()
 	b.reader.Wait()
@@ -129,10 +130,15 @@ func (b *bulkInsert) run(ctx context.Context, report func(any)) (any, error) {
 
 // storeAll stores batches until the stream ends, a batch fails, the database closes or ctx is
 // canceled.
+//
+// Each round submits the next batch before it waits for the previous one, so that the two overlap.
+// The next batch is a full one, or the partly filled one that storeAll takes every insertWaitMax.
+// If the previous batch finishes first, the round has no batch to submit, and only collects that
+// result.
 func (b *bulkInsert) storeAll(ctx context.Context, report func(any)) error {
 	ticker := time.NewTicker(insertWaitMax)
 	defer ticker.Stop()
-	var prev *inflightBatch // submitted, but not yet counted
+	var prev *inflightBatch // submitted, but not yet awaited and added to b.progress
 	for {
 		var batch *insertBatch
 		select {
@@ -182,6 +188,9 @@ func (b *inflightBatch) done() <-chan struct{} {
 
 // submit starts storing batch without waiting for it. The batch can be applied while prev is being
 // written, but is stored only if prev succeeds. submit returns nil if batch is nil or empty.
+//
+// dbBatch.Failed starts at -1, so that awaitBatch can distinguish a rejected command, whose index
+// the database stores there, from any other error.
 func (b *bulkInsert) submit(ctx context.Context, batch *insertBatch, prev *inflightBatch) *inflightBatch {
 	if batch == nil {
 		return nil
@@ -298,8 +307,9 @@ func (b *bulkInsert) readBatches() {
 	}
 }
 
-// Read reads from the request body. While it blocks, the current batch is offered on b.partialBatch
-// so that it can be stored. b.filling may therefore be a different batch when Read returns.
+// Read reads from the request body for the bulkinsert.Reader of readBatches. While it blocks, the
+// current batch is offered on b.partialBatch so that it can be stored. b.filling may therefore be a
+// different batch when Read returns.
 func (b *bulkInsert) Read(p []byte) (int, error) {
 	b.partialBatch <- b.filling
 	n, err := b.body.Read(p)

@@ -28,10 +28,13 @@ type insertBatch struct {
 
 // insertPosition identifies a command within its stream, for errors and progress reports.
 type insertPosition struct {
+	// 1 for the first command
 	number int
+	// byte offset at which the command starts
 	offset int64
-	id     string
-	kind   insertKind
+	// the document ID that the command names
+	id   string
+	kind insertKind
 }
 
 // wrap adds the position of the command to err.
@@ -59,6 +62,8 @@ func (k insertKind) progressCounter(p *insertProgress) *int64 {
 	return [...]*int64{&p.DocumentsProcessed, &p.CountersProcessed, &p.TimeSeriesProcessed, &p.AttachmentsProcessed}[k]
 }
 
+// newInsertBatch returns an empty batch. Its data buffer is a quarter larger than insertBytesMax,
+// because a batch is full only after the command that reaches the limit has been added.
 func newInsertBatch() *insertBatch {
 	return &insertBatch{puts: make([]database.Put, 0, insertCountMax), data: make([]byte, 0, insertBytesMax+insertBytesMax/4)}
 }

@@ -27,7 +27,8 @@ func (b *bulkInsert) addCounters(c bulkinsert.Command, id string, v jsondoc.Valu
 	return err
 }
 
-// addSeries adds a command that appends to a time series to the current batch.
+// addSeries adds a TimeSeriesBulkInsert command to the current batch. The command appends entries
+// to one time series.
 func (b *bulkInsert) addSeries(c bulkinsert.Command, id string, v jsondoc.Value) error {
 	series, ok := v.Field("TimeSeries")
 	if !ok || series.Kind() != jsondoc.Object {
@@ -116,7 +117,9 @@ func (b *bulkInsert) addAttachment(stream *bulkinsert.Reader, c bulkinsert.Comma
 		uploads.Close()
 		return err
 	}
-	b.filling.uploads = append(b.filling.uploads, uploads) // Reading the content may have replaced b.filling.
+	// The uploads are added only now, because reading the content may have replaced b.filling (see
+	// bulkInsert.Read).
+	b.filling.uploads = append(b.filling.uploads, uploads)
 	b.filling.add(c, insertAttachment, id, &database.PutAttachment{In: bundle.PutAttachment{
 		DocumentID: id, Name: name, ContentType: contentType, Expected: docstore.Any(), Content: content,
 	}})

@@ -230,6 +230,8 @@ func TestBulkInsert_SkipsUnchangedDocuments(t *testing.T) {
 	insertAndWantEtag("", 6)
 }
 
+// A gzip body is decompressed. A body that only claims to be gzip is rejected, and so is another
+// encoding. The last request is rejected because the operation ID 7 was never reserved.
 func TestBulkInsert_AcceptsGzipBody(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -251,7 +253,8 @@ func TestBulkInsert_AcceptsGzipBody(t *testing.T) {
 }
 
 // Document extensions can be sent in the same stream. Attachment contents follow their command as
-// raw bytes, and commas are optional where clients omit them.
+// raw bytes; here they consist of JSON punctuation, which must not be parsed. The commas between
+// commands are optional, because clients omit some of them.
 func TestBulkInsert_StoresDocumentExtensions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

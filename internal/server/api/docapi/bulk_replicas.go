@@ -20,11 +20,17 @@ type replicaWait struct {
 	timeout       time.Duration
 	failOnTimeout bool // whether a timeout is an error
 
-	position changevector.Entry // position of the batch; zero means everything that this replica has
+	// position is the batch's last write in the history of the replica that ran it; a node that has
+	// reached it has the whole batch. Zero means all writes that this replica has.
+	position changevector.Entry
 }
 
-// readReplicaWait reads the parameters that make a batch wait for replication. Requesting more
-// nodes than the database has is an error, unless the client has turned off timeout errors.
+// readReplicaWait reads the parameters that make a batch wait for replication. If the client gives
+// only a timeout, the batch waits for one other node.
+//
+// If the database has fewer other members than the batch is to wait for, the batch waits for those
+// that there are. That is an error instead if the client gave the number explicitly and has not
+// turned off timeout errors.
 func (h *handler) readReplicaWait(r *web.Request) (w replicaWait, err error) {
 	timeout, err1 := r.TimeSpanParam("waitForReplicasTimeout")
 	failOnTimeout, err2 := r.BoolParam("throwOnTimeoutInWaitForReplicas")
@@ -68,7 +74,8 @@ func (h *handler) readReplicaWait(r *web.Request) (w replicaWait, err error) {
 	return w, nil
 }
 
-// await waits until enough nodes have the batch.
+// await waits until w.nodes other nodes have the batch, or until the timeout. It returns an error
+// only if they do not and failOnTimeout is set.
 func (w *replicaWait) await(r *web.Request) error {
 	if w.nodes == 0 {
 		return nil

@@ -22,8 +22,10 @@ func (h *handler) getChanges(r *web.Request) error {
 	return h.env.ServeWebSocket(r, feed.listen, feed.run)
 }
 
-// changesFeed is the connection of one client that watches a database. The goroutine that causes a
-// change queues the notification in the feed's subscription.
+// changesSocket is the WebSocket connection of one client that watches a database. Its field
+// subscription records what the client watches, and queues the notifications for it; it is
+// unrelated to subscription tasks. The goroutine that causes a change adds the notification to that
+// queue, and run sends it.
 type changesFeed struct {
 	handler      *handler
 	db           *database.DB
@@ -37,13 +39,17 @@ type changesFeed struct {
 	message web.Request
 }
 
-// capabilitiesMessage is the first message on the socket. Clients wait for it before they enable
-// aggressive caching, and use the features that it lists.
+// capabilitiesMessage is the first message on the socket. Clients use the features that it lists.
+// They wait for it before they enable aggressive caching, in which they serve cached responses
+// without contacting the server until a notification invalidates the cache.
 const capabilitiesMessage = `[{"TopologyChange":true,"AggressiveCachingChange":true}]`
 
 // run sends notifications until the client disconnects or falls too far behind, or the database
-// closes. No watch command is confirmed before the subscription is registered with the database, so
-// the client misses no change after a confirmation.
+// closes.
+//
+// The confirmation of a watch command is queued like a notification, and run starts sending only
+// after it has registered the subscription with the database. The client therefore misses no change
+// after a confirmation.
 func (f *changesFeed) run(ctx context.Context, conn *websocket.Conn) {
 	if web.WriteMessage(ctx, conn, []byte(capabilitiesMessage), f.timing) != nil {
 		return // the client has disconnected

@@ -8,6 +8,8 @@ import (
 )
 
 // Index events are reported from creation to deletion, including changes of priority and lock mode.
+// The protocol has only one event for an index that runs again, IndexPromotedFromIdle, so it is
+// also sent when a disabled or paused index resumes.
 func TestChanges_ReportIndexLifecycle(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)
@@ -30,8 +32,8 @@ func TestChanges_ReportIndexLifecycle(t *testing.T) {
 	wantEvents(http.StatusNoContent, "DELETE", "indexes?name=Users/ByName", "", "IndexRemoved Users/ByName")
 }
 
-// A client that caches aggressively gets one notification for each transaction, without details of
-// what changed.
+// A client that caches aggressively, that is, uses cached responses without contacting the server,
+// gets one notification for each transaction, without details of what changed.
 func TestChanges_InvalidateAggressiveCache(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)

@@ -89,6 +89,9 @@ type notification struct {
 	}
 }
 
+// String formats m as the tests compare it. A document change gives its type, ID, collection and
+// change vector without the database ID: "Put users/1 of Users at A:2". An operation gives its
+// status, progress and result: "operation InProgress half <nil>".
 func (m notification) String() string {
 	switch m.Type {
 	case "Confirm":
@@ -191,6 +194,10 @@ func TestChanges_ReportEveryKindOfWrite(t *testing.T) {
 
 // Watches by ID, prefix and collection are case-insensitive. A change that matches several watches
 // is reported once, and nothing is reported for a watch that has ended.
+//
+// Ending a watch twice is harmless, and so is the empty command, with which the Node.js client ends
+// its topology watch. The final loop checks that the remaining kinds of watches can be started and
+// ended.
 func TestChanges_FilterByWatch(t *testing.T) {
 	t.Parallel()
 	n := startWithLongFeedTimeouts(t)

@@ -18,19 +18,25 @@ import (
 )
 
 // clusterBatch is a batch with the transaction mode ClusterWide. It is committed as one Raft
-// command.
+// command, and writes documents and compare-exchange values ("exchanges" in the names below).
+//
+// Concurrent writes of a document are detected with its atomic guard: a compare-exchange value
+// whose index is the Raft index of the last cluster-wide transaction that wrote the document. A
+// cluster-wide session is a client session that saves its changes with such batches.
 type clusterBatch struct {
 	separator       byte // separator for IDs that the server completes
 	cmd             values.Transaction
 	originalVectors []string // for each document in cmd, the change vector that the client loaded; empty if none
-	resultWriters   []func(*clusterOutcome) error
+	// one for each command, in order; called after the commit
+	resultWriters []func(*clusterOutcome) error
 }
 
-// clusterOutcome holds what is needed to write the results of a committed cluster-wide batch.
+// clusterOutcome holds what is needed to write the results of a committed cluster-wide batch. tx is
+// a snapshot taken after this node applied the batch, so it may also contain later writes.
 type clusterOutcome struct {
 	*web.Response
 	raftIndex    uint64
-	changeVector string // change vector of a document that only this transaction has written
+	changeVector string // the change vector entry that the transaction gives to every document that it writes
 	now          time.Time
 	tx           *storage.ReadTx
 	store        *docstore.Store
@@ -183,6 +189,8 @@ func (b *clusterBatch) decodePut(v jsondoc.Value) error {
 	return nil
 }
 
+// decodeDelete decodes a DELETE. Its result reports the document as deleted only if the document
+// has a tombstone whose change vector includes this transaction.
 func (b *clusterBatch) decodeDelete(v jsondoc.Value) error {
 	id, err := b.readID(v)
 	if err != nil {
@@ -237,6 +245,8 @@ func (b *clusterBatch) decodeExchangeDelete(v jsondoc.Value) error {
 	return err
 }
 
+// readExchangeKey reads the key of a compare-exchange value, and the index that the value must have
+// for the transaction to commit. Index 0 means that the value must not exist.
 func (b *clusterBatch) readExchangeKey(v jsondoc.Value) (key string, index uint64, err error) {
 	if key, err = b.readID(v); err != nil {
 		return "", 0, err

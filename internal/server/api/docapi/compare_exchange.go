@@ -14,7 +14,7 @@ import (
 
 // getCompareExchange returns the compare-exchange values with the given keys, in the order
 // requested. Without keys, it returns a page of the values whose keys begin with startsWith, sorted
-// by key.
+// by key. Each value comes with its index, which is the Raft index of its last change.
 //
 // If several keys are requested, a missing one is returned with the index -1. A missing key is
 // omitted if it is the only one requested, and always for version 4 clients, which fail on an entry

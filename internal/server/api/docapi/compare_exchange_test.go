@@ -11,6 +11,9 @@ import (
 
 const cmpxchgPath = "/databases/db1/cmpxchg"
 
+// A put or delete whose index does not match is not an HTTP error: the response has Successful set
+// to false, and the current value. Values of every JSON type are returned unchanged; the loop
+// derives a key for each from its text.
 func TestCompareExchange_PutGetDelete(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -122,6 +125,9 @@ func TestCompareExchange_RejectsInvalidRequests(t *testing.T) {
 	}
 }
 
+// The paths in the parameter cmpxchg lead to keys in the document. Three values are included:
+// emails/a (once, despite two spellings), emails/b and the missing key nope. The number 7 is not a
+// key, and rvn-atomic/x is omitted because that prefix marks the atomic guard of a document.
 func TestCompareExchange_IncludedWithDocuments(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

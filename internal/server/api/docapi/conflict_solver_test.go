@@ -74,7 +74,9 @@ func TestConflictSolver_ResolvesByScriptOrToLatest(t *testing.T) {
 		t.Errorf("items merged by the script = %v, want [a b]", got)
 	}
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=carts/2", "")
-	// The script fails for carts/3, and the collection of others/1 has no script.
+	// The script fails for carts/3, and the collection of others/1 has no script. Both therefore
+	// get their latest version, which is the local one, because AddConflictVersion dates its
+	// versions in 2001.
 	for _, id := range []string{"carts/3", "others/1"} {
 		if got := items(id); len(got) != 1 || got[0] != "a" {
 			t.Errorf("%s has %v, want its latest version", id, got)

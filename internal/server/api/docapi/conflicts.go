@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/resolution"
 )
 
-// getConflicts returns the conflicting versions of one document, or of all documents.
+// getConflicts returns all conflicting versions of the document docId or, without that parameter, a
+// page of the conflicting versions of all documents.
 func (h *handler) getConflicts(r *web.Request) error {
 	id := r.Params.Get("docId")
 	start, size, err := r.Page()
@@ -44,8 +45,9 @@ func (h *handler) getConflicts(r *web.Request) error {
 			}
 			largestEtag = v.Etag
 			count++
-			// Report the time by which versions are ranked, which is when the document's body was
-			// written. A person needs that time to compare the versions.
+			// Instead of the version's own modification time, report the time that conflict
+			// resolution compares, which is when the document's body was written. A user who
+			// resolves the conflict needs that time to compare the versions.
 			v.LastModified = docstore.RankTime(&v)
 			r.Buf = v.AppendJSON(r.Buf)
 		}

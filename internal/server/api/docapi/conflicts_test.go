@@ -8,6 +8,10 @@ import (
 )
 
 // Conflicts can be inspected and resolved with plain HTTP requests.
+//
+// After the two puts, the conflict gives the local and the remote version of users/1 the etags 3
+// and 4. While in conflict, users/1 does not count as a document. A put with the merged change
+// vector of both versions resolves the conflict.
 func TestConflicts_CanBeListedAndResolved(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -41,8 +45,8 @@ func TestConflicts_CanBeListedAndResolved(t *testing.T) {
 	n.Want(http.StatusOK, "GET", revisionsPath+"/count?id=users/1", "").WantField(t, 2.0, "RevisionsCount")
 }
 
-// Resolving a conflict keeps revisions as configured. TestConflicts_CanBeListedAndResolved covers
-// the default.
+// Resolving a conflict keeps revisions as configured, here none.
+// TestConflicts_CanBeListedAndResolved covers the default, which keeps them.
 func TestConflicts_LeaveRevisionsAsConfigured(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

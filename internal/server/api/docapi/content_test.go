@@ -8,8 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// A document is returned byte for byte: numbers keep their notation, strings their characters, and
-// properties their order.
+// A document is returned as it was sent: numbers keep their notation, strings their characters, and
+// properties their order. Only white space between tokens is removed, and unnecessary escape
+// sequences are replaced with their characters.
 func TestPutDocument_KeepsContent(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -130,6 +130,8 @@ func decodeCounterOps(v jsondoc.Value) (*database.ChangeCounters, error) {
 	return c, nil
 }
 
+// decodeCounterOp decodes one operation on a counter. The property Delta is the amount of an
+// Increment or the new value of a Put, and defaults to 1.
 func decodeCounterOp(v jsondoc.Value) (op counter.Op, err error) {
 	if v.Kind() != jsondoc.Object {
 		return op, &web.InvalidError{What: "an operation on a counter", JSON: web.Truncate(string(v.Raw())), Want: "a JSON object"}
@@ -225,8 +227,8 @@ func (*bulkRequest) decodeCounters(v jsondoc.Value) (bulkCommand, error) {
 	return bulkCommand{c, func(r *web.Response) { writeCountersResult(r, c) }}, err
 }
 
-// writeCountersResult writes the result of a Counters command. It lists each affected counter that
-// still exists once, with its final value.
+// writeCountersResult writes the result of a Counters command. It has one entry, with the final
+// value, for each counter that the command named and that exists afterwards.
 func writeCountersResult(r *web.Response, c *database.ChangeCounters) {
 	r.Str(`{"Type":"Counters","Id":`)
 	r.Quote(c.Out.ID)

@@ -8,6 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// Results are in the order of the operations or names in the request. A Delete has no result, and a
+// missing counter is null. A name that a GET repeats is returned once, so the names likes, "", x
+// and LIKES give one counter and two nulls.
 func TestCounters_ResultsFollowRequestOrder(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

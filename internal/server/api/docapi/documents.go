@@ -40,7 +40,8 @@ func (h *handler) postDocuments(r *web.Request) error {
 	return h.loadDocuments(r, ids)
 }
 
-// PostedIDs reads the list of IDs in the body.
+// PostedIDs reads the list of IDs in the body's property Ids. A null becomes an empty ID, which
+// matches no document.
 func PostedIDs(r *web.Request) ([]string, error) {
 	body, err := r.ReadObject()
 	if err != nil {
@@ -65,10 +66,15 @@ func PostedIDs(r *web.Request) ([]string, error) {
 }
 
 // loadDocuments responds with one entry for each ID, in the order requested, with null for a
-// missing document. It also writes the includes that the request selects.
+// missing document. It also writes the includes that the request selects. The status is 404 only if
+// a single document was requested, and neither it nor an atomic guard for it exists.
 //
-// The response gets a combined ETag only if it has no compare-exchange values, time series or
-// atomic guards, because that ETag does not cover them.
+// A load of a cluster-wide session gets change vectors that include the documents' atomic guards
+// (see clusterBatch), and the guards that remain for missing documents.
+//
+// The response's ETag is a hash of the returned documents, revisions and counters (see
+// combinedEtag). A response with compare-exchange values, time series or atomic guards gets no
+// ETag, because the hash does not cover them.
 func (h *handler) loadDocuments(r *web.Request, ids []string) error {
 	metadataOnly, err := r.BoolParam("metadataOnly")
 	if err != nil {

@@ -31,6 +31,8 @@ func TestPutDocument_RoundTrips(t *testing.T) {
 	}
 }
 
+// This test covers loads of one and of several IDs, their ETags, and includes. A missing document
+// stays 404 even with the ETag "404 Response", which clients send when they have cached an earlier 404.
 func TestGetDocuments_ByID(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -127,6 +129,8 @@ func TestPutDocument_ChecksIfMatch(t *testing.T) {
 	n.Want(http.StatusNotFound, "GET", apitest.DocsPath+"?id=a", "")
 }
 
+// The server completes an ID that ends in "/" with the etag of the write and the node's tag, and
+// replaces an empty ID with a GUID.
 func TestPutDocument_CompletesIDs(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

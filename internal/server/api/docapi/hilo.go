@@ -7,7 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// getNextHiLo reserves a HiLo range, from which the client generates document IDs.
+// getNextHiLo reserves a HiLo range: a range of numbers from which the client generates document
+// IDs without further requests. In an ID such as "users/17-A", the prefix "users" is the parameter
+// tag, and the suffix "A" is the response's ServerTag.
 func (h *handler) getNextHiLo(r *web.Request) error {
 	tag := r.Params.Get("tag")
 	if tag == "" {
@@ -26,8 +28,9 @@ func (h *handler) getNextHiLo(r *web.Request) error {
 		separator = "/"
 	}
 	lastRangeAt, _ := timestamp.Parse(r.Params.Get("lastRangeAt")) // zero if absent or invalid
-	// Get the server's tag before reserving the range, because HiLoTag may wait for the HiLo
-	// documents of other replicas.
+	// HiLoTag must be called before the range is reserved. It waits for this replica to catch up
+	// with the others, whose HiLo documents may record ranges that this replica does not know of,
+	// and that the new range must not repeat.
 	serverTag, err := h.server.HiLoTag(r.HTTP.Context(), r.DB.Name())
 	if err != nil {
 		return err

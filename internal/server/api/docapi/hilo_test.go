@@ -7,6 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// The client returns its second range, 33 to 64, after using the numbers up to 34, so the third
+// range starts at 35. The document Raven/Hilo/users records the highest number that has been
+// reserved.
 func TestHiLo_ReservesAndReturnsRanges(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

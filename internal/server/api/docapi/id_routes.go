@@ -6,6 +6,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/openapi"
 )
 
+// idRoutes returns the routes for the two sources of IDs, HiLo ranges and identities, and for
+// compare-exchange values, which the cluster stores together with the identities.
 func (h *handler) idRoutes() []web.Route {
 	identity := openapi.Param{"name!", "string", "the identity's name, with or without | at its end"}
 	key := openapi.Param{"key!", "string", "the value's key"}

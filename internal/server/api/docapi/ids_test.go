@@ -10,6 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// IDs with special characters, and IDs of the maximum length of 512 bytes, work on every route and
+// are case-insensitive. "Ⱥ" has two bytes, but its lower-case form has three, so that ID exceeds
+// 512 bytes when its case is folded.
 func TestIDs_RoundTrip(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -31,6 +34,8 @@ func TestIDs_RoundTrip(t *testing.T) {
 	}
 }
 
+// An empty ID becomes a GUID. An ID that ends in "/" gets the etag of the write, here the fourth,
+// and the node's tag. An ID that ends in "|" (%7C) gets the next value of an identity.
 func TestIDs_CompletedByTheServer(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

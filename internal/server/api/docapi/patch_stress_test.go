@@ -31,8 +31,9 @@ func TestPatch_HostileScriptsDoNotBlockOtherClients(t *testing.T) {
 	for i, script := range hostile {
 		attackers.Go(func() {
 			for range rounds {
-				// A single patch runs before it enters the write queue. A patch that follows a put
-				// in the same batch must be run by the writer itself.
+				// A single patch runs its script before it enters the write queue. A patch that
+				// follows a put in the same batch must run inside the write transaction, where it
+				// delays all other writes.
 				n.Want(http.StatusInternalServerError, "PATCH", apitest.DocsPath+"?id=victim", `{"Patch":{"Script":"`+script+`"}}`)
 				n.Want(http.StatusInternalServerError, "POST", bulkDocsPath, fmt.Sprintf(
 					`{"Commands":[{"Type":"PUT","Id":"new/%d","Document":{}},{"Type":"PATCH","Id":"new/%d","Patch":{"Script":"%s"}}]}`, i, i, script))
@@ -78,7 +79,9 @@ func TestPatch_HostileScriptsDoNotBlockOtherClients(t *testing.T) {
 // scripts would run without limits.
 const latencyMax = 5 * time.Second
 
-// BenchmarkPatch runs b.N patches on 1 KB documents over HTTP, 100 per request, from 8 clients.
+// BenchmarkPatch runs b.N patches on 1 KB documents over HTTP, 100 per request, from 8 clients. The
+// script of "assign" takes the fast path of package script. In "engine", the "+ 0" rules the fast
+// path out, so the JavaScript engine runs the script.
 func BenchmarkPatch(b *testing.B) {
 	run := func(name, script string) {
 		b.Run(name, func(b *testing.B) {

@@ -60,7 +60,10 @@ func (h *handler) patchDocument(r *web.Request) error {
 	return nil
 }
 
-// readPatch reads the scripts or the JSON Patch from v, a request body or a batch command, into p.
+// readPatch reads a patch from v, a request body or a batch command, into p. The patch is either
+// the script in the property Patch, with an optional script PatchIfMissing for a document that does
+// not exist, or else a JSON Patch. For a script, readPatch also sets p.Values, through which the
+// script reads compare-exchange values.
 func (h *handler) readPatch(r *web.Request, v jsondoc.Value, p *patch.Request) (err error) {
 	if p.Change, err = scriptField(v, "Patch"); err != nil {
 		return err
@@ -86,8 +89,8 @@ func readJSONPatch(v jsondoc.Value, c *patch.Change) (err error) {
 	return err
 }
 
-// scriptField reads a property of the form {"Script":…,"Values":{…}}. It returns the zero value if
-// the property is absent or null.
+// scriptField reads a property of the form {"Script":…,"Values":{…}}, where Values holds the
+// arguments of the script. It returns the zero value if the property is absent or null.
 func scriptField(v jsondoc.Value, name string) (change patch.Change, err error) {
 	field, ok := v.Field(name)
 	switch {
@@ -123,7 +126,8 @@ func (*bulkRequest) decodeJSONPatch(v jsondoc.Value) (bulkCommand, error) {
 	return bulkCommand{c, func(r *web.Response) { writePatchResult(r, "JsonPatch", c) }}, readJSONPatch(f, &c.In.Change)
 }
 
-// decodePatch decodes a PATCH command of a batch.
+// decodePatch decodes a PATCH command of a batch. Its optional property CreateIfMissing is a
+// document that is stored, without running the script, if the ID does not exist.
 func (b *bulkRequest) decodePatch(v jsondoc.Value) (bulkCommand, error) {
 	c, err := newPatchCommand(v)
 	if err == nil {

@@ -10,6 +10,9 @@ import (
 
 const bulkDocsPath = "/databases/db1/bulk_docs"
 
+// A patch reports its status and the resulting document, in which untouched numbers keep their
+// notation. 9007199254740993, here and in the tests below, is 2^53+1, which would be rounded if it
+// were converted to a JavaScript number.
 func TestPatch_ReportsStatusAndModifiedDocument(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -80,6 +83,8 @@ func TestPatch_ReportsScriptErrors(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "").WantField(t, 1.0, "Results", 0, "v")
 }
 
+// Each patch in a batch works on the result of the commands before it. The first command is a put,
+// which has no PatchStatus, so the list of expected statuses starts with a placeholder.
 func TestBulkDocs_PatchesSeeEarlierCommands(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -160,6 +165,8 @@ func TestJSONPatch_AppliesOperationsAtomically(t *testing.T) {
 	n.Want(http.StatusBadRequest, "PATCH", apitest.DocsPath+"?id=a", `{"JsonPatch":5}`)
 }
 
+// Scripts read and change time series, counters and attachments. A script can read a counter that
+// it has just changed, but reading a time series after changing it is an error.
 func TestPatch_ChangesDocumentExtensions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

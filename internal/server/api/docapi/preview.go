@@ -13,9 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// getPreview returns one page of a table of documents, most recently written first, from one
-// collection or from all. Long values are truncated, so that a page is small regardless of the size
-// of the documents.
+// getPreview returns one page of documents, from one collection or from all, as rows for the Studio
+// to display. The most recently written documents come first. Long values are truncated, so that a
+// page is small regardless of the size of the documents.
 func (h *handler) getPreview(r *web.Request) error {
 	start, size, err := r.Page()
 	if err != nil {
@@ -87,7 +87,8 @@ type previewTable struct {
 	truncated []string // paths of the truncated values in the current row; reused
 }
 
-// writeRow appends the row for doc.
+// writeRow appends the row for doc. The row's property Cut lists the columns whose values were
+// truncated or replaced with null.
 func (p *previewTable) writeRow(r *web.Response, doc *docstore.Document) {
 	r.Str(`{"Id":`)
 	r.Quote(doc.ID)
@@ -128,8 +129,8 @@ func (p *previewTable) writeRow(r *web.Response, doc *docstore.Document) {
 	r.Str(`]}`)
 }
 
-// writeCell appends one value. A long string is truncated, and a long object or array is replaced
-// with null.
+// writeCell appends one value, preceded by a comma unless cellIndex is 0. A long string is
+// truncated, and a long object or array is replaced with null.
 func (p *previewTable) writeCell(r *web.Response, i int, path string, value jsondoc.Value) {
 	r.Comma(i)
 	r.Quote(path)

@@ -32,6 +32,8 @@ func TestSchema_ReportsTypesAndSamples(t *testing.T) {
 	}
 }
 
+// Values are limited to 256 bytes: a longer string is truncated, here to 128 two-byte characters,
+// and a longer array becomes null. Cut lists both.
 func TestPreview_ReturnsPagedRowsWithTruncatedValues(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -74,6 +76,9 @@ func TestPreview_ReturnsPagedRowsWithTruncatedValues(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", studioCollectionsPath+"preview?"+strings.Repeat("column=a&", 129), "").WantError(t, "BadRequestException", "at most 128")
 }
 
+// The sample has 64 of the collection's 200 documents, including the oldest and the newest. The
+// expected value for each field is the list of its types, followed by the number of sampled
+// documents that have the field.
 func TestFields_ListsSampledFields(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -11,8 +11,10 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// decodeReadSet decodes the property ReadSet of a batch, which lists what the client read before
-// writing. present is false if there is none.
+// decodeReadSet decodes the property ReadSet of a batch, which lists the documents, ID prefixes and
+// collections that the client read. The batch is applied only if none of them has changed since.
+// Documents are compared by change vector; prefixes and collections need the property State, which
+// identifies the snapshot that the client read. present is false if the batch has no read set.
 func decodeReadSet(r *web.Request, body jsondoc.Value) (reads database.ReadSet, present bool, err error) {
 	v, ok := body.Field("ReadSet")
 	if !ok || v.Kind() == jsondoc.Null {
@@ -105,7 +107,8 @@ func decodeStateEtag(r *web.Request, v jsondoc.Value) (etag int64, err error) {
 	return etag, nil
 }
 
-// WriteReadSetConflict appends to an error body the parts of a read set that have changed.
+// WriteReadSetConflict appends to an error body the property Moved, which lists the parts of a read
+// set that have changed.
 func WriteReadSetConflict(r *web.Request, e *database.ReadSetChangedError) {
 	// Repeat the first document at the top level, for clients that only understand a conflict on a
 	// single document.

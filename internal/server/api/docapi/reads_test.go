@@ -9,6 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// This test lists 30 documents with ordinary, empty, huge and invalid values of the parameters for
+// paging and filtering. The default page size is 25. The last requests try such values on queries.
 func TestGetDocuments_AppliesPagingParameters(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -63,6 +65,9 @@ func TestGetDocuments_AppliesPagingParameters(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", queriesPath+"?&query=from+P&start=1;2", "").WantError(t, "BadRequestException", `"1;2"`)
 }
 
+// Each call of wantIncludes gives the include parameters and the IDs of all documents that they
+// must include. Paths that are malformed, or that lead to no ID of another existing document,
+// include nothing and are not errors.
 func TestGetDocuments_Includes(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -103,6 +108,10 @@ func TestGetDocuments_Includes(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a&include=one", "", "If-None-Match", etag)
 }
 
+// Reads honor If-None-Match, including weak ETags and lists. Writes honor If-Match, in which an
+// empty change vector requires that the document does not exist, and only an unquoted * is the
+// wildcard. The test ends with Known-Raft-Index, the Raft index that the node must have applied
+// before it serves the request.
 func TestDocuments_HonorConditionalHeaders(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -12,8 +12,11 @@ import (
 )
 
 // readIdempotency reads the write ID that makes a request safe to retry, and returns nil if there
-// is none. After the write has run, respond is called to render the response that is stored in its
-// receipt.
+// is none. A write ID is the name that the client gives itself, a slash, and the sequence number of
+// the write. A retry also lists the nodes that may have received an earlier attempt
+// (web.TriedHeader).
+//
+// After the write has run, respond is called to render the response that is stored in its receipt.
 func readIdempotency(r *web.Request, respond func(*web.Response)) (*database.Idempotency, error) {
 	if r.Header[web.WriteIDHeader] == nil {
 		return nil, nil
@@ -47,7 +50,9 @@ func readIdempotency(r *web.Request, respond func(*web.Response)) (*database.Ide
 	}, nil
 }
 
-// respondWithReceipt responds to a write with the response stored in its receipt.
+// respondWithReceipt responds to a write with the response stored in its receipt, and with the
+// write's position, which the client can use to read its own write on another node. It returns an
+// error for the retry of a write whose response was too large to store.
 func respondWithReceipt(r *web.Request, idempotency *database.Idempotency) error {
 	if idempotency.Out.Response == nil {
 		return fault.Errorf(fault.TooLarge,

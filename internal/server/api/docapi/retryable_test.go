@@ -21,8 +21,12 @@ const (
 	incrementedDocPath = apitest.DocsPath + "?id=a"
 )
 
-// A retry with the same write ID gets the stored response and changes nothing. The writer's one
-// receipt is kept during receipt.Retention (0 removed), and deleted after it (1 removed).
+// A retry with the same write ID gets the stored response and changes nothing. The write ID "w/1"
+// is write 1 of the client w. Only a client's last write has a receipt, so write 1 is rejected
+// after write 2.
+//
+// The final loop advances the clock: CleanReceipts removes no receipt within receipt.Retention, and
+// removes the receipt of w after it.
 func TestWriteID_AppliesAWriteOnce(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -49,6 +53,10 @@ func TestWriteID_AppliesAWriteOnce(t *testing.T) {
 	n.CheckStorage()
 }
 
+// Besides malformed headers and routes without write IDs, this test covers two retries that cannot
+// be served. A put that generates its document ID is refused with 425 if another node (b) may have
+// run it, because a second run would create a second document. A retry is refused with 413 if the
+// first response was too large to store.
 func TestWriteID_RejectsInvalidAndUnsupportedUses(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -36,7 +36,8 @@ func (h *handler) postRevertDocuments(r *web.Request) error {
 	return nil
 }
 
-// revertProgress is the progress report and the final result of a point-in-time revert.
+// revertProgress is the progress report and the final result of a point-in-time revert. Warnings is
+// always empty.
 type revertProgress struct {
 	ScannedRevisions, ScannedDocuments, RevertedDocuments int64
 	Warnings                                              map[string]string
@@ -78,7 +79,7 @@ func (h *handler) postRevert(r *web.Request) error {
 }
 
 // removalProgress is the progress report and the final result of enforcing the revisions
-// configuration.
+// configuration. Warnings is always empty.
 type removalProgress struct {
 	ScannedDocuments, RemovedRevisions int64
 	Warnings                           map[string]string
@@ -134,7 +135,9 @@ func (h *handler) deleteRevisions(r *web.Request) error {
 	}
 	n, err := history.Delete(r.HTTP.Context(), r.DB, ids, filter)
 	if err == nil {
-		// Apply the write concern even if an earlier attempt left nothing to delete.
+		// This request may be a retry that wrote nothing, because an earlier attempt had already
+		// deleted the revisions. The write concern must still wait for those deletions to be
+		// replicated.
 		err = r.DB.TrackCommitted(r.HTTP.Context())
 	}
 	if err != nil {

@@ -8,6 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// This test reverts a document to a revision, and then deletes revisions by change vector and by
+// document. Of the two routes that run as operations, it only checks that they start; they are
+// given nothing to change.
 func TestRevisions_RevertDocumentsAndDeleteRevisions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

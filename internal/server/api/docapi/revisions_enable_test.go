@@ -64,8 +64,9 @@ func TestRevisions_KeepTheStateBeforeTheFirstChange(t *testing.T) {
 	}
 }
 
-// When revisions are enabled again after a pause, the last version written in the pause is saved as
-// a revision. A version that already has a revision does not get a second revision.
+// When revisions are disabled and later enabled again, the last version written while they were
+// disabled (4, but not 3) is saved as a revision. A version that already has a revision does not
+// get a second revision. With a limit of 0 revisions, the next put leaves none at all.
 func TestRevisions_KeepLastVersionWrittenWhileDisabled(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

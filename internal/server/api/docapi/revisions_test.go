@@ -62,6 +62,8 @@ func TestRevisions_ConfigurationAppliesToSubsequentWrites(t *testing.T) {
 	stats.WantField(t, 3.0, "CountOfRevisionDocuments")
 }
 
+// A revision can be loaded by a date at which it was current. The bin lists the deleted documents
+// that still have revisions, until they are created again.
 func TestRevisions_LoadByDateAndListBin(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -168,6 +170,9 @@ func TestGetDocuments_IncludesRevisions(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", apitest.DocsPath+"?id=a&revisionsBefore=soon", "").WantError(t, "BadRequestException", "revisionsBefore")
 }
 
+// A query can include revisions by a path to change vectors, with or without alias and quotes, or
+// by a query parameter that holds paths or a change vector. The second loop has includes that are
+// rejected: an invalid date, and includes in a query with group by.
 func TestQueries_IncludeRevisionsByPath(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -26,7 +26,8 @@ type handler struct {
 }
 
 // Routes returns the routes for documents, batches, document extensions, compare-exchange values
-// and changes.
+// and change notifications. Type names in their bodies and responses, such as Decided and Kept,
+// refer to the shared types in schemas.go of package api.
 func Routes(env *web.Env) []web.Route {
 	h := &handler{
 		env:        env,
@@ -50,7 +51,8 @@ func Routes(env *web.Env) []web.Route {
 	)
 }
 
-// Descriptions of query parameters that several routes share.
+// Descriptions of query parameters that several routes share. The document ID is called id in some
+// routes and docId in others. A "!" marks a required parameter.
 var (
 	documentIDParam = openapi.Param{"id!", "string", "the document ID"}
 	docIDParam      = openapi.Param{"docId!", "string", "the document ID"}

@@ -11,7 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// postSnapshot opens a leased snapshot of the latest committed state.
+// postSnapshot opens a snapshot of the latest committed state, and returns a token with which later
+// requests read from it (web.SnapshotHeader). The snapshot is leased: it closes by itself after the
+// requested time unless the client extends the lease.
 func (h *handler) postSnapshot(r *web.Request) error {
 	duration, err := leaseDuration(r)
 	if err != nil {

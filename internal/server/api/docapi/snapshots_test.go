@@ -11,8 +11,12 @@ import (
 )
 
 // Every read with a snapshot token sees the state at the time the snapshot was opened. In that
-// state, v is 1 everywhere, the series has one entry, and users/2 exists but users/3 does not. In
-// the latest state, v is 2, the series has two entries, and users/3 exists but users/2 does not.
+// state, the field v is 1 in every document, the series has one entry, and users/2 exists but
+// users/3 does not. In the latest state, v is 2, the series has two entries, and users/3 exists but
+// users/2 does not.
+//
+// The variable v therefore serves as the expected number of entries too. The sum in the last
+// request yields 404 if status is 200, and 200 if it is 404.
 func TestSnapshot_AppliesToEveryReadRoute(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -90,7 +94,7 @@ func TestSnapshot_ExpiredTokenIsAnError(t *testing.T) {
 	n.Want(http.StatusOK, "PUT", apitest.SnapshotsPath+"?seconds=30", "", expiringSnapshot...)
 	n.ClockOffset.Add(int64(20 * time.Second))
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=a", "", expiringSnapshot...)
-	// The extension is capped at 30 s after the snapshot was opened.
+	// A snapshot cannot be extended beyond 30 s after it was opened.
 	n.Want(http.StatusOK, "PUT", apitest.SnapshotsPath+"?seconds=30", "", expiringSnapshot...)
 	n.ClockOffset.Add(int64(time.Second))
 	wantSnapshotEnded(expiringSnapshot)
@@ -129,7 +133,8 @@ func TestSnapshot_RejectedOnUnsupportedRoutes(t *testing.T) {
 	resp.WantField(t, 400.0, "Results", 0, "StatusCode")
 }
 
-// A batch commits only if nothing in its read set has changed. Otherwise, the error lists
+// A batch commits only if nothing has changed in its read set: the documents, ID prefixes and
+// collections that the client declares to have read. Otherwise, the error's property Moved lists
 // everything that has changed.
 func TestBulkDocs_RejectsBatchIfReadSetChanged(t *testing.T) {
 	t.Parallel()

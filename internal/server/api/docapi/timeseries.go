@@ -136,10 +136,15 @@ func requiredDocID(r *web.Request) (string, error) {
 
 // seriesQuery holds the parameters that all time series reads share.
 type seriesQuery struct {
-	id                     string
-	start, remaining       int // entries still to skip and still to return; reduced as ranges are written
-	paged                  bool
-	perNode                bool // whether to include each node's contribution to an incremental series
+	id               string
+	start, remaining int // entries still to skip and still to return; reduced as ranges are written
+	// whether the request limits the entries with start or pageSize
+	paged bool
+	// perNode selects whether to include each node's contribution to an incremental series, whose
+	// values are the sums of the increments made on all nodes.
+	perNode bool
+	// whether to include the series' own document, and the documents whose IDs are tags of the
+	// entries
 	withDocument, withTags bool
 }
 

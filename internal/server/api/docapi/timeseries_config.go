@@ -15,7 +15,8 @@ func (h *handler) getTimeSeriesConfiguration(r *web.Request) error {
 	return h.writeRecordField(r, "TimeSeries")
 }
 
-// postTimeSeriesConfiguration replaces the time series configuration.
+// postTimeSeriesConfiguration replaces the time series configuration. It takes the same lock as
+// updateSeriesConfiguration, so that a concurrent update does not write the old configuration back.
 func (h *handler) postTimeSeriesConfiguration(r *web.Request) error {
 	text, err := r.ReadRawObject()
 	if err != nil {
@@ -32,9 +33,10 @@ func (h *handler) postTimeSeriesConfiguration(r *web.Request) error {
 	return h.putSeriesConfiguration(r, c)
 }
 
-// putTimeSeriesPolicy adds a policy, or replaces the policy with the same name. The reserved name
-// timeseries.RawPolicyName selects the raw policy, which sets the retention of the original entries
-// instead of a rollup.
+// putTimeSeriesPolicy adds a policy to a collection, or replaces the policy with the same name. A
+// policy defines a rollup, a series that aggregates entries over fixed intervals, and how long it
+// is retained. The reserved name timeseries.RawPolicyName selects the raw policy, which sets the
+// retention of the original entries instead.
 func (h *handler) putTimeSeriesPolicy(r *web.Request) error {
 	text, err := r.ReadRawObject()
 	if err != nil {
@@ -67,7 +69,8 @@ func (h *handler) deleteTimeSeriesPolicy(r *web.Request) error {
 	})
 }
 
-// postTimeSeriesNames sets the names of the values of a time series.
+// postTimeSeriesNames gives names to the values of a time series' entries. It replaces existing
+// names only if the property Update is set.
 func (h *handler) postTimeSeriesNames(r *web.Request) error {
 	text, err := r.ReadRawObject()
 	if err != nil {

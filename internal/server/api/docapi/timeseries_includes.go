@@ -15,7 +15,8 @@ import (
 const allSeries = "@all_timeseries"
 
 // seriesInclude selects the part of a time series to include with each loaded document: a time
-// range, the most recent period, or the most recent entries.
+// range, the most recent period, or the most recent entries. The most recent period ends at the
+// last entry of the series, not at the current time.
 type seriesInclude struct {
 	requestedRange
 	lastPeriod timeseries.TimeValue // length of the most recent period; zero if unused
@@ -51,6 +52,8 @@ func decodeRangeInclude(name string, rest web.Params) (seriesInclude, error) {
 	return seriesInclude{requestedRange: rng}, err
 }
 
+// decodeTimeInclude decodes an include of the most recent period. The unit None selects the whole
+// series.
 func decodeTimeInclude(name string, rest web.Params) (seriesInclude, error) {
 	n, err := parseLastValue(rest, "timeType", "timeValue")
 	include := seriesInclude{requestedRange: requestedRange{name: name}, lastPeriod: timeseries.TimeValue{Value: int32(n)}}

@@ -82,7 +82,8 @@ func writeSeriesRange(r *web.Request, tx *storage.ReadTx, q *seriesQuery, rng re
 
 // coveredRange returns the part of rng for which the written entries are complete. Clients cache
 // the entries and do not request that part again, so it must exclude any entry that paging left
-// out. For an empty page, it is the gap between the neighboring entries.
+// out. For an empty page, it is the gap between the neighboring entries: from one millisecond after
+// the preceding entry to one millisecond before the following one.
 //
 // total is the number of entries in rng, and skipped is the number of them that precede the page.
 func (w *seriesWriter) coveredRange(view timeseries.View, rng requestedRange, skipped, total int) (requestedRange, error) {
@@ -139,7 +140,8 @@ func (w *seriesWriter) writeEntries(view timeseries.View, rng requestedRange) er
 	return nil
 }
 
-// writeSums appends the entries of an incremental series, with each node's contribution.
+// writeSums appends the entries of an incremental series. Each has the sums of the increments made
+// on all nodes, and each node's contribution.
 func (w *seriesWriter) writeSums(view timeseries.View, rng requestedRange) error {
 	seen := 0
 	for sum, err := range view.Sums(rng.from, rng.to) {
@@ -179,6 +181,8 @@ func (w *seriesWriter) writeEntry(e timeseries.Entry, nodes map[string][]float64
 	w.Str(`}`)
 }
 
+// writeNodeValues appends the contributions to an entry of an incremental series. nodes is keyed by
+// node tag. Each JSON key is that tag, a hyphen and the database ID of this replica.
 func (w *seriesWriter) writeNodeValues(nodes map[string][]float64) {
 	w.Str(`,"NodeValues":{`)
 	first := true

@@ -44,6 +44,10 @@ func TestTimeSeries_AppendReadDelete(t *testing.T) {
 	n.Want(http.StatusOK, "GET", "/databases/db1/stats/detailed", "").WantField(t, 1.0, "CountOfTimeSeriesDeletedRanges")
 }
 
+// One page runs across the requested ranges: start=1&pageSize=2 returns the second entry of HR and
+// the first of its copy "B P", and omits the third range. The test also reads an incremental series
+// (prefix "INC:"), whose increments at the same time are summed into one entry with the tag
+// "TC:INC".
 func TestTimeSeries_PagingSpansRanges(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -107,7 +111,8 @@ func TestTimeSeries_PagesReportCoveredRange(t *testing.T) {
 		`{"Id":"users/1","Values":{"HR":[`+middleEntry+`"From":"2024-01-01T00:01:00.0000000Z","To":"2024-01-01T00:01:00.0000000Z","TotalResults":1}]}}`)
 }
 
-// Clients can also append to and delete from rollup series.
+// Clients can also append to and delete from rollup series. A rollup is named after the original
+// series and a policy, joined by "@", and has six aggregates for each original value.
 func TestTimeSeries_AcceptsWritesToRollups(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -121,6 +126,10 @@ func TestTimeSeries_AcceptsWritesToRollups(t *testing.T) {
 	got.WantField(t, 1.0, "TotalResults")
 }
 
+// Besides malformed entries and missing parameters, this test covers the rules for special names.
+// The name of a rollup has exactly one "@" followed by a policy, and its entries have six values
+// for each original value. A series accepts increments instead of appends exactly if its name
+// begins with "INC:".
 func TestTimeSeries_RejectsInvalidInput(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -95,8 +95,9 @@ func (h *handler) queriesWithoutValues() []render.DatabaseQueries {
 	return list
 }
 
-// serveDebugPackage responds with the archive that fill builds, or with only a list of its files if
-// the parameter list is set. subject becomes part of the file name.
+// serveDebugPackage responds with the archive that fill builds. If the query parameter "list" is
+// true, it responds with only the names and descriptions of the files. subject becomes part of the
+// archive's file name.
 func (h *handler) serveDebugPackage(r *web.Request, subject string, fill func(*debugPackage)) error {
 	p := debugPackage{handler: h, request: r}
 	listOnly, err := r.BoolParam("list")
@@ -124,7 +125,8 @@ type debugPackage struct {
 	request *web.Request
 	archive *zip.Writer // nil if files are only listed
 	listed  []listedFile
-	err     error
+	// the error that aborted the archive; no more files are added once it is set
+	err error
 }
 
 // listedFile is an entry in the list of a debug package's files. Holds describes the contents.

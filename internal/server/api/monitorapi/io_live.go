@@ -7,10 +7,12 @@ import (
 )
 
 // getLiveIOMetrics streams the I/O events of a database's environments over a WebSocket: first the
-// buffered events, then new events as they occur.
+// buffered events, then new events as they occur. An event describes one finished disk operation,
+// such as a write or a sync.
 //
-// The feed polls the recorders, so they need no list of subscribers. If the client is too slow, a
-// message reports how many events it missed.
+// Each environment buffers its events in an iometrics.Recorder. The feed polls these recorders, so
+// they need no list of subscribers. If the client is too slow, a message reports how many events it
+// missed.
 func (h *handler) getLiveIOMetrics(r *web.Request) error {
 	f := ioFeed{db: r.DB, lastSent: map[*iometrics.Recorder]uint64{}}
 	return h.env.ServeFeed(r, &web.Feed{Poll: f.sendNew, KeepAlive: f.keepAlive, Done: r.DB.Closing(), CloseReason: web.DatabaseClosing})
@@ -19,7 +21,7 @@ func (h *handler) getLiveIOMetrics(r *web.Request) error {
 // ioFeed tracks which I/O events one client has received.
 type ioFeed struct {
 	db       *database.DB
-	lastSent map[*iometrics.Recorder]uint64 // sequence number of the last event sent
+	lastSent map[*iometrics.Recorder]uint64 // sequence number of the last event that was sent or reported as lost
 	events   []iometrics.Event              // reused buffer
 	message  web.Response                   // reused buffer
 }
@@ -35,9 +37,9 @@ func (f *ioFeed) sendNew(send web.SendFunc) error {
 }
 
 // buildMessage builds a message from the next events, and reports whether there were any. If
-// includeIdle is set, it also lists environments without new events, with their running operations.
-// Otherwise the client would never see an operation that hangs, because an operation produces its
-// event only when it ends.
+// includeIdle is set, it also lists environments without new events, with their running disk
+// operations. Otherwise the client would never see a disk operation that hangs, because its event
+// is produced only when it ends.
 func (f *ioFeed) buildMessage(includeIdle bool) (hasEvents bool) {
 	// A new map drops the environments that no longer exist.
 	lastSent := make(map[*iometrics.Recorder]uint64, len(f.lastSent))
@@ -72,8 +74,8 @@ func (f *ioFeed) buildMessage(includeIdle bool) (hasEvents bool) {
 	return hasEvents
 }
 
-// keepAlive sends a message even if there are no new events, so that the client sees the operations
-// in progress.
+// keepAlive sends a message even if there are no new events, so that the client sees the disk
+// operations in progress.
 func (f *ioFeed) keepAlive(send web.SendFunc) error {
 	f.buildMessage(true)
 	return send(f.message.Buf)

@@ -60,7 +60,8 @@ func dialLive(n *apitest.Node) *liveClient {
 	return &liveClient{conn: conn}
 }
 
-// readMessage reads one message.
+// readMessage reads one message and updates the fields of c. It returns an error if an event is out
+// of sequence or does not belong to the documents environment.
 func (c *liveClient) readMessage(ctx context.Context) error {
 	_, text, err := c.conn.Read(ctx)
 	if err != nil {

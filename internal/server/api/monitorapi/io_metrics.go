@@ -133,7 +133,8 @@ func writeDurations(r *web.Response, sum, longest time.Duration, count uint64) {
 	writeDuration(r, `,"MaxDuration":`, longest)
 }
 
-// writeHistogram appends the non-empty buckets of h.
+// writeHistogram appends the non-empty buckets of h, each with its upper bound in milliseconds as
+// the property Below.
 func writeHistogram(r *web.Response, h *iometrics.Histogram) {
 	r.Str(`,"Histogram":[`)
 	first := true

@@ -25,7 +25,9 @@ func ioRecorder(n *apitest.Node) *iometrics.Recorder {
 }
 
 // TestIOMetrics_MatchRecorder checks that a put appears as a journal write, both in the totals and
-// in the events of the journal file.
+// in the events of the journal file. The put's journal record takes 4096 bytes, and SlowAfter is in
+// milliseconds. The other events, at least 20 in all, come from creating the database. pageSize=1
+// must return only the newest event.
 func TestIOMetrics_MatchRecorder(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -20,7 +20,9 @@ import (
 )
 
 // TestJobs_ReportRuns runs in a synctest bubble, without a network, so that the time of each run is
-// deterministic.
+// deterministic. The bubble's clock starts at 2000-01-01T00:00:00Z. Expiration is enabled one
+// second later, runs at once, and is due again after 100 seconds. The test compares only the
+// entries of the jobs Expiration and Refresh, which it cuts out of the response.
 func TestJobs_ReportRuns(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -63,6 +65,8 @@ func TestJobs_ReportRuns(t *testing.T) {
 	})
 }
 
+// Unlike TestJobs_ReportRuns, this test sends its request through apitest.Node, which checks the
+// response against the route's description.
 func TestJobs_AreListed(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/logbuffer"
 )
 
-// logConfiguration is the log configuration that clients read and write. CurrentMode is the mode in
-// effect, and Mode is the mode from the settings, which applies again after a restart.
+// logConfiguration is the log configuration that clients read and write. A mode is the protocol's
+// name for a log level (see logbuffer.Modes). CurrentMode is the mode in effect, and Mode is the
+// mode from the settings, which applies again after a restart.
 //
 // Logs go to standard error, so their retention is up to the program that collects them. The
 // retention properties are stored and returned, but have no effect.
@@ -25,7 +26,9 @@ type logConfiguration struct {
 	Compress      bool
 }
 
-// getLogConfiguration returns the log configuration.
+// getLogConfiguration returns the log configuration. CurrentMode is the most verbose mode whose
+// messages are all logged at the current level. RetentionTime is reported as three days until a
+// client sets it.
 func (h *handler) getLogConfiguration(r *web.Request) error {
 	var c logConfiguration
 	if stored := h.logConfig.Load(); stored != nil {
@@ -79,10 +82,12 @@ type logLine struct {
 	Text  string
 }
 
-// getLogWatch streams log lines over a WebSocket, starting with the buffered lines, regardless of
-// the log level.
+// getLogWatch streams log lines over a WebSocket, starting with the buffered lines. It sends all
+// lines of level Info and above, even if the log mode keeps them from standard error.
 func (h *handler) getLogWatch(r *web.Request) error {
-	_, lastSent := h.logs.Lines().Since(0, 0, nil) // Start at the oldest buffered line.
+	// Start at the oldest buffered line. The number of lines lost since the start is the sequence
+	// number of the line before it.
+	_, lastSent := h.logs.Lines().Since(0, 0, nil)
 	var list []logbuffer.Line
 	return h.env.ServeFeed(r, &web.Feed{Done: h.server.Closing(), CloseReason: web.ServerClosing, Poll: func(send web.SendFunc) error {
 		for {
@@ -106,7 +111,8 @@ func (h *handler) getLogWatch(r *web.Request) error {
 	}})
 }
 
-// getLogDownload returns a ZIP archive with the buffered log lines in a time range.
+// getLogDownload returns a ZIP archive with the buffered log lines in a time range. By default the
+// range ends an hour from now, so that it includes the newest lines.
 func (h *handler) getLogDownload(r *web.Request) error {
 	from, err := timeParam(r, "from", time.Time{})
 	if err != nil {

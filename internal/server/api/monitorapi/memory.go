@@ -11,9 +11,11 @@ import (
 
 // memoryPart is one line of the memory breakdown in a response.
 type memoryPart struct {
-	name     string
-	bytes    int64
-	inMemory bool // whether the part counts as resident memory, except for its untouched pages
+	name  string
+	bytes int64
+	// inMemory is true if the part counts toward resident memory. The runtime's parts also include
+	// pages that are mapped but not resident; their total is memory.Report.UntouchedBytes.
+	inMemory bool
 }
 
 func memoryParts(m memory.Report) []memoryPart {
@@ -31,7 +33,9 @@ func memoryParts(m memory.Report) []memoryPart {
 	}
 }
 
-// getMemoryStats returns a breakdown of the memory usage of this process.
+// getMemoryStats returns a breakdown of the memory usage of this process, in bytes; memory.Report
+// describes the parts. Explained is the sum of the resident parts minus Untouched, and should be
+// close to Resident.
 func (h *handler) getMemoryStats(r *web.Request) error {
 	report := h.monitor.MemoryReport()
 	r.IntField(`{"Resident":`, report.ResidentBytes)
@@ -65,6 +69,8 @@ func (h *handler) getMemoryStats(r *web.Request) error {
 	return nil
 }
 
+// writeMemoryStatus appends the memory limit and how close the process is to it. Changes lists the
+// recent changes of Severity, and TimesGivenBack counts how often memory was released after a peak.
 func writeMemoryStatus(r *web.Response, limit memory.Limit, s memory.Status, space memory.AddressSpace) {
 	r.IntField(`,"Limit":{"Bytes":`, limit.Bytes)
 	r.Str(`,"Source":`)
@@ -107,6 +113,8 @@ func writeDatabaseMemory(r *web.Response, list []monitor.DatabaseMemory) {
 	r.Str(`]`)
 }
 
+// writeMemoryProfile appends the cache sizes and limits, in bytes, that were chosen for the amount
+// of memory. memory.Profile describes each of them.
 func writeMemoryProfile(r *web.Response, p memory.Profile) {
 	r.IntField(`,"Profile":{"FlushAbove":`, p.FlushAboveBytes)
 	r.IntField(`,"MaxUnflushed":`, p.MaxUnflushedBytes)

@@ -31,8 +31,10 @@ type nodeMetrics struct {
 }
 
 type processorMetrics struct {
-	Cores            int
-	Process, Machine *float64 // fraction of all cores, from 0 to 1; nil if the OS does not report it
+	Cores int
+	// CPU usage of this process and of the whole machine, as a fraction of all cores from 0 to 1;
+	// nil if the OS does not report it
+	Process, Machine *float64
 }
 
 type memoryMetrics struct {
@@ -171,7 +173,7 @@ type processSampleMetrics struct {
 	runtimeMetrics
 }
 
-// getStatsHistory returns the CPU and memory usage of the process over the last 30 minutes.
+// getProcessHistory returns the CPU and memory usage of the process over the last 30 minutes.
 func (h *handler) getStatsHistory(r *web.Request) error {
 	history := struct{ Results []processSampleMetrics }{[]processSampleMetrics{}}
 	var prev monitor.CPUTimes
@@ -202,6 +204,9 @@ func sampleMemory(s *monitor.Service) memoryMetrics {
 	return m
 }
 
+// sampleRequests computes the rates and latencies of the requests that finished since the previous
+// sample, which was taken the given number of seconds ago. The latencies cover only the requests in
+// the histogram, which leaves out WebSockets.
 func (c *metricsCache) sampleRequests(metrics *requestMetrics, t *Traffic, seconds float64) {
 	cur, prev := t.currentTotals(), c.prevRequests
 	c.prevRequests = cur
@@ -221,8 +226,10 @@ func (c *metricsCache) sampleRequests(metrics *requestMetrics, t *Traffic, secon
 	metrics.P99 = web.Milliseconds(cur.histogram.Quantile(0.99))
 }
 
-// sampleIO computes the disk I/O rates of the open databases since the previous sample. The I/O of
-// a database that was closed in the meantime is omitted.
+// sampleIO computes the disk I/O rates of the open databases since the previous sample, from the
+// difference of their totals. When a database has been closed in the meantime, its totals drop out
+// and the difference is too small, or even negative. A kind of operation whose count has not grown
+// is therefore omitted, and the other values are clamped at 0.
 func (c *metricsCache) sampleIO(metrics *nodeMetrics, databases []*database.DB, seconds float64) {
 	cur := map[iometrics.Kind]iometrics.Totals{}
 	for _, db := range databases {

@@ -11,6 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// Three clients watch the traffic: one watches all requests, one only the requests to the database
+// "other", and one never reads, which must not delay the others.
 func TestTrafficWatch_ReportsEveryRequest(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithFastFeeds(t)
@@ -119,6 +121,8 @@ func TestLiveStats_FollowIndexes(t *testing.T) {
 	<-response
 }
 
+// The expected strings hold a setting's value, default and source, separated by spaces. The
+// password is masked and has an empty default.
 func TestSettings_ReportSource(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Cluster.OperationTimeoutInSec=7")
@@ -154,7 +158,8 @@ func TestSettings_ReportSource(t *testing.T) {
 	}
 }
 
-// Settings that a database overrides take effect the next time that it is loaded.
+// Settings that a database overrides take effect the next time that it is loaded. An override that
+// cannot apply to a database, here DataDir, is accepted and listed as well.
 func TestSettings_DatabaseOverridesApplyAfterReload(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -179,7 +184,9 @@ func TestSettings_DatabaseOverridesApplyAfterReload(t *testing.T) {
 	n.Want(http.StatusInternalServerError, "PATCH", apitest.DocsPath+"?id=a", twentySteps).WantError(t, "JavaScriptException", "10 steps")
 }
 
-// The debug package must contain every file that it lists, and no document or secret.
+// The debug package must contain every file that it lists, and no document or secret. The files of
+// a database that does not exist hold an error message. The binary heap profile is not searched for
+// leaks.
 func TestInfoPackage_OmitsDocumentsAndSecrets(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -8,8 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// getPerfMetrics returns metrics about a database's transactions and the batches of commands that
-// they committed, and the recorded write stalls.
+// getPerfMetrics returns metrics about a database's transactions, batches and write stalls. A batch
+// here is one group commit: the queued commands that were committed together (see
+// database.BatchRun). A stall is a slow batch, which delayed the writes queued after it.
 func (h *handler) getPerfMetrics(r *web.Request) error {
 	stats, err := r.DB.Stats()
 	if err != nil {
@@ -58,7 +59,8 @@ func writeBatchRun(r *web.Response, run database.BatchRun) {
 }
 
 // getTransactionInfo lists the open transactions in the environments of a database. The property
-// Readers lists the requests and snapshots that have held a state of the database for a long time.
+// Readers lists the long-lived snapshots: leased ones, and the snapshots of requests with slow
+// clients.
 func (h *handler) getTransactionInfo(r *web.Request) error {
 	r.Str(`{"Environments":[`)
 	for i, env := range r.DB.Environments() {
@@ -85,6 +87,8 @@ func (h *handler) getTransactionInfo(r *web.Request) error {
 	return nil
 }
 
+// writeTransaction appends a write transaction, or all read transactions on one snapshot.
+// storage.Transaction describes the values.
 func writeTransaction(r *web.Response, tx storage.Transaction) {
 	r.Str(`{"Kind":`)
 	r.Quote(tx.Kind.String())

@@ -39,8 +39,11 @@ func (h *handler) getDetailedStats(r *web.Request) error {
 	})
 }
 
-// writeStats appends the database statistics as a JSON object, without the closing brace. Features
-// that this version does not have are reported as 0.
+// writeStats appends the database statistics as a JSON object, without the closing brace, and
+// returns them. Features that this version does not have are reported as 0.
+//
+// CountOfDocumentsConflicts is the number of documents in conflict, and CountOfConflicts is the
+// number of their conflicting versions.
 func writeStats(r *web.Request) (database.Stats, error) {
 	stats, err := r.DB.Stats()
 	if err != nil {
@@ -112,7 +115,8 @@ func (h *handler) getDetailedCollectionStats(r *web.Request) error {
 }
 
 // writeCollections appends the total counts and an object with a property for each collection that
-// has documents. It calls writeValue to append the value of that property.
+// has documents. It calls writeValue to append the value of that property. Unlike in writeStats,
+// CountOfConflicts is the number of documents in conflict.
 func writeCollections(r *web.Request, writeValue func(docstore.CollectionStats)) error {
 	return r.View(func(tx *storage.ReadTx) error {
 		list, err := r.DB.Store().Collections(tx)

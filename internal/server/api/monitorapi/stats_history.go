@@ -6,7 +6,7 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// getDatabaseHistory returns the samples of a database's counters from the last few minutes: its
+// getDatabaseHistory returns the samples of a database's activity from the last few minutes: its
 // last etag, the number of documents indexed and its size on disk.
 func (h *handler) getDatabaseHistory(r *web.Request) error {
 	type sample struct {

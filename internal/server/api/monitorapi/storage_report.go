@@ -16,13 +16,15 @@ type environmentReport struct {
 	Report storageReport
 }
 
-// storageReport is the JSON form of a storage.Report.
+// storageReport is the JSON form of a storage.Report. A structure is a tree, or the set of sections
+// that holds the rows of a table.
 type storageReport struct {
 	DataFile   dataFileReport
 	Journals   []fileReport
 	TempFiles  []fileReport // images of encrypted pages that are being written to the data file
 	Structures []structureReport
-	// TotalBytes is the combined length of all files.
+	// TotalBytes is the combined length of all files, and HeaderBytes is the length of the two
+	// header files. UnflushedBytes is the memory used by pages that are not yet in the data file.
 	TotalBytes, HeaderBytes, UnflushedBytes int64
 }
 
@@ -32,8 +34,8 @@ type dataFileReport struct {
 	FreeSpaceInBytes         int64 // freed pages that will be reused
 	PreallocatedSpaceInBytes int64 // pages that have never been used
 	BeyondFileInBytes        int64 // part of the used space that is only in memory and journals so far
-	BitmapBytes              int64 // part of the used space that holds bitmaps
-	ReservedBytes            int64 // part of the used space that is reserved
+	BitmapBytes              int64 // part of the used space that holds the free space bitmap
+	ReservedBytes            int64 // part of the used space that precedes the first usable page
 }
 
 type fileReport struct {
@@ -55,7 +57,7 @@ type structureReport struct {
 }
 
 // rowsReport is the JSON form of storage.StructureReport.Rows: how the bytes of a table's section
-// pages are used.
+// pages are used. section.Usage describes the fields.
 type rowsReport struct {
 	RowBytes, DeadBytes, FreeBytes, UnmadeBytes, OtherBytes uint64
 }
@@ -70,7 +72,8 @@ func (h *handler) getStorageReport(r *web.Request) error {
 	name := r.Params.Get("name")
 	resp := struct {
 		Results []environmentReport
-		// The conflict revisions are part of the revisions table.
+		// ConflictRevisions counts the revisions that were saved because of conflicts. They are
+		// stored in the revisions table, so Results already includes their size.
 		ConflictRevisions struct{ Count, SizeInBytes int64 } `json:",omitzero"`
 		HeldTombstones    []heldTombstones                   `json:",omitempty"`
 	}{Results: []environmentReport{}}

@@ -21,7 +21,8 @@ type Traffic struct {
 	running   atomic.Int64
 	watchers  atomic.Int64
 	Unsecured atomic.Uint64 // requests that reached a secured node without TLS
-	recent    *ringbuffer.Log[requestRecord]
+	// the latest requests that finished while a client was watching
+	recent *ringbuffer.Log[requestRecord]
 
 	mu        sync.Mutex // guards the fields below
 	totals    requestTotals
@@ -37,7 +38,7 @@ type requestTotals struct {
 }
 
 // requestRecord describes a finished request and its response. The JSON properties have the names
-// that existing tools for this protocol expect.
+// that tools for RavenDB's traffic watch expect.
 type requestRecord struct {
 	TimeStamp           time.Time
 	RequestID           uint64 `json:"RequestId"`

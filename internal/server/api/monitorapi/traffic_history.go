@@ -87,7 +87,8 @@ func (t *Traffic) history() (list []requestSum, completeFrom int64, lastID uint6
 }
 
 // requestSumResponse is the JSON form of a requestSum. The properties that it shares with
-// requestRecord have the same names.
+// requestRecord have the same names, but the sizes and ElapsedMilliseconds are totals over Count
+// requests.
 type requestSumResponse struct {
 	Time                time.Time
 	DatabaseName        string
@@ -102,6 +103,10 @@ type requestSumResponse struct {
 
 // getTrafficHistory returns the number of requests that finished in each of the most recent
 // seconds. The parameter "resourceName" restricts the result to one database.
+//
+// From is later than requested if the server started later, or if older sums have been dropped.
+// LastRequestId is the ID of the last request that was counted, so a client that also watches the
+// traffic can avoid counting a request twice.
 func (h *handler) getTrafficHistory(r *web.Request) error {
 	seconds, err := r.IntParam("seconds", requestHistorySeconds)
 	if err != nil {

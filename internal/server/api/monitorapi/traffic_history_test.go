@@ -11,6 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// The expected counts are keyed by database, method, route and status. The key of a request without
+// an existing database therefore starts with a space. The requests that create db1 and fetch the
+// history are ignored.
 func TestTrafficHistory_AggregatesRequests(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -52,7 +55,8 @@ func TestTrafficHistory_AggregatesRequests(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", "/admin/traffic-history?seconds=many", "")
 }
 
-// A server without Options.Machine, such as this one, takes no samples.
+// A server samples the deliveries and lag of its subscriptions only if server.Options.Machine is
+// set. It is not set here, so the history is empty.
 func TestStatsHistory_SucceedsWithoutSamples(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

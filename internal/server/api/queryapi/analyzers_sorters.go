@@ -11,8 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// Analyzers and sorters are named pieces of code (state.Code). Both kinds have the same routes, for
-// one database and server-wide, so they share their handlers.
+// An analyzer splits a text into index terms, and a sorter computes the sort keys for "order by
+// custom(...)" in a query. Users define both as named pieces of code (state.Code), either for one
+// database or server-wide. Both kinds have the same routes, so they share their handlers.
 
 func (h *handler) getAnalyzers(r *web.Request) error { return h.getCode(r, state.Analyzers) }
 func (h *handler) getSorters(r *web.Request) error   { return h.getCode(r, state.Sorters) }
@@ -120,6 +121,8 @@ func (h *handler) deleteCode(r *web.Request, kind state.CodeKind) error {
 	return nil
 }
 
+// changeCode applies cmd through the cluster to the database in the path. On a server-wide route
+// r.DBName is empty, so cmd changes the server-wide analyzers or sorters.
 func (h *handler) changeCode(r *web.Request, cmd state.PutCode) error {
 	cmd.Name = r.DBName
 	_, err := h.server.PutCode(r.HTTP.Context(), r.RaftRequestID(), cmd)

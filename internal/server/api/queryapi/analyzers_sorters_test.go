@@ -9,6 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// The sorter in apitest.SizesSorter ranks "s" before "m" before "l". A sorter receives the values
+// in lower case, as they are indexed, so "S" and "s" tie. The null size ranks lowest.
 func TestSorters_OrderResultsAndRejectInvalidCode(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -132,6 +134,8 @@ func waitForReplacement(n *apitest.Node) {
 	}
 }
 
+// The database's own analyzer "BOTH" hides the server-wide analyzer "Both" in the database's list,
+// because names are case-insensitive.
 func TestAnalyzers_ReportServerWide(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

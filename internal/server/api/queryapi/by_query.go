@@ -11,7 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// byQueryResult is the result of a completed patch or delete by query.
+// byQueryResult is the result of a completed patch or delete by query. Total is the number of
+// documents processed. Details is filled only if the request sets the parameter "details".
+// ShouldPersist is always false; it exists because RavenDB's result has that property.
 type byQueryResult struct {
 	Total         int64
 	ShouldPersist bool
@@ -26,8 +28,9 @@ type documentResult struct {
 	Status       string
 }
 
-// readUpdate reads and plans the update query in the body, and applies the parameter that lifts the
-// step limit of its script.
+// readUpdate reads and plans the query in the body, whose update clause holds the patch script. The
+// parameter "ignoreMaxStepsForScript" lifts the limit on the number of steps that the script may
+// execute.
 func (h *handler) readUpdate(r *web.Request) (update *executor.Update, err error) {
 	body, err := r.ReadObject()
 	if err != nil {

@@ -27,6 +27,9 @@ func runQuery(n *apitest.Node, text string, headers ...string) apitest.Response 
 	return n.Want(http.StatusOK, "POST", apitest.QueriesPath, fmt.Sprintf(`{"Query":%q,"WaitForNonStaleResults":true}`, text), headers...)
 }
 
+// The expected hints are separated by spaces, and each is written as "name>suggestion". Nothing
+// follows the ">" if the hint has no suggestion.
+//
 //nolint:misspell // the test is about misspellings
 func TestHints_SuggestCorrections(t *testing.T) {
 	t.Parallel()
@@ -85,6 +88,8 @@ func TestHints_SuggestCorrections(t *testing.T) {
 	n.Do("POST", apitest.QueriesPath, `{"Query":"from index 'Shops/ByCity' where city = 1"}`).WantError(t, "InvalidQueryException", "did you mean City?")
 }
 
+// Hints appear and disappear as documents change. The server repeats the work for a hint at most
+// once per second, so the test advances the clock where it needs a fresh hint.
 func TestHints_TrackDocumentChanges(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)

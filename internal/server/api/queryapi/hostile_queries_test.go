@@ -77,6 +77,9 @@ type hostileQuery struct {
 
 // hostileQueries returns queries that are expensive, or would be without limits. A hundred thousand
 // values are enough to expose a missing limit.
+//
+// The helper chain joins n copies of term with sep, and replaces each "%" with the number of the
+// copy: chain(2, "N=%", " or ") is "N=0 or N=1".
 func hostileQueries() []hostileQuery {
 	const many = 100_000
 	texts, numbers := make([]string, many), make([]int, many)

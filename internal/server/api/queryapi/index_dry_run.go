@@ -42,6 +42,8 @@ func (h *handler) postIndexDryRun(r *web.Request) error {
 	})
 }
 
+// readDryRunRequest decodes the body of a dry run. If the body has a query, it also plans the
+// query, which must select from the tested index by name.
 func (h *handler) readDryRunRequest(r *web.Request) (request dryRunRequest, err error) {
 	body, err := r.ReadObject()
 	if err != nil {

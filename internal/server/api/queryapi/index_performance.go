@@ -18,8 +18,13 @@ type indexPerformance struct {
 }
 
 // batchPerformance holds the statistics of one indexing batch, or of several small batches
-// combined. ID is its sequence number in the index's history, Batches is the number of batches
-// combined, and ChangedResults is the number of reduce results that changed.
+// combined. It is the JSON form of index.BatchStats.
+//
+// ID is its sequence number in the index's history, and Batches is the number of batches combined.
+// InputCount counts the items passed to the maps, OutputCount the entries that the maps produced,
+// RemovedCount the deleted items whose entries were removed, and ChangedResults the reduce results
+// that changed. Size is the memory of the buffered entries in bytes. EndedBy is the reason why the
+// batch ended (index.EndReason).
 type batchPerformance struct {
 	ID                                              uint64 `json:"Id"`
 	Batches                                         int
@@ -32,6 +37,8 @@ type batchPerformance struct {
 	Details                                         stepPerformance
 }
 
+// stepPerformance is the duration of a batch or of one of its steps (index.Step). Operations lists
+// the steps of a batch, and is empty for a step.
 type stepPerformance struct {
 	Name         string
 	DurationInMs float64
@@ -94,7 +101,8 @@ func (h *handler) getLiveIndexPerformance(r *web.Request) error {
 	names := slices.DeleteFunc(r.Params.All("name"), func(name string) bool { return name == "" })
 	lastSent := map[*index.Index]uint64{}
 	return h.env.ServeFeed(r, &web.Feed{Done: r.DB.Closing(), CloseReason: web.DatabaseClosing, Poll: func(send web.SendFunc) error {
-		// rebuilt on each poll, to drop deleted indexes
+		// lastSent holds, for each index, the sequence number of the last batch that was sent. The
+		// map is rebuilt on each poll, to drop deleted indexes.
 		nextLastSent := make(map[*index.Index]uint64, len(lastSent))
 		updates := []indexPerformance{}
 		for _, idx := range r.DB.Indexes().All() {

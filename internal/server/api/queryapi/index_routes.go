@@ -185,6 +185,7 @@ func (h *handler) indexRoutes() []web.Route {
 	})
 }
 
+// codeRoutes returns the routes for analyzers and sorters, which users define as code (state.Code).
 func (h *handler) codeRoutes() []web.Route {
 	name := openapi.Param{"name!", "string", "its name, in any case"}
 	return web.InGroup("Indexes", []web.Route{

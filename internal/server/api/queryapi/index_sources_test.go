@@ -8,8 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// An index of counters or time series returns its own entries, because no document corresponds to
-// them. A patch by a query on such an index still changes documents.
+// A query on an index of counters or time series returns the index entries, because an entry does
+// not correspond to a document. A patch by query on such an index still changes the documents that
+// own the counters or time series.
 func TestQueries_CounterAndTimeSeriesIndexesReturnEntries(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -52,6 +53,8 @@ func TestQueries_CounterAndTimeSeriesIndexesReturnEntries(t *testing.T) {
 	n.Want(http.StatusOK, "GET", apitest.DocsPath+"?id=cats/1", "").WantField(t, 1.0, "Results", 0, "seen")
 }
 
+// The pseudo-field "X_IsArray" has the single term "true" once any document has an array in field
+// X, even an empty array. Otherwise it has no terms.
 func TestIndexTerms_ReportArrayFields(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -80,8 +80,11 @@ func (h *handler) getIndexes(r *web.Request) error {
 }
 
 // deleteIndex deletes an index. It succeeds even if the index does not exist. A provisional index
-// exists only on this node, so deleting it needs no cluster command. The name of a side-by-side
-// replacement deletes the definition of the index that it would replace.
+// exists only on this node, so deleting it needs no cluster command.
+//
+// An index X and its side-by-side replacement "ReplacementOf/X" have one entry in the database
+// record, under the name X. A request to delete the replacement therefore deletes the definition of
+// X.
 func (h *handler) deleteIndex(r *web.Request) error {
 	name, err := requiredIndexName(r)
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// postIndexLock sets the lock mode of indexes, which determines how changes to their definitions
-// are handled.
+// postIndexLock sets the lock mode of indexes, which determines whether an attempt to change their
+// definitions is applied, ignored or rejected. It fails if any of the indexes is an auto-index.
 func (h *handler) postIndexLock(r *web.Request) error {
 	var request struct {
 		IndexNames []string
@@ -63,8 +63,11 @@ func (h *handler) setIndexState(r *web.Request, state index.State) error {
 }
 
 // changeDefinitions modifies the definitions of the named indexes in one cluster command. It calls
-// changeStatic for static indexes and changeAuto for auto-indexes. The configuration lock
-// serializes such requests on this node.
+// changeStatic for static indexes and changeAuto for auto-indexes, each with a copy of the
+// definition.
+//
+// The command replaces whole definitions, so two concurrent requests could undo each other's
+// changes. web.Env.LockConfiguration prevents that among the requests on this node.
 func (h *handler) changeDefinitions(
 	r *web.Request, names []string, changeStatic func(*index.Definition), changeAuto func(*index.AutoDefinition) error,
 ) error {

@@ -32,7 +32,8 @@ func (h *handler) getIndexStatus(r *web.Request) error {
 	return nil
 }
 
-// requestedIndexes returns the indexes in the "name" parameters, or all indexes if there are none.
+// requestedIndexes returns the indexes in the "name" parameters, or all indexes if the request
+// names none.
 func requestedIndexes(r *web.Request) ([]index.Listed, error) {
 	return r.DB.Indexes().ByNames(slices.DeleteFunc(r.Params.All("name"), func(name string) bool { return name == "" }))
 }
@@ -58,6 +59,9 @@ func (h *handler) getIndexStats(r *web.Request) error {
 	return nil
 }
 
+// writeIndexStats appends the statistics of one index as a JSON object in RavenDB's format.
+// Properties that have no counterpart in Rookery get a fixed value: null, 0, false, or "Corax", the
+// name of a search engine of RavenDB.
 func writeIndexStats(r *web.Response, s *index.Stats, status string) {
 	d := s.Definition
 	r.Str(`{"Name":`)

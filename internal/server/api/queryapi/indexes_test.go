@@ -47,8 +47,9 @@ func TestIndexes_PutReadAndDelete(t *testing.T) {
 	n.Want(http.StatusNotFound, "GET", "/databases/db1/indexes?name=Users/ByName", "")
 }
 
-// A query on a field that the index cannot have fails, both before and after the index has entries.
-// Dynamic fields, whose names come from documents, cannot be checked in advance.
+// A query on a field that the index cannot have fails, both before the index has entries (the first
+// pass of the loop) and afterwards. There are two exceptions. A facet on an unknown field is just
+// empty. An index with dynamic fields, whose names come from documents, accepts any field.
 func TestIndexes_RejectQueriesOnUnknownFields(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -79,6 +80,8 @@ func TestIndexes_RejectQueriesOnUnknownFields(t *testing.T) {
 	wantOK("from index 'Kept' select name")
 }
 
+// The arguments of wantStatus are the overall status of indexing, the status of the index
+// Users/ByName, and the status of the index Users/Other.
 func TestIndexes_ChangeStatePriorityAndLockMode(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -159,12 +162,13 @@ func TestIndexes_BatchWaitsForIndexing(t *testing.T) {
 	n.Want(http.StatusCreated, "POST", shortWaitPath+"&waitForIndexThrow=false", put(100))
 	n.Want(http.StatusInternalServerError, "POST", shortWaitPath+"&waitForIndexThrow=true", put(101)).
 		WantError(t, "RavenTimeoutException", "was written, but could not verify that all indexes were updated within 1ms; stale indexes: Users/ByName")
-	// The batch does not wait, because it writes to no collection that the index covers.
+	// This request does not wait, because it writes to no collection that the index covers.
 	n.Want(http.StatusCreated, "POST", shortWaitPath, `{"Commands":[{"Type":"PUT","Id":"x","Document":{}}]}`)
 	n.Want(http.StatusBadRequest, "POST", longWaitPath+"&waitForSpecificIndex=None", put(102)).WantError(t, "IndexDoesNotExistException", "None")
 	n.Want(http.StatusNotFound, "GET", "/databases/db1/docs?id=users/102", "")
 }
 
+// The age of users/1 is 0, so the map divides by zero for that document.
 func TestIndexes_ErrorsAreListed(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -1,6 +1,6 @@
 package queryapi
 
-// Limits of requests and responses.
+// Limits of the route that tests an analyzer (postAnalyzerTest).
 const (
 	// analyzedBytesMax limits the text on which an analyzer is tested, and analyzedTermsMax limits
 	// the terms in the response. Both are small because the output is for people to read.
@@ -12,8 +12,9 @@ const (
 // the request specifies a number.
 const dryRunDocumentsDefault = 100
 
-// mapReduceResultsMax limits the reduce results in one response, and mapReduceBytesMax limits the
-// size of each value shown. Both are small because the output is for people to read.
+// mapReduceResultsMax limits the reduce results in one response of getMapReduce, and
+// mapReduceBytesMax limits the size of each value in that response. Both are small because the
+// output is for people to read.
 const (
 	mapReduceResultsMax = 100
 	mapReduceBytesMax   = 4 << 10

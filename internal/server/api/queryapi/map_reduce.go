@@ -8,9 +8,12 @@ import (
 	"github.com/rookerydb/rookery/internal/storage"
 )
 
-// getMapReduce shows how the results of a map-reduce index derive from documents. It returns the
-// paths in the reduce tree from one document up to the results that it contributes to, or from one
-// result down. If the request names neither, it lists results.
+// getMapReduce shows how the results of a map-reduce index derive from documents.
+//
+// Each reduce result is the root of a reduce tree, whose leaves are the map results with the same
+// group key and whose inner nodes hold partial results (see package reduce). getMapReduce returns
+// the paths from one document up to the results that it contributes to, or the path from one result
+// down. If the request names neither a document nor a result, it lists results.
 func (h *handler) getMapReduce(r *web.Request) error {
 	name, err := requiredIndexName(r)
 	if err != nil {
@@ -49,9 +52,13 @@ func (h *handler) getMapReduce(r *web.Request) error {
 	return nil
 }
 
-// findTreePaths returns the paths in the reduce tree that the parameter "docId" or "key" selects.
-// Without either, it returns the first results. With "key", the parameter "through" is the number
-// of an item, and extends the path from the root down to that item.
+// findTreePaths returns the paths in the reduce trees that the parameter "docId" or "key" selects.
+// Without either, it returns the first results.
+//
+// "key" is the group key of one result, and selects only the root of its tree. A tree node consists
+// of items, each of which is a map result or the partial result of a child node. To descend, the
+// client passes the Number property of an item from an earlier response as the parameter "through";
+// the path then leads through that item.
 func findTreePaths(r *web.Request, inspector *reduce.Inspector) ([]reduce.TreePath, error) {
 	if id := r.Params.Get("docId"); id != "" {
 		return inspector.PathsFromDocument(string(docstore.Folded(id)))

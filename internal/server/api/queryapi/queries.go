@@ -124,7 +124,11 @@ func withQueryView(r *web.Request, q *executor.Query, fn func(executor.View) err
 	return err
 }
 
-// runQuery parses and plans a query, runs it on one snapshot, and writes the response.
+// runQuery parses and plans a query, runs it, and writes the response. It responds with 304 if the
+// client has cached the current result.
+//
+// With debug=explain, it describes the choice of an index instead of running the query. With
+// debug=entries, it returns index entries instead of documents.
 func (h *handler) runQuery(r *web.Request, req executor.Request) error {
 	metadataOnly, err := r.BoolParam("metadataOnly")
 	if err != nil {
@@ -175,7 +179,8 @@ func (h *handler) runQuery(r *web.Request, req executor.Request) error {
 	})
 }
 
-// writeHints appends the property Hints to an open object, if there are any.
+// writeHints appends the property Hints to an open JSON object, unless list is empty. A hint points
+// out a collection or field name in the query that is probably misspelled.
 func writeHints(r *web.Response, list []schema.Hint) {
 	if len(list) == 0 {
 		return
@@ -201,7 +206,9 @@ func writeHints(r *web.Response, list []schema.Hint) {
 // opening the snapshots, searching the index, and writing the results.
 type queryTimes struct{ started, planned, opened, searched, ended time.Time }
 
-// writeTimings appends the property Timings, a tree with the duration of each step.
+// writeTimings appends the property Timings, a tree with the duration of each step. In the
+// response, planning is called Optimizer, and opening the snapshots is called Staleness. Query
+// consists of Index, which is the search, and Retriever, which loads and writes the results.
 func writeTimings(r *web.Request, t *queryTimes) {
 	writeStep := func(name string, from, to time.Time) {
 		r.Quote(name)

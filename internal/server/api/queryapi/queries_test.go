@@ -24,7 +24,7 @@ func TestQueries_CreateAutoIndexes(t *testing.T) {
 	narrower := n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from shops where Size > 10"}`)
 	narrower.WantField(t, 2.0, "TotalResults")
 	narrower.WantField(t, "Auto/Shops/ByCityAndSize", "IndexName")
-	// A query on more fields widens the index.
+	// A query on an additional field creates a wider auto-index, which has the old fields too.
 	n.Want(http.StatusOK, "POST", apitest.QueriesPath, `{"Query":"from Shops where Tags = 'b' and Size > 10"}`).WantField(t, "Auto/Shops/ByCityAndSizeAndTags", "IndexName")
 	n.Want(http.StatusOK, "GET", "/databases/db1/admin/record", "").WantField(t, "Auto/Shops/ByCityAndSize", "AutoIndexes", "Auto/Shops/ByCityAndSize", "Name")
 
@@ -55,6 +55,9 @@ func TestQueries_AutoIndexByNameReturnsSameResults(t *testing.T) {
 	n.Want(http.StatusOK, "POST", apitest.QueriesPath, grouped).WantField(t, 2.0, "TotalResults")
 }
 
+// With debug=explain, the response names the index that would serve the query and gives a reason
+// for each candidate, but no auto-index is created. With debug=entries, the results are index
+// entries instead of documents.
 func TestQueries_ExplainCreatesNoIndex(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
@@ -249,6 +252,9 @@ func TestPatchByQuery_RunsScriptOnMatches(t *testing.T) {
 
 // A document that changes between the search and its patch is patched anyway. The script sees its
 // current version, so no update is lost.
+//
+// The query matches shops/1 and shops/3. The script records the city of its document in Seen, and
+// moves the other shop to Bonn, so the second shop no longer matches when it is patched.
 func TestPatchByQuery_PatchesDocumentsThatNoLongerMatch(t *testing.T) {
 	t.Parallel()
 	n := apitest.StartWithShops(t)
@@ -295,8 +301,8 @@ func TestPatchByQuery_DryRunWritesNothing(t *testing.T) {
 	n.Want(http.StatusBadRequest, "PATCH", dryRunPath, `{"Query":{"Query":"from Shops group by City update { this.a = 1 }"}}`).WantError(t, "BadRequestException", "map-reduce index")
 }
 
-// TestPatchByQuery_LimitsTransactionSize patches four documents that are too large for one write
-// command, and checks that they are split into two.
+// TestPatchByQuery_LimitsTransactionSize patches four documents of 1 MiB. A patch by query ends a
+// write command once it holds 2 MiB of documents, so it must issue two commands.
 func TestPatchByQuery_LimitsTransactionSize(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

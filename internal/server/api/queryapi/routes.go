@@ -38,11 +38,13 @@ func Routes(env *web.Env) []web.Route {
 	)
 }
 
-// Descriptions of query parameters that several routes share.
+// queryHashParam describes a parameter in which clients send a hash of the query in the body, so
+// that different queries have different URLs in a cache.
 var (
 	queryHashParam = openapi.Param{"queryHash", "string", "for HTTP caches; ignored by the server"}
 )
 
+// nodeRoutes returns the routes that list the running queries of all databases on this node.
 func (h *handler) nodeRoutes() []web.Route {
 	return web.InGroup("Node and cluster", []web.Route{
 		{
@@ -60,6 +62,7 @@ func (h *handler) nodeRoutes() []web.Route {
 	})
 }
 
+// diagnosticRoutes returns the routes that list and kill the running queries of one database.
 func (h *handler) diagnosticRoutes() []web.Route {
 	return web.InGroup("Database diagnostics", []web.Route{
 		{
@@ -178,6 +181,8 @@ func (h *handler) queryRoutes() []web.Route {
 	})
 }
 
+// documentRoutes returns the route that streams documents without a query. It is in this package
+// because it shares its output formats with query streams.
 func (h *handler) documentRoutes() []web.Route {
 	return web.InGroup("Documents", []web.Route{
 		{

@@ -24,10 +24,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server/config"
 )
 
-// TestSameAnswer_Shops compares query results with a model that computes them without a database.
-// It covers everything that queries do besides finding documents: select, load, filter and include,
-// grouping, facets, spatial queries, and the entries of static indexes. Between queries, databases
-// are reloaded, and the node loses power while indexes are running.
+// TestSameAnswer_Shops compares query results with a model (shoptest.Shop) that computes them
+// without a database. It covers everything that queries do besides finding documents: select, load,
+// filter and include, grouping, facets, spatial queries, and the entries of static indexes.
+//
+// Each round writes documents, draws an event from 0 to 15, and runs 30 queries. Events 13 and 14
+// reload the database, event 15 cuts the node's power while indexes may be running, and the other
+// events do nothing.
 func TestSameAnswer_Shops(t *testing.T) {
 	tiertest.Medium(t)
 	tiertest.SkipUnderRace(t)
@@ -40,8 +43,8 @@ func TestSameAnswer_Shops(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		databases++
 		shop := createShop(t, n, fmt.Sprintf("shop%d", databases))
-		// Usually index all fields up front. Otherwise each query may widen the auto-index, which
-		// is slow.
+		// In most runs, create an auto-index with all fields up front. Otherwise each query with a
+		// new field builds a wider auto-index, which is slow.
 		if rapid.IntRange(0, 4).Draw(t, "widen index per query") < 4 {
 			shop.runQuery(t, &shoptest.Query{Text: shoptest.AllFieldsQuery, Params: "{}", Size: 1})
 		}
@@ -89,7 +92,9 @@ func openShopNode(t rapid.TB, disk vfs.FS) (n *apitest.Node, closeNode func()) {
 	}
 }
 
-// shopDatabase is a database together with the model that predicts its query results.
+// shopDatabase is a database together with the model that predicts its query results. It embeds
+// modelDatabase only for sending requests; its own field model hides the unused model of
+// modelDatabase.
 type shopDatabase struct {
 	modelDatabase
 	model shoptest.Shop

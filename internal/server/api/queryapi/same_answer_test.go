@@ -157,8 +157,10 @@ func (d *modelDatabase) checkQuery(t *rapid.T, q querytest.Query) {
 	d.model.Check(t, q, ids)
 }
 
-// checkHints fails the test if a hint is wrong, or if the index covers the field "Gone", which no
-// document ever has. It adds q to d.hinted if a hint names anything other than that field.
+// checkHints fails the test if a hint is wrong, that is, if it reports a collection or field as
+// unknown although a document has it. It also fails if the index covers the field "Gone": no
+// document ever has that field, and such fields must be left out of auto-indexes. It adds q to
+// d.hinted if a hint names anything other than "Gone".
 func (d *modelDatabase) checkHints(t *rapid.T, q querytest.Query, hints []schema.Hint, index string) {
 	t.Helper()
 	if strings.Contains(index, "Gone") {

@@ -2,7 +2,8 @@ package queryapi
 
 import "github.com/rookerydb/rookery/internal/server/openapi"
 
-// IndexTypes returns the named OpenAPI types of the index routes.
+// IndexTypes returns the named types to which the descriptions of the index routes refer in their
+// Bodies and Responses. Package openapi explains the notation.
 func IndexTypes() []openapi.Type {
 	return []openapi.Type{
 		{Name: "Code", Definition: `{Name: string, Code: string, ServerWide?: bool, ...}`},

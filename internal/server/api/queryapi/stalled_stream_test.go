@@ -13,9 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// While a client does not read, its snapshot keeps later writes in the journals. The stream is
-// listed as a reader in the transaction info, and is aborted once the retained journals exceed
-// Storage.MaxHeldBackInMb.
+// A stream keeps its snapshot open while its client does not read, and as long as the snapshot is
+// open, the journals of later writes stay on the disk. The route debug/txinfo lists the stream as a
+// reader, and the server aborts the stream once those journals exceed Storage.MaxHeldBackInMb.
 func TestStreams_AbortWhenRetainingTooMuchDisk(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()

@@ -13,15 +13,19 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/executor"
 )
 
-// A stream returns any number of documents from one snapshot, in bounded memory. The time that a
-// client may take to read it is limited when the response is flushed; see web.Response.FlushIfFull.
+// A stream returns any number of documents from one snapshot, in bounded memory: the handlers call
+// web.Response.FlushIfFull after each result. The snapshot stays open while the client reads, so a
+// flush disconnects a client that has stopped reading, or that is too slow while other requests
+// need the memory.
 
 // streamFormat is the output format of a stream.
 type streamFormat uint8
 
 const (
 	streamJSON streamFormat = iota // one object, with the results last, in the property Results
-	// one object per line: the statistics, then each result as the property Item
+	// streamJSONL writes one object per line. For a query, the first line has the statistics, and
+	// each further line has a result as the property Item. For a document stream, it is the same as
+	// streamBareLines.
 	streamLines
 	streamCSV       // CSV with a header row
 	streamArray     // a bare array of results, for saving to a file
@@ -169,7 +173,8 @@ func (h *handler) writeResultObject(r *web.Request, v executor.View, result *que
 	if err := writeRowArray(r.Response, result); err != nil {
 		return err
 	}
-	if result.HasIncludes() { // clients that request no includes accept nothing after the results
+	// omit empty includes: a client that requested none fails on any property after Results
+	if result.HasIncludes() {
 		r.Str(`,`)
 		if err := h.writeIncludes(r, result); err != nil {
 			return err

@@ -122,7 +122,7 @@ func TestStreams_WriteQueryResultsAsJSON(t *testing.T) {
 	if !strings.HasPrefix(resp.Body, `{"Stats":{"ResultEtag":`) {
 		t.Errorf("stream = %s, want the statistics on the first line", resp.Body)
 	}
-	// The formats for files have no envelope around the results.
+	// The formats "lines" and "array" are meant for files, and have no envelope around the results.
 	lines, array := n.Want(http.StatusOK, "GET", streamsPath+"/queries?format=lines&query=from+Users", ""), n.Want(http.StatusOK,
 		"GET", streamsPath+"/queries?format=array&query=from+Users", "")
 	if diff := cmp.Diff([]string{"users/2", "users/1"}, lineIDs(t, lines, "")); diff != "" {

@@ -25,9 +25,9 @@ func CompareExchange(r *web.Response, value values.CompareExchange, clusterTxID 
 	r.Str(`}`)
 }
 
-// ClusterTransactionID returns the ID that follows the Raft index in the change vectors of the
-// database's compare-exchange values and cluster-wide transactions. It returns "" if the database
-// of r does not exist.
+// ClusterTransactionID returns the ID in the change vectors of the database's compare-exchange
+// values and cluster-wide transactions, which have the form "RAFT:<Raft index>-<ID>". It returns ""
+// if the database of r does not exist.
 func ClusterTransactionID(env *web.Env, r *web.Request) string {
 	d, ok := env.Server.Cluster().State().Database(r.DBName)
 	if !ok {

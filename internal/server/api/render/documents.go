@@ -49,7 +49,8 @@ type LoadedDocument struct {
 	Conflicted bool
 }
 
-// Load looks up the document with the given ID.
+// Load looks up the document with the given ID, and sets Doc and Found. It never sets Conflicted:
+// for a document in conflict, it returns a *docstore.InConflictError.
 func (d *LoadedDocument) Load(tx storage.Tx, store *docstore.Store, id string) (err error) {
 	d.Doc, d.Found, err = GetDocument(tx, store, id)
 	return err
@@ -91,7 +92,9 @@ func Includes(r *web.Response, included []LoadedDocument) error {
 	return nil
 }
 
-// Documents appends documents separated by commas, and flushes the response as it fills.
+// Documents appends documents separated by commas, and flushes the response as it fills. A large
+// document is streamed instead of buffered, and may be read again through reread; see
+// web.Response.AppendDocument.
 func Documents(r *web.Response, docs iter.Seq2[docstore.Document, error], metadataOnly bool, reread web.RereadFunc) error {
 	first := true
 	for doc, err := range docs {

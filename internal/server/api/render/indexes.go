@@ -7,8 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
-// IndexState appends the fields that both index statistics and database statistics have for an
-// index.
+// IndexState appends, to an open JSON object, the properties of an index that appear in both the
+// index statistics and the database statistics. Each property is preceded by a comma.
 func IndexState(r *web.Response, s *index.Stats) {
 	r.Str(`,"IsStale":`)
 	r.Bool(s.Stale)
@@ -25,8 +25,8 @@ func IndexState(r *web.Response, s *index.Stats) {
 	r.TimeField(`,"LastIndexingTime":`, s.IndexedAt)
 }
 
-// IndexList appends the field Indexes of the database statistics, and returns the latest indexing
-// time.
+// IndexList appends a comma and the property Indexes of the database statistics. It returns the
+// latest time at which any of the indexes has indexed.
 func IndexList(r *web.Response, list []index.Listed) (last time.Time, err error) {
 	r.Str(`,"Indexes":[`)
 	for i, idx := range list {

@@ -4,11 +4,13 @@ import "github.com/rookerydb/rookery/internal/server/api/web"
 
 // IncludedRevision is a revision that is included with a document.
 type IncludedRevision struct {
-	Before   string // the date by which it was requested; empty if it was requested by change vector
+	// Before is set if the request asked for the newest revision as of a date, and holds that date.
+	// It is empty if the request named a change vector.
+	Before   string
 	Revision LoadedDocument
 }
 
-// RevisionIncludes appends the field RevisionIncludes.
+// RevisionIncludes appends a comma and the property RevisionIncludes to an open JSON object.
 func RevisionIncludes(r *web.Response, list []IncludedRevision) error {
 	r.Str(`,"RevisionIncludes":[`)
 	for i := range list {

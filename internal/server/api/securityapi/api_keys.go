@@ -13,7 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
-// apiKeyRequest is the body of the requests that create or edit an API key.
+// apiKeyRequest is the body of the requests that create or edit an API key. An account can have
+// several keys, which Name distinguishes. SecurityClearance is the key's cluster-wide role, and
+// Permissions holds its access level for each database (see access.Grant).
 type apiKeyRequest struct {
 	ID, Account, Name, NotAfter string
 	SecurityClearance           access.Clearance

@@ -44,6 +44,9 @@ func TestAPIKeys_AuthenticateOnSecuredNode(t *testing.T) {
 	}
 }
 
+// testKeyLifeCycle creates, uses, edits and revokes a key. The text of a key is
+// "rk1-<ID>-<secret>-<checksum>", so splitting it at "-" yields the ID at index 1 and the secret at
+// index 2.
 func testKeyLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	id, key := n.CreateAPIKey(`"Name":"old",` + apitest.ReaderGrant)
 	_, second := n.CreateAPIKey(`"Name":"new",` + apitest.ReaderGrant)
@@ -89,6 +92,10 @@ func testKeyLifeCycle(t *testing.T, n *apitest.Node) { //nolint:thelper // this 
 	}
 }
 
+// testKeyExpiry uses a key that expires after 45 minutes. A bearer token lasts 30 minutes, so the
+// first token expires before the key, and the second token, issued at minute 25, ends with the key.
+// Finally, a login message that was encrypted with a day-old login key gets status 421 and the
+// node's current login key.
 func testKeyExpiry(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	_, key := n.CreateAPIKey(apitest.ReaderGrant + `,"NotAfter":"` + time.Now().Add(45*time.Minute).Format(time.RFC3339) + `"`)
 	client := n.NewRemoteClient(t)
@@ -110,6 +117,9 @@ func testKeyExpiry(t *testing.T, n *apitest.Node) { //nolint:thelper // this fun
 	client.Want(421, "POST", path, body).WantField(t, client.Want(200, "GET", apitest.LoginKeyPath, "").Get(t, "PublicKey"), "PublicKey")
 }
 
+// testUniformRejection checks that a rejection does not reveal its cause: a replayed login, a wrong
+// secret, an unknown key and a malformed message all get the same response. It then checks the
+// errors for invalid tokens, and for a login through another origin.
 func testUniformRejection(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	id, key := n.CreateAPIKey(apitest.ReaderGrant)
 	client := n.NewRemoteClient(t)
@@ -161,6 +171,8 @@ func testNoPrivilegeEscalation(t *testing.T, n *apitest.Node) { //nolint:thelper
 	client.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "http://127.0.0.1:0", "UnsecuredUrls", 0)
 }
 
+// testStudioSessions checks the session cookie of the Studio: its attributes, that only requests
+// from the server's own origin may use it, and that it ends with a sign-out or after 12 hours.
 func testStudioSessions(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	id, key := n.CreateAPIKey(apitest.ReaderGrant)
 	client := n.NewRemoteClient(t)
@@ -219,9 +231,10 @@ func testKeysRequireTLS(t *testing.T, n *apitest.Node) { //nolint:thelper // thi
 	plain.Want(200, "GET", apitest.WhoAmIPath, "").WantField(t, "unsecured", "Via")
 }
 
-// The test shows that failed authentications are delayed, without measuring time. After 12 failures
-// from one address, it sends a flood of concurrent requests from that address. They fill the queue
-// of delayed callers, so the first response must be a 429.
+// testFailuresAreThrottled shows that failed authentications are delayed, without measuring time.
+// After 12 failures from one address, which raise the delay to its maximum, it sends 17 concurrent
+// requests from that address. Only 16 delayed requests per address may wait, so the first response
+// must be the 429 for the extra request.
 func testFailuresAreThrottled(t *testing.T, n *apitest.Node) { //nolint:thelper // this function is the body of a test
 	_, key := n.CreateAPIKey(apitest.ReaderGrant)
 	unknownCert := nodetest.ForeignCertificate(t, time.Now()).Leaf
@@ -297,9 +310,11 @@ func testRevocationEndsStreams(t *testing.T, n *apitest.Node) { //nolint:thelper
 	feed := dial(app)
 	n.AdvanceClock(time.Hour)
 	app.WantUnauthenticated(errcode.BearerExpired)
-	// The server periodically rechecks the credentials of open streams, and ends a session's feed
-	// when it does. The first feed may end in a recheck that began before the token expired, but
-	// the second shows that a complete recheck has run since.
+	// To show that feed survives the expiry of its token, wait until the server has run its
+	// periodic recheck of the credentials of open streams. A recheck can be observed because it
+	// ends the feed of a session that has signed out. The first sessionFeed may end in a recheck
+	// that began before the token expired, but the end of the second shows that a complete recheck
+	// has run since.
 	for range 2 {
 		studio, _ := client.SignIn(key)
 		sessionFeed := dial(studio)

@@ -12,8 +12,9 @@ import (
 // auditPageSize is the default number of audit entries in a response.
 const auditPageSize = 100
 
-// auditResult is the JSON form of an audit entry. It always has all properties, and omits the hash
-// chain.
+// auditResult is the JSON form of an audit.Entry. Unlike the stored form, it includes empty
+// properties, and omits the hash that links an entry to the previous entry. Count is 1, except in
+// an entry that summarizes several refused requests.
 type auditResult struct {
 	Number                                              uint64
 	Time, Caller, Credential, Via, From, Action, Target string

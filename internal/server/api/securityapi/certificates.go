@@ -46,7 +46,8 @@ type certificateDefinition struct {
 	Certificate          []byte `json:",omitempty"`
 }
 
-// certificates returns the certificate registry, acting on behalf of the caller of r.
+// certificates returns the certificate registry, acting on behalf of the caller of r. The cluster
+// applies changes with the same requestID only once; an empty ID turns that off.
 func (h *handler) certificates(r *web.Request, requestID string) (*security.Registry, error) {
 	sec, err := h.requireSecurity("client certificates")
 	if err != nil {
@@ -81,8 +82,8 @@ func readCertificateRequest(r *web.Request) (request certificateRequest, err err
 // postCertificate creates and registers a client certificate, and returns its files in a ZIP
 // archive.
 func (h *handler) postCertificate(r *web.Request) error {
-	// The request ID is not passed, because a retry generates a new key pair, which must be
-	// registered too.
+	// The request ID is not passed, because the cluster would then ignore the registration of a
+	// retried request. A retry generates and returns a new key pair, which must be registered too.
 	registry, err1 := h.certificates(r, "")
 	request, err2 := readCertificateRequest(r)
 	if err := cmp.Or(err1, err2); err != nil {

@@ -11,6 +11,11 @@ import (
 	"github.com/rookerydb/rookery/internal/server/cert"
 )
 
+// An operator can neither grant a clearance above its own, nor change or delete a certificate that
+// has such a clearance (403). Deleting its own certificate is an invalid request (400).
+//
+// wantStatus sends a request with the operator's certificate. n.Want uses the node's unsecured
+// address, where every caller is a cluster administrator.
 func TestCertificates_OperatorCannotEscalatePrivileges(t *testing.T) {
 	tiertest.Medium(t)
 	t.Parallel()

@@ -11,7 +11,7 @@ import (
 // keyBytes is the length of a database's encryption key.
 const keyBytes = 32
 
-// postSecret stores the encryption key for a database that has yet to be created.
+// postEncryptionKey stores the encryption key for a database that has yet to be created.
 func (h *handler) postSecret(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {
@@ -37,7 +37,7 @@ func (h *handler) postSecret(r *web.Request) error {
 	return nil
 }
 
-// getNewSecret generates an encryption key and returns it without storing it.
+// generateEncryptionKey generates an encryption key and returns it without storing it.
 func (h *handler) getNewSecret(r *web.Request) error {
 	key := new([keyBytes]byte)
 	defer clear(key[:])

@@ -10,13 +10,16 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// startWithEncryption starts a node that allows encrypted databases without TLS.
+// startWithEncryption starts a node that allows encrypted databases without TLS, and that does not
+// fail if the machine forbids locking keys in memory.
 func startWithEncryption(t *testing.T) *apitest.Node {
 	t.Helper()
 	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler,
 		"--Security.UnsecuredEncryption.Allowed=true", "--Security.DoNotConsiderMemoryLockFailureAsCatastrophicError=true")
 }
 
+// The tests in this file are named after the routes under /admin/secrets, which handle the
+// encryption keys of databases. They are unrelated to the secret store.
 func TestSecrets_CreateEncryptedDatabase(t *testing.T) {
 	t.Parallel()
 	n := startWithEncryption(t)

@@ -12,7 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/security"
 )
 
-// Roles that a join token gives to the nodes that join with it.
+// Roles that a join token gives to the nodes that join the cluster with it. A member votes in Raft
+// elections, and a watcher does not.
 const (
 	memberRole  = "Member"
 	watcherRole = "Watcher"
@@ -106,6 +107,9 @@ func (h *handler) getAuthority(r *web.Request) error {
 	return r.JSON(map[string]any{"Authorities": authorities, "Nodes": nodes})
 }
 
+// rotateAuthority replaces the cluster's certificate authority, and responds like getAuthority. The
+// parameter "now" is for a compromised authority: it also revokes all join tokens, and retires the
+// old authority without waiting for offline nodes.
 func (h *handler) rotateAuthority(r *web.Request) error {
 	sec, err1 := h.requireSecurity("a certificate authority")
 	immediately, err2 := r.BoolParam("now")

@@ -22,6 +22,8 @@ func (h *handler) checkKeysSupported() error {
 	return nil
 }
 
+// checkLoginAllowed returns an error if the server is unsecured, or if r arrived without TLS and
+// the settings do not allow API keys over plain HTTP.
 func (h *handler) checkLoginAllowed(r *web.Request) error {
 	if err := h.checkKeysSupported(); err != nil {
 		return err
@@ -29,7 +31,8 @@ func (h *handler) checkLoginAllowed(r *web.Request) error {
 	return h.env.CheckKeysAllowed(r.HTTP)
 }
 
-// getLoginKey returns the public key with which clients encrypt their login messages.
+// getLoginKey returns this node's login key: the public key with which clients encrypt their login
+// messages. It is not an API key.
 func (h *handler) getLoginKey(r *web.Request) error {
 	if err := h.checkLoginAllowed(r); err != nil {
 		return err

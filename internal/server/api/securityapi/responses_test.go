@@ -30,8 +30,9 @@ func TestDescriptions_MatchServerCertificateResponses(t *testing.T) {
 		fmt.Sprintf(`{"Certificate":%q}`, base64.StdEncoding.EncodeToString(serverPFX(t))))
 }
 
-// serverPFX returns a certificate for an address other than the one that the tests connect to, so
-// that the tests are still served the node's own certificate.
+// serverPFX returns a server certificate with its key, as a PFX file. The tests do not trust its
+// issuer, so it names an address other than the one that they connect to. For their address, the
+// node then keeps presenting the certificate from the cluster's own authority.
 func serverPFX(t *testing.T) []byte {
 	t.Helper()
 	must := func(err error) {

@@ -17,7 +17,8 @@ type handler struct {
 	log    *slog.Logger
 }
 
-// Routes returns the routes for certificates, API keys, secrets and the audit log.
+// Routes returns the routes for certificates, join tokens, API keys and logins, the audit log, the
+// secret store, and encryption keys.
 func Routes(env *web.Env) []web.Route {
 	h := &handler{
 		env:    env,
@@ -34,6 +35,8 @@ func Routes(env *web.Env) []web.Route {
 	)
 }
 
+// certificateRoutes returns the routes for client certificates, the cluster's certificate
+// authority, join tokens, and the caller's own identity.
 func (h *handler) certificateRoutes() []web.Route {
 	const grant = "Name: string, SecurityClearance: string, Permissions?: object | null"
 	const token = "Id: string, Name: string, Role: string, CreatedBy: string, NotAfter: string, MaxUses: int, Uses: int"

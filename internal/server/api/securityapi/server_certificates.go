@@ -22,6 +22,7 @@ func (h *handler) requireServerCertificate() (*security.Service, error) {
 	}
 }
 
+// replaceServerCertificate installs the server certificate in the body on all nodes.
 func (h *handler) replaceServerCertificate(r *web.Request) error {
 	sec, err1 := h.requireServerCertificate()
 	request, err2 := readCertificateRequest(r)
@@ -32,6 +33,8 @@ func (h *handler) replaceServerCertificate(r *web.Request) error {
 	return sec.Replace(r.HTTP.Context(), r.RaftRequestID(), request.Certificate, request.Password)
 }
 
+// refreshServerCertificate reloads this node's server certificate from the file or program that its
+// settings name.
 func (h *handler) refreshServerCertificate(r *web.Request) error {
 	sec, err := h.requireServerCertificate()
 	if err != nil {

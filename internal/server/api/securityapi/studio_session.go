@@ -25,8 +25,8 @@ func (h *handler) postStudioSession(r *web.Request) error {
 		return err
 	}
 	var request struct{ Key string }
-	// The decoder's error is ignored because it could quote part of the key. A body without a key
-	// is then rejected like a wrong key.
+	// The decoder's error is ignored because it could quote part of the key. If the body yields no
+	// key, SignIn rejects the empty string as a malformed key.
 	_ = json.Unmarshal(body, &request)
 	value, caller, err := h.server.Security().SignIn(r.HTTP.Context(), r.HTTP.RemoteAddr, request.Key)
 	if r.Caller = caller; err != nil {

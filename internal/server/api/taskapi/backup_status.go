@@ -14,9 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/job"
 )
 
-// backupTaskStatus is the JSON form of a backup task in Rookery's own backup route. Live is true if
-// the status is the owner's current one, and false if it is the last status that the owner saved.
-// LastProven is when a restore drill last passed.
+// backupTaskStatus is the JSON form of a backup task in the response of getBackups. Live is true if
+// the status has just been obtained from the task's owner, and false if it is the last status that
+// the owner saved. LastProven is when a restore drill last passed.
 type backupTaskStatus struct {
 	TaskID                     uint64 `json:"TaskId"`
 	Name                       string
@@ -74,7 +74,7 @@ func (h *handler) getBackups(r *web.Request) error {
 }
 
 // getPeriodicBackupStatus returns the status of a backup task in the format of the official
-// clients.
+// clients, which call a backup task a "periodic backup".
 func (h *handler) getPeriodicBackupStatus(r *web.Request) error {
 	backupStatus, t, err := h.findRequestedBackup(r, access.ReadDatabase)
 	if err != nil && !web.IsError[*state.BackupMissingError](err) {
@@ -87,6 +87,9 @@ func (h *handler) getPeriodicBackupStatus(r *web.Request) error {
 	return r.JSON(map[string]any{"Status": status, "IsSharded": false})
 }
 
+// periodicBackupStatus builds the Status property of getPeriodicBackupStatus. The format has one
+// property for each kind of target, such as LocalBackup or UploadToS3, which is null unless the
+// task has a status for such a target.
 func periodicBackupStatus(d *state.Database, t backups.Task) map[string]any {
 	s, def := &t.Status, backups.RedactedBackup(d, t.Backup)
 	last := cmp.Or(s.Last, &schedule.Run{})
@@ -117,6 +120,8 @@ func periodicBackupStatus(d *state.Database, t backups.Task) map[string]any {
 	return status
 }
 
+// periodicTargetStatus returns the status of one target for periodicBackupStatus. It describes the
+// newest backup as a file for a local target, and as a finished upload for any other target.
 func periodicTargetStatus(t schedule.Target) map[string]any {
 	status := map[string]any{
 		"LastFullBackup": formatClientTime(schedule.TimeOf(t.LastFull)), "LastIncrementalBackup": formatClientTime(schedule.TimeOf(t.LastIncremental)),

@@ -117,7 +117,8 @@ func (h *handler) findRequestedBackup(r *web.Request, permission access.Permissi
 	return status, task, err
 }
 
-// getBackupLimits returns the backup targets that this node allows.
+// getAllowedBackupTargets returns the kinds of backup targets, which are the same on every node,
+// and the folder to which this node confines local backups, if any.
 func (h *handler) getBackupLimits(r *web.Request) error {
 	return r.JSON(struct {
 		LocalRootPath       *string
@@ -144,6 +145,9 @@ func (h *handler) startVerification(r *web.Request) error {
 	return h.startBackupRun(r, schedule.Verify)
 }
 
+// startBackupRun has the owner of the task in the parameter "taskId" start a backup, a restore
+// drill or a verification, depending on kind. It responds with the owner's tag and the ID of the
+// operation on that node.
 func (h *handler) startBackupRun(r *web.Request, kind schedule.Kind) error {
 	ref, err := readBackupRef(r)
 	if err != nil {
@@ -204,7 +208,8 @@ func (h *handler) delayBackup(r *web.Request) error {
 	return nil
 }
 
-// testBackup tests a backup definition, either for one database or server-wide.
+// testBackup checks a backup definition without saving it, either for one database or server-wide.
+// It tries each target, and returns the next times of the schedules.
 func (h *handler) testBackup(r *web.Request) error {
 	task, err := readBackupTask(r)
 	if err != nil {
@@ -229,6 +234,8 @@ func (h *handler) putServerWideBackup(r *web.Request) error {
 	return writeTaskConfigResult(r, changed)
 }
 
+// checkServerWideType returns an error unless the parameter "type" is absent or names a kind of
+// task that can be server-wide: a backup or an external replication.
 func checkServerWideType(r *web.Request) error {
 	if kind := r.Params.Get("type"); kind != "" && !isBackupRequest(r) && !isReplicationRequest(r) {
 		return &web.InvalidError{What: "parameter type", Value: kind, Want: state.BackupKind + " or " + state.ReplicationKind}
@@ -236,6 +243,8 @@ func checkServerWideType(r *web.Request) error {
 	return nil
 }
 
+// readServerWideName returns the name of a server-wide task from the required parameter "name". It
+// also validates the parameter "type".
 func readServerWideName(r *web.Request) (string, error) {
 	name := r.Params.Get("name")
 	if err := checkServerWideType(r); err != nil || name != "" {

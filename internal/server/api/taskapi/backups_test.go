@@ -20,6 +20,8 @@ const (
 	rareSchedule = `"FullBackupFrequency":"0 0 29 2 */7","LocalSettings":{"FolderPath":"backups"}`
 )
 
+// startBackupNode starts a node that allows local backups in the folder /safe of its in-memory
+// disk. Relative folders, such as that in rareSchedule, are resolved against /safe.
 func startBackupNode(t *testing.T) *apitest.Node {
 	t.Helper()
 	return apitest.StartWith(t, memfs.New(memfs.WithoutCrashes()), apitest.NewHandler, "--Backup.LocalRootPath=/safe")
@@ -86,6 +88,10 @@ func TestBackups_AreDefinedRunAndDeleted(t *testing.T) {
 	n.Want(http.StatusNotFound, "GET", fmt.Sprint("/databases/db1/task?type=Backup&key=", id), "")
 }
 
+// Invalid definitions are rejected. A single server raises its cluster version when a feature is
+// first used, after which older builds cannot open its data, so a rejected request must leave the
+// version unchanged. A definition can also be tested, or used for a one-time backup, without
+// creating a task.
 func TestBackups_RejectInvalidDefinitions(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)

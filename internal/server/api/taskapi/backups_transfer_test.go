@@ -21,7 +21,7 @@ func TestBackups_AreExportedWithoutSecretsAndImportedDisabled(t *testing.T) {
 			t.Errorf("got %s, want %q", report, note)
 		}
 	}
-	// Exports of other servers contain the key itself.
+	// Put the key itself into the file, as an export from RavenDB has it.
 	importAndWantNote("db2", strings.Replace(file, "***", backupKey, 1), "was imported disabled")
 	got := n.Want(http.StatusOK, "GET", "/databases/db2/admin/backups", "")
 	got.WantField(t, true, "Tasks", 0, "Disabled")

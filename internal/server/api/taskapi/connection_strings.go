@@ -35,7 +35,8 @@ func readConnectionString(r *web.Request) (*connection.String, error) {
 	return &c, nil
 }
 
-// readConnectionType reads the parameter "type". It returns "" if the parameter is absent.
+// readConnectionType reads the parameter "type". It returns "" if the parameter is absent or has
+// the value "None", which also means that no type is specified.
 func readConnectionType(r *web.Request) (string, error) {
 	text := r.Params.Get("type")
 	typ, ok := connection.ParseType(text)
@@ -46,7 +47,8 @@ func readConnectionType(r *web.Request) (string, error) {
 }
 
 // findRequestedConnection returns the name and type of the stored connection string that the
-// request refers to. The request may omit the type if only one connection string has the name.
+// request refers to. The name is in the parameter param, or else in the parameter "name". The
+// request may omit the type if only one connection string has the name.
 func (h *handler) findRequestedConnection(r *web.Request, param string) (name state.ConnectionName, err error) {
 	if name.Name = cmp.Or(r.Params.Get(param), r.Params.Get("name")); name.Name == "" {
 		return name, &web.InvalidError{What: "parameter " + param, Want: "the name of a connection string"}
@@ -99,6 +101,9 @@ type connectionUsage struct {
 	ServerWide bool
 }
 
+// getConnectionStrings lists the connection strings, optionally filtered by type and name. The
+// response has each of them twice: its definition, with secrets masked, in a property for its type
+// such as SqlConnectionStrings, and its connectionUsage in Results.
 func (h *handler) getConnectionStrings(r *web.Request) error {
 	typeFilter, err := readConnectionType(r)
 	if err != nil {
@@ -145,6 +150,9 @@ func (h *handler) deleteConnectionString(r *web.Request) error {
 	return r.JSON(struct{ RaftCommandIndex uint64 }{result.Index})
 }
 
+// testConnectionString connects to the destination of a connection string, and responds with a
+// report. It uses the connection string in the body or, if the body is empty, the stored connection
+// string that the parameters name.
 func (h *handler) testConnectionString(r *web.Request) (err error) {
 	test := ongoing.ConnectionTest{ByOperator: r.Caller.May(access.Operate, "")}
 	if text := r.Params.Get("taskType"); text != "" {

@@ -24,7 +24,10 @@ const (
 )
 
 // leakyDestination is an ETL destination that connects to nothing, and includes its secret in every
-// error and report.
+// error and report, so that tests can check that the server redacts it.
+//
+// Check reports the destination as reachable only if it was given the real password, "hunter2".
+// Begin always fails, and sends the connection string with which it was called to attempts.
 type leakyDestination struct {
 	load.Destination
 	options  load.Options
@@ -63,6 +66,8 @@ func startWithLeakyDestination(t *testing.T, settings ...string) (n *apitest.Nod
 	return apitest.StartWithOptions(t, apitest.NewHandler, o), texts
 }
 
+// wantNoSecret fails the test if resp contains one of the passwords of this file, "hunter2" and
+// "hunter3". It returns resp.
 func wantNoSecret(t *testing.T, resp apitest.Response) apitest.Response {
 	t.Helper()
 	if strings.Contains(resp.Body, "hunter") {
@@ -100,6 +105,7 @@ func TestConnectionStrings_NeverRevealSecrets(t *testing.T) {
 	n.Want(http.StatusOK, "DELETE", connectionStringsPath+"?connectionString=dw", "")
 }
 
+// The property "Novel" in warehouseTask is unknown to the server, which must keep it.
 func TestOngoingTasks_AreCreatedChangedAndDeleted(t *testing.T) {
 	t.Parallel()
 	const db = "/databases/db1"
@@ -142,6 +148,9 @@ func TestOngoingTasks_AreCreatedChangedAndDeleted(t *testing.T) {
 	n.Want(http.StatusBadRequest, "DELETE", remove, "")
 }
 
+// A client can read the database record and write it back without changing its ongoing tasks and
+// connection strings, although the secrets in the record are masked. Writing the record can add a
+// connection string, but cannot change a task, or reuse a masked password for another host.
 func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 	t.Parallel()
 	const record = "/admin/databases?name=db1"
@@ -170,7 +179,8 @@ func TestRecord_RoundTripsOngoingTasks(t *testing.T) {
 	n.Do("PUT", "/databases/db1/admin/etl", warehouseTask)
 	before := replaceInRecord(http.StatusConflict, "loadToOrders({})", "loadToOrders(this)")
 	replaceInRecord(http.StatusBadRequest, "Host=db", "Host=elsewhere")
-	// Typed clients drop unknown properties and add null properties.
+	// Clients that decode the record into their own classes drop the properties that they do not
+	// know, and add others as null. Neither counts as a change of the task.
 	replaceInRecord(http.StatusCreated, `"Novel":{"a":1}`, `"MentorName":null`)
 	after := replaceInRecord(http.StatusCreated, "", "")
 	if got, want := state.MustMarshal([]any{after.Ongoing, after.ConnectionStrings}), state.MustMarshal([]any{before.Ongoing, before.ConnectionStrings}); string(got) != string(want) {
@@ -206,6 +216,10 @@ func TestTransfer_ImportsOngoingTasksDisabled(t *testing.T) {
 	}
 }
 
+// A connection string may use the node's own resources, such as its certificate, folders and Unix
+// sockets, only if an operator has saved it. The approval survives if a database administrator
+// ("admin") saves the connection string unchanged. It is lost if the administrator changes the
+// connection string, and does not return when the change is undone.
 func TestConnectionStrings_UsingNodeResourcesRequiresOperator(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {

@@ -13,10 +13,15 @@ import (
 
 // deadLetterHandler serves the routes that list, retry and discard the dead letters of one kind of
 // task: subscriptions, ETL tasks or queue sinks. It works on this node's replica.
+//
+// A task stores an entry (deadletter.Entry) for each item that it fails to deliver. The entry
+// either waits for another attempt (state Retrying), or is a dead letter (state Dead), which waits
+// for a user.
 type deadLetterHandler struct {
 	// find returns the dead letters of the task that the request names.
 	find func(*web.Request) (deadletter.List, error)
-	// readState returns the state of the entries to list. If it is nil, all entries are listed.
+	// readState reads from the request which state the listed entries must have. If readState is
+	// nil, entries in either state are listed.
 	readState func(*web.Request) (deadletter.State, error)
 	// write writes one page of entries and the total number of entries.
 	write func(r *web.Request, page []deadletter.Entry, total int) error
@@ -194,7 +199,9 @@ func writeDeadLetter(r *web.Response, e *deadletter.Entry) {
 	r.Str(`}`)
 }
 
-// scriptDeadLetter is the JSON form of a dead letter of an ETL task or a queue sink.
+// scriptDeadLetter is the JSON form of a dead letter of an ETL task or a queue sink. Transform is
+// the name of the ETL transform or of the sink's script that failed. deadletter.Entry explains the
+// other fields.
 type scriptDeadLetter struct {
 	ID                      string `json:"Id"`
 	Transform, ChangeVector string

@@ -14,9 +14,13 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deploy"
 )
 
-// deployment reads and changes the definitions of a database on behalf of one request. Its changes
-// carry no Raft request ID, because an ID identifies a single command and a deployment may issue
-// many. Instead, the deployment as a whole is idempotent.
+// deployment reads and changes the definitions of a database on behalf of one request. A definition
+// is an index, a task, an analyzer, a sorter or a policy. Package deploy represents each as a JSON
+// file, so that users can keep them in version control and apply them to other databases.
+//
+// The changes of a deployment carry no Raft request ID, because an ID identifies a single command
+// and a deployment may issue many. A retry is safe without one, because applying the same files
+// again changes only what still differs.
 type deployment struct {
 	*handler
 	r      *web.Request
@@ -48,9 +52,10 @@ func (h *handler) getDefinitions(r *web.Request) error {
 }
 
 // postDefinitions compares the files in the body with the database's definitions, and applies the
-// differences. It applies nothing in a dry run, or if any change is rejected. The parameter "plan"
-// can hold the plan ID from an earlier dry run; the request then fails if the differences are no
-// longer the same.
+// differences. With the parameter "prune", it also deletes the definitions that have no file. It
+// applies nothing in a dry run, or if any change is rejected. The parameter "plan" can hold the
+// plan ID from an earlier dry run; the request then fails if the differences are no longer the
+// same.
 func (h *handler) postDefinitions(r *web.Request) error {
 	dryRun, dryErr := r.BoolParam("dryRun")
 	prune, pruneErr := r.BoolParam("prune")

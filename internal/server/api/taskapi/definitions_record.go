@@ -14,8 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/deploy"
 )
 
-// policyKind returns the kind for the settings that are fields of the database record, such as
-// expiration and revisions.
+// policyKind returns the deploy.Kind for policies: the settings that are fields of the database
+// record, such as expiration and revisions. A field counts as set only if it holds a JSON object.
+// Changing the conflict resolution needs access.Operate, as it does on its own route.
 func (d deployment) policyKind() *deploy.Kind {
 	return &deploy.Kind{
 		Name: "Setting", Folder: "settings", NamedByFile: true,
@@ -103,8 +104,10 @@ func (d deployment) codeKind(kind state.CodeKind, check func(state.Code) error) 
 	}
 }
 
-// indexKind returns the kind for static indexes. The lock mode is local to a deployment environment
-// (staging, production), because administrators use it to protect an index from deployments.
+// indexKind returns the kind for static indexes. Administrators set the lock mode to protect an
+// index of one installation, such as production, from deployments. The lock mode is therefore a
+// local property (deploy.Kind.Local): exported files omit it, and an update preserves it. A file
+// can set it only for a new index.
 func (d deployment) indexKind() *deploy.Kind {
 	indexes := d.r.DB.Indexes()
 	return &deploy.Kind{

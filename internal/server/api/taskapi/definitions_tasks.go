@@ -54,9 +54,9 @@ func (d deployment) encodeSubscription(def state.Subscription) []byte {
 	})
 }
 
-// redactWebhook hides the path of a webhook's URL in exported files, unless the webhook is signed
-// and the URL has neither a query nor user info. In all other cases the URL may be the only
-// credential that the receiver requires.
+// redactWebhook hides the path of a webhook's URL in exported files, because the URL may be the
+// only credential that the receiver requires. It keeps the URL only if the webhook's requests are
+// signed with a secret (SecretName is set) and the URL has neither a query nor user info.
 func redactWebhook(o deploy.Object) {
 	hook, _ := o["Webhook"].(deploy.Object)
 	address, _ := hook["Url"].(string)
@@ -185,7 +185,7 @@ func (d deployment) ongoingKinds() []*deploy.Kind {
 }
 
 // ongoingKind returns the kind for ongoing tasks of the given types. If there are several types,
-// they must be the ETL types.
+// they must be the ETL types, because ongoing.ETLKind then determines which of them a file defines.
 func (d deployment) ongoingKind(name, folder string, types ...string) *deploy.Kind {
 	parse := func(text []byte) (_ ongoing.Change, err error) {
 		kind := types[0]

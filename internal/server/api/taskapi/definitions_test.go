@@ -24,9 +24,12 @@ func definitionsBody(pairs ...string) string {
 	return `{"Definitions":[` + strings.Join(files, ",") + `]}`
 }
 
-// deploy posts definition files, and checks the changes in the response. Each change is formatted
-// as its action, file and note, separated by spaces, and must start with the corresponding element
-// of want. deploy returns the ID of the plan.
+// deploy posts definition files with the query string params, and checks the response. wantApplied
+// is false if the server must apply nothing, as in a dry run or after it refuses a file.
+//
+// Each change in the response is formatted as its action, file and note, separated by spaces, and
+// must start with the corresponding element of want. If want is empty, there must be no changes.
+// deploy returns the ID of the plan.
 func deploy(n *apitest.Node, params, body string, wantApplied bool, want ...string) string {
 	n.T.Helper()
 	var resp struct {

@@ -9,8 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl"
 )
 
-// putETL creates an ETL task, or replaces the task with the ID in the URL. The ID in the body is
-// ignored, because clients send back the definition that they have read.
+// putETL creates an ETL task, or replaces the task with the ID in the URL. The TaskId in the body
+// is ignored: clients send back a definition as they have read it, so its ID does not show which
+// task, if any, they mean to replace.
 func (h *handler) putETL(r *web.Request) error {
 	var id uint64
 	if text := r.Params.Get("id"); text != "" {
@@ -30,6 +31,8 @@ func (h *handler) putETL(r *web.Request) error {
 	return h.writeChangedTask(r, changed.ID, changed.Index)
 }
 
+// resetETL restarts one transform of an ETL task, or all of them, at the point of the change feed
+// in the parameter "from". The default is the beginning.
 func (h *handler) resetETL(r *web.Request) error {
 	name := r.Params.Get("configurationName")
 	if name == "" {
@@ -43,6 +46,8 @@ func (h *handler) resetETL(r *web.Request) error {
 	return r.JSON(struct{ RaftCommandIndex uint64 }{result.Index})
 }
 
+// dryRunETL runs the transforms of an ETL task on some documents, and returns what the task would
+// send. The task is the Configuration in the body, or else the stored task in the parameter "name".
 func (h *handler) dryRunETL(r *web.Request) error {
 	const want = `{"Configuration":{the task},"DocumentIds":["orders/1"]}`
 	var body struct {
@@ -77,6 +82,8 @@ func (h *handler) dryRunETL(r *web.Request) error {
 	return r.JSON(struct{ Results []etl.DryRunResult }{results})
 }
 
+// checkETL connects to the destination of an ETL task, and reports what the destination lacks. The
+// task is the stored task in the parameter "name", or else the definition in the body.
 func (h *handler) checkETL(r *web.Request) (err error) {
 	var text []byte
 	name := r.Params.Get("name")
@@ -112,6 +119,10 @@ type etlMetrics struct {
 	Transforms                     []transformMetrics
 }
 
+// transformMetrics is the JSON form of the status of one transform (etl.Status). HeldTombstones
+// counts the tombstones that are retained until the transform has sent their deletions. Guarantee
+// says what happens at the destination if a batch is repeated after a failure. BatchSize and
+// Batches describe only the batches that this node has sent.
 type transformMetrics struct {
 	Name            string
 	Status          etl.State

@@ -6,6 +6,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/openapi"
 )
 
+// connectionStringRoutes returns the routes for connection strings: named addresses and credentials
+// of other systems. ETL tasks and queue sinks, whose routes follow in this file, refer to them by
+// name.
 func (h *handler) connectionStringRoutes() []web.Route {
 	kind := openapi.Param{"type", "string", validConnectionTypes}
 	changed := []string{"200 {RaftCommandIndex: int}"}

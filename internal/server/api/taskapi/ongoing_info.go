@@ -26,11 +26,15 @@ type ongoingStatusResponse struct {
 	Details          taskDetails
 }
 
+// taskTarget describes the other system that a task or a connection string connects to: the driver
+// that is used, if any, and the address without credentials.
 type taskTarget struct {
 	Driver   *string
 	Location string
 }
 
+// taskDetails is the JSON form of ongoing.Details. A property is null if it does not apply to the
+// task's kind.
 type taskDetails struct {
 	Status                      string
 	Reason                      *string
@@ -52,7 +56,9 @@ func newOngoingStatusResponse(t ongoing.Status) *ongoingStatusResponse {
 	return m
 }
 
-// ongoingInfo returns an ongoing task in the format of the official clients.
+// ongoingInfo returns an ongoing task in the format of the official clients. In that format,
+// TaskState says whether the task is enabled, and TaskConnectionStatus says whether it is running
+// on this node; the status "None" means that the task has no owner.
 func (h *handler) ongoingInfo(r *web.Request, record *state.Database, def state.OngoingTask) map[string]any {
 	clusterState := h.server.Cluster().State()
 	status := h.ongoing.Status(clusterState, record, def)
@@ -135,7 +141,8 @@ func addDestination(info map[string]any, d *state.Database, def state.OngoingTas
 	}
 }
 
-// getTaskHistory lists the most recent definitions of an ongoing task.
+// getTaskHistory lists the current definition of an ongoing task and its most recent earlier
+// versions, newest first.
 func (h *handler) getTaskHistory(r *web.Request) error {
 	name := r.Params.Get("name")
 	if name == "" {

@@ -15,7 +15,9 @@ import (
 
 // This file has the routes for "ongoing tasks" as the official clients use the term. That includes
 // subscriptions and backups, in addition to the tasks that the cluster state calls ongoing
-// (state.OngoingTask).
+// (state.OngoingTask). A handler for one task therefore has three cases, selected by the parameter
+// "type": a backup (isBackupRequest), a state.OngoingTask (isOngoingRequest), and otherwise a
+// subscription.
 
 // unsupportedTaskTypes are the task types that clients know and this version does not have.
 var unsupportedTaskTypes = []string{"SnowflakeEtl", "EmbeddingsGeneration", "GenAi"}
@@ -32,6 +34,8 @@ type subscriptionTask struct {
 	subscriptionState
 }
 
+// responsibleNode identifies the owner of a task in the format of the official clients. NodeTag and
+// ResponsibleNode both hold the owner's tag. All fields are nil if the task has no owner.
 type responsibleNode struct {
 	NodeTag         *string
 	NodeURL         *string `json:"NodeUrl"`
@@ -70,6 +74,7 @@ func isOngoingRequest(r *web.Request) bool {
 	return ok
 }
 
+// ongoingRef returns ref, restricted to the kind of state.OngoingTask in the parameter "type".
 func ongoingRef(r *web.Request, ref taskconfig.Ref) taskconfig.Ref {
 	kind, _ := state.FindOngoingKind(r.Params.Get("type"))
 	return taskconfig.Ref{Kind: kind.Name, ID: ref.ID, Name: ref.Name}
@@ -141,6 +146,8 @@ func (h *handler) getOngoingTasks(r *web.Request) error {
 	}{tasks, tasks, len(subscriptions), hubs})
 }
 
+// subscriptionTasks returns the subscription that ref selects, or all subscriptions if ref is zero,
+// in the format of the ongoing task routes.
 func (h *handler) subscriptionTasks(r *web.Request, ref taskconfig.Ref) ([]subscriptionTask, error) {
 	list, err := h.subscriptions.Find(r.HTTP.Context(), r.DBName, ref)
 	if err != nil {

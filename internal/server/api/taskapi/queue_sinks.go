@@ -12,8 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// putQueueSink creates a queue sink, or replaces the sink with the ID in the URL. The ID in the
-// body is ignored, because clients send back the definition that they have read.
+// putQueueSink creates a queue sink, or replaces the sink with the ID in the URL. The TaskId in the
+// body is ignored: clients send back a definition as they have read it, so its ID does not show
+// which sink, if any, they mean to replace.
 func (h *handler) putQueueSink(r *web.Request) error {
 	text, err := r.ReadBody()
 	if err != nil {
@@ -36,6 +37,9 @@ func (h *handler) putQueueSink(r *web.Request) error {
 	return h.writeChangedTask(r, changed.ID, changed.Index)
 }
 
+// dryRunQueueSink runs a script of a queue sink on the message in the body, and returns what the
+// script would write. The sink is the Configuration in the body, or else the stored sink in the
+// parameter "name".
 func (h *handler) dryRunQueueSink(r *web.Request) error {
 	const want = `{"Configuration":{the sink},"Message":"the text of a message"}`
 	var body struct {

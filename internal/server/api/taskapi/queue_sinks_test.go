@@ -13,7 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// fakeBroker delivers the messages that a test sends on its channel to a queue sink.
+// fakeBroker is a message broker for a queue sink. A test sends the text of a message on messages,
+// and receives from acks once the sink has acknowledged the message.
 type fakeBroker struct {
 	messages chan string
 	acks     chan struct{}

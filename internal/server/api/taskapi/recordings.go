@@ -42,7 +42,8 @@ func (h *handler) postStopRecording(r *web.Request) error {
 }
 
 // postReplay runs the commands of a recording, which is either the body or the first file in a
-// multipart body. The recording is streamed, so its size is not limited.
+// multipart body. The recording is streamed, so its size is not limited. The parameter
+// "operationId" is validated but otherwise ignored, because the replay runs within the request.
 func (h *handler) postReplay(r *web.Request) error {
 	if _, err := r.Int64Param("operationId"); err != nil {
 		return err

@@ -16,7 +16,9 @@ import (
 const transactionsPath = "/databases/db1/admin/transactions"
 
 // TestRecordings_ReplayIntoAnotherDatabase checks that replaying a recording produces the same
-// documents in another database, whether it is sent as the body or in a multipart form.
+// documents in another database, whether the recording is sent as the body or in a multipart form.
+// Of the three recorded commands, the replay skips the put that was rejected for its wrong change
+// vector.
 func TestRecordings_ReplayIntoAnotherDatabase(t *testing.T) {
 	t.Parallel()
 	disk := memfs.New(memfs.WithoutCrashes())

@@ -3,7 +3,11 @@ package taskapi
 import "github.com/rookerydb/rookery/internal/server/api/web"
 
 // getReplication returns the status of the replication links between this node's replica of a
-// database and the other replicas.
+// database and the other replicas in its group.
+//
+// For each link, ConfirmedEtag is the etag up to which the receiver needs no more of this replica's
+// writes. TombstonesHeldBack counts the tombstones that are retained for a disconnected receiver.
+// Overdue means that the receiver has been offline for so long that none are retained any more.
 func (h *handler) getReplication(r *web.Request) error {
 	links, err := h.server.Replication(r.HTTP.Context(), r.DBName)
 	if err != nil {

@@ -26,8 +26,9 @@ func readHubName(r *web.Request) (string, error) {
 	return name, nil
 }
 
-// putHubAccess registers a certificate for one hub. Its errors never quote the body, which may
-// contain a private key by mistake.
+// putHubAccess grants a sink access to one hub: it registers the sink's certificate, together with
+// the paths (document IDs or ID prefixes) that the sink may receive and send. Its errors never
+// quote the body, which may contain a private key by mistake.
 func (h *handler) putHubAccess(r *web.Request) error {
 	hub, err1 := readHubName(r)
 	text, err2 := r.ReadBody()
@@ -102,7 +103,9 @@ func (h *handler) getHubAccesses(r *web.Request) error {
 }
 
 // generateSinkCertificate creates a certificate, which has no permissions until it is registered.
-// The server does not keep its private key.
+// In the response, PublicKey is the certificate alone, to be registered with the hub, and
+// Certificate is a PFX file that also has the private key, for the sink. The server does not keep
+// the private key.
 func (h *handler) generateSinkCertificate(r *web.Request) error {
 	days, err := r.IntParam("validDays", 0)
 	if err != nil || days > sinkCertificateDaysMax {

@@ -14,10 +14,12 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )
 
-// connectReplication upgrades the request to the WebSocket of another cluster's external
-// replication or sink. The route requires no permission, because a sink's certificate has no
-// permissions. Instead, ongoing.Service.Admit authorizes the peer, at the start and for as long as
-// the connection lasts.
+// connectReplication accepts a connection from another cluster, which is either an external
+// replication or a sink, and upgrades it to a WebSocket. If this node does not serve the
+// connection, it responds with status 421 and the URLs of the nodes that do.
+//
+// The route requires no permission, because a sink's certificate has no permissions. Instead,
+// ongoing.Service.Admit authorizes the peer, at the start and for as long as the connection lasts.
 func (h *handler) connectReplication(r *web.Request) error {
 	if err := web.CheckSocketRequest(r); err != nil {
 		return err
@@ -53,6 +55,9 @@ func (h *handler) connectReplication(r *web.Request) error {
 	return nil
 }
 
+// readInboundPeer describes the connecting cluster from the parameters and the credentials of r. A
+// sink sets the parameter "here" if it cannot reach the hub's preferred node, and wants this node
+// to serve it instead.
 func (h *handler) readInboundPeer(r *web.Request) (peer ongoing.InboundPeer, err error) {
 	peer = ongoing.InboundPeer{
 		Database: r.Params.Get("database"), DatabaseID: r.Params.Get("databaseId"), Hub: r.Params.Get("hub"),
@@ -76,8 +81,13 @@ func (h *handler) readInboundPeer(r *web.Request) (peer ongoing.InboundPeer, err
 	return peer, nil
 }
 
-// streamAuthenticator returns a function that authenticates the sender of r. Each call checks the
-// credentials against their current state.
+// streamAuthenticator returns a function that authenticates the sender of r, for repeated use while
+// the connection lasts. Each call checks the credentials against their current state, so it fails
+// once they are revoked.
+//
+// If r has a bearer token or did not arrive over TLS, the sender is identified at once and stored
+// in r.Caller, and the function rechecks that credential. Otherwise the function checks the client
+// certificate.
 func (h *handler) streamAuthenticator(r *web.Request) func() (access.Caller, error) {
 	req := r.HTTP
 	if h.env.IsUnsecured(req) {

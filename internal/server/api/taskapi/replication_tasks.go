@@ -16,8 +16,11 @@ import (
 )
 
 // This file has the routes that define replication between clusters. The routes for the
-// certificates of sinks are in replication_access.go.
+// certificates of sinks are in replication_access.go. The routes for server-wide tasks are here
+// too; they pass requests for backups on to the handlers in backups.go.
 
+// putExternalReplication creates or replaces an external replication. Clients send its definition
+// in the property "Watcher", which is unrelated to the watcher nodes of a cluster.
 func (h *handler) putExternalReplication(r *web.Request) error {
 	return h.putReplicationTask(r, state.ReplicationKind, "Watcher")
 }

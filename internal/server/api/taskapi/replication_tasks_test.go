@@ -29,6 +29,7 @@ func putRavenConnectionString(n *apitest.Node, database, name, url, targetDataba
 	}
 }
 
+// "c2VjcmV0" is "secret" in base64. It is sent as a private key, so no error may quote it.
 func TestReplicationTasks_RejectInvalidDefinitions(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

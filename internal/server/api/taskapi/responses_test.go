@@ -53,7 +53,8 @@ func TestDescriptions_MatchReplicationSocket(t *testing.T) {
 	apitest.Start(t).OpenSocket("/replication/connect?database=db1") // fails the test unless the socket opens
 }
 
-// A server without Options.Machine, such as this one, takes no samples.
+// A server samples the deliveries and lag of its subscriptions only if server.Options.Machine is
+// set. It is not set here, so the history is empty.
 func TestSubscriptionHistory_MayBeEmpty(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

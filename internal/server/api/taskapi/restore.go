@@ -77,8 +77,9 @@ func (h *handler) resumeRestoredTasks(r *web.Request) error {
 // readRestoreRequest decodes a body that identifies a backup. Its errors never quote a value,
 // because some values are secrets.
 //
-// Properties that are null or "", or whose name starts with "$", are ignored. Any other unknown
-// property is rejected, so that a misspelled PointInTime cannot silently restore the newest point.
+// Properties that are null or "" are ignored, and so are annotations such as "$type", whose name
+// starts with "$". Any other unknown property is rejected, so that a misspelled PointInTime cannot
+// silently restore the newest point.
 func readRestoreRequest(r *web.Request, dst any) error {
 	text, err := r.ReadBody()
 	defer clear(text)

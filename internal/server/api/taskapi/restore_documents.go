@@ -34,7 +34,9 @@ func (h *handler) postRestoreDocuments(r *web.Request) error {
 }
 
 // writePreview writes the restore point, and each selected document twice: as it is in the backup,
-// and as it is now. current may be nil.
+// and as it is now in the destination database current. current is nil if the request names no
+// destination. A document that is in conflict is written as null, with the flag BackupInConflict or
+// CurrentInConflict.
 func writePreview(r *web.Request, req *backups.DocumentsRequest, backup, current *database.DB, point backups.DocumentsPoint) error {
 	ids, total, err := previewIDs(req, backup)
 	if err != nil {
@@ -78,8 +80,9 @@ func writePreview(r *web.Request, req *backups.DocumentsRequest, backup, current
 func isConflict(err error) bool { return web.IsError[*docstore.InConflictError](err) }
 
 // previewIDs returns the IDs of the documents to show, and the number of requested documents that
-// the backup contains. It reads the documents, so they have been fetched from the backup before the
-// response begins.
+// the backup contains. It reads each document to be shown, which fetches its data from the backup.
+// A failure to fetch is thus reported before the response has begun, while an error status can
+// still be sent.
 func previewIDs(req *backups.DocumentsRequest, backup *database.DB) (ids []string, total int64, err error) {
 	store := backup.Store()
 	for _, id := range req.IDs {

@@ -8,8 +8,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// Package test/backup tests restores with complete nodes. This test checks the routes against their
-// OpenAPI descriptions.
+// Package test/backup tests restores with complete nodes. This test calls the routes so that
+// apitest checks their responses against the OpenAPI descriptions. It also checks that the error
+// for a malformed body never quotes a key.
 func TestRestore_ListsPointsRestoresAndResumes(t *testing.T) {
 	t.Parallel()
 	n := startBackupNode(t)

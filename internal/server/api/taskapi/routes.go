@@ -56,6 +56,8 @@ func Routes(env *web.Env) []web.Route {
 	)
 }
 
+// taskRoutes returns Rookery's own routes for tasks of any kind, including built-in tasks such as
+// expiration. They select a task by name.
 func (h *handler) taskRoutes() []web.Route {
 	name := openapi.Param{"name!", "string", "the name of a task, such as Expiration"}
 	changedResponses := []string{"200 {RaftCommandIndex: int, Task: Task}", "404 Failure"}
@@ -117,6 +119,8 @@ func (h *handler) taskRoutes() []web.Route {
 	})
 }
 
+// ongoingTaskRoutes returns the task routes that the official clients use. They select a task by
+// its type and its ID or name; see ongoing_tasks.go.
 func (h *handler) ongoingTaskRoutes() []web.Route {
 	kind, name := openapi.Param{"type!", "string", validTaskTypes}, openapi.Param{"taskName", "string", "the name of the task"}
 	key := openapi.Param{"key", "string", "its ID, in place of the name"}
@@ -196,6 +200,8 @@ func (h *handler) diagnosticRoutes() []web.Route {
 	})
 }
 
+// databaseRoutes returns the routes that record and replay write commands, and the route that adds
+// sample data.
 func (h *handler) databaseRoutes() []web.Route {
 	return web.InGroup("Database management", []web.Route{
 		{
@@ -234,6 +240,8 @@ func (h *handler) databaseRoutes() []web.Route {
 	})
 }
 
+// transferRoutes returns the routes for export and import. "Smuggler" in their paths is RavenDB's
+// name for this feature.
 func (h *handler) transferRoutes() []web.Route {
 	operation := openapi.Param{
 		"operationId", "int", "of operations/next-operation-id: its state is Completed when all was written, and says why when not",

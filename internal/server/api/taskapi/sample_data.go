@@ -15,8 +15,10 @@ import (
 	"github.com/rookerydb/rookery/internal/server/sampledata"
 )
 
-// postSampleData fills an empty database with the sample data in one transaction, and then creates
-// its indexes. If revisions are requested, it saves a revision of each document that has a picture.
+// postSampleData fills an empty database with the sample documents and their pictures in one
+// transaction. The parameter "operateOnTypes" selects what else to create. With RevisionDocuments,
+// it saves a revision of each document that has a picture. With Indexes, or if the parameter is
+// absent, it then creates the sample indexes.
 func (h *handler) postSampleData(r *web.Request) error {
 	kinds := r.Params.All("operateOnTypes")
 	withRevisions, withIndexes := false, len(kinds) == 0

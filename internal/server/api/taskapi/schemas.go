@@ -2,7 +2,8 @@ package taskapi
 
 import "github.com/rookerydb/rookery/internal/server/openapi"
 
-// BackupTypes returns the named OpenAPI types of the backup routes.
+// BackupTypes returns the named OpenAPI types of the backup routes. Routes refer to the types of
+// this file in their Bodies and Responses; package openapi explains the notation.
 func BackupTypes() []openapi.Type {
 	return []openapi.Type{
 		{

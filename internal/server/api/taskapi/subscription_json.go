@@ -14,6 +14,9 @@ import (
 )
 
 // subscriptionState is the JSON form of a subscription in responses and exports.
+// ChangeVectorForNextBatchStartingPoint is its position, MentorNode its preferred node, NodeTag its
+// owner, and RaftCommandIndex the log index of the last change of its definition. The fields from
+// Deletes on are its options; see state.SubscriptionOptions.
 type subscriptionState struct {
 	SubscriptionID                        uint64 `json:"SubscriptionId"`
 	SubscriptionName, Query               string
@@ -162,7 +165,8 @@ func mergeSubscription(body jsondoc.Value, def state.Subscription) (state.Subscr
 	return def, props.err
 }
 
-// readWebhook reads a complete webhook definition. It returns nil for an empty object.
+// readWebhook reads a webhook definition, which replaces the old webhook as a whole instead of
+// being merged with it. It returns nil for an empty object, which removes the webhook.
 func readWebhook(v jsondoc.Value) (*state.Webhook, error) {
 	if v.Kind() != jsondoc.Object { // a string is probably the URL, which errors must not quote
 		return nil, &state.InvalidCommandError{Field: "Webhook", Reason: `is not an object such as {"Url": "https://example.com/hook"}`}
@@ -188,7 +192,9 @@ func readWebhook(v jsondoc.Value) (*state.Webhook, error) {
 	return &w, nil
 }
 
-// parseSubscriptionChange parses the body of a request that creates or updates a subscription.
+// parseSubscriptionChange parses the body of a request that creates or updates a subscription. The
+// property ChangeVector is the position from which to deliver; the value "DoNotChange" has the same
+// effect as omitting it.
 func parseSubscriptionChange(r *web.Request, body jsondoc.Value) (subscriptions.Change, error) {
 	change := subscriptions.Change{Define: func(old state.Subscription) (state.Subscription, error) {
 		def, err := mergeSubscription(body, old)

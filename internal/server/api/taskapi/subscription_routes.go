@@ -101,6 +101,9 @@ func (h *handler) subscriptionRoutes() []web.Route {
 	})
 }
 
+// workerRoutes returns the routes through which workers receive and acknowledge batches over HTTP,
+// and the routes for the dead letters of subscriptions. Only a subscription's owner serves workers;
+// another node redirects them with status 307.
 func (h *handler) workerRoutes() []web.Route {
 	const (
 		at           = "POST /databases/{db}/subscriptions/"

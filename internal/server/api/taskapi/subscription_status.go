@@ -11,6 +11,8 @@ import (
 )
 
 // subscriptionStatus is the JSON form of a subscription together with its current activity.
+// OwnerReason says why Owner is the owner, or why there is none. State and Reason are the results
+// of summarizeState.
 type subscriptionStatus struct {
 	subscriptionState
 	Owner                           *string
@@ -22,12 +24,17 @@ type subscriptionStatus struct {
 	Errors                          []subscriptionFailure
 }
 
+// subscriptionLag describes the documents that a subscription has yet to deliver. AtLeast means
+// that counting stopped early, so Documents is a lower bound. Seconds is how long the oldest of
+// them has been due.
 type subscriptionLag struct {
 	Documents int64
 	AtLeast   bool
 	Seconds   float64
 }
 
+// workerStatus is the JSON form of subscription.WorkerStatus. Waiting means that the worker is on
+// standby.
 type workerStatus struct {
 	ID                string `json:"Id"`
 	Strategy          subscription.Strategy
@@ -121,7 +128,7 @@ func summarizeState(s *subscriptions.LiveStatus) (state, reason string) {
 }
 
 // getSubscriptionConnections lists the workers of a subscription in the format of the official
-// clients.
+// clients. It omits the workers that are on standby.
 func (h *handler) getSubscriptionConnections(r *web.Request) error {
 	ref, err := readSubscriptionRef(r, "name")
 	if err != nil {

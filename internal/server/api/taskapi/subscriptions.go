@@ -39,6 +39,8 @@ func (h *handler) putSubscription(r *web.Request) error {
 	return writeChangedSubscription(r, changed)
 }
 
+// updateSubscription changes the subscription that the body identifies by Id or Name. It creates a
+// missing subscription only if the body sets CreateNew, and responds with 304 if nothing changes.
 func (h *handler) updateSubscription(r *web.Request) error {
 	change, body, err := readSubscriptionChange(r)
 	if err != nil {
@@ -174,7 +176,8 @@ func (h *handler) dropSubscriptionWorkers(r *web.Request) error {
 	return nil
 }
 
-// dryRunSubscription returns the items that a subscription would deliver. It changes no position.
+// dryRunSubscription returns the items that a subscription with the definition in the body would
+// deliver. It neither creates a subscription nor advances an existing one.
 func (h *handler) dryRunSubscription(r *web.Request) error {
 	size, err := r.IntParam("pageSize", dryRunItemsDefault)
 	if err != nil {

@@ -68,6 +68,9 @@ func TestSubscriptions_AreCreatedListedAndDeleted(t *testing.T) {
 	n.Want(http.StatusBadRequest, "POST", apitest.SubscriptionsPath+"/drop?name=other", "").WantError(t, "SubscriptionDoesNotExistException", "does not exist")
 }
 
+// The test observes a subscription's position through its lag, the number of documents that it has
+// yet to deliver. The property ChangeVector sets the position: "LastDocument" skips the existing
+// documents, "DoNotChange" keeps the position, and "" restarts from the beginning.
 func TestSubscriptions_AreUpdated(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -13,8 +13,10 @@ import (
 )
 
 // taskStatusResponse is the JSON form of a task's status. Owner is the node that should run the
-// task, and Holder is the node that claimed it in Term and has not released it yet. Seekable is
-// true if the task can restart from a position, not only from the beginning.
+// task, and Holder is the node that claimed it in Term and has not released it yet. Key is a hash
+// that identifies the task, and from which its owner is computed. Seekable is true if the task can
+// restart from a position, not only from the beginning. The embedded ongoingStatusResponse is nil
+// unless the task is an ongoing task.
 type taskStatusResponse struct {
 	Database, Name, Kind string
 	Key                  uint64
@@ -35,6 +37,8 @@ type taskStatusResponse struct {
 	*ongoingStatusResponse
 }
 
+// taskLag describes the work that a task has yet to do. More means that counting stopped early, so
+// Items is a lower bound. Since is when the oldest item became due, or nil if that is unknown.
 type taskLag struct {
 	Items int64
 	More  bool
@@ -109,6 +113,8 @@ func (h *handler) restartTask(r *web.Request) error {
 	return h.changeTask(r, server.TaskChange{RestartFrom: cmp.Or(r.Params.Get("from"), job.Beginning)})
 }
 
+// assignTask sets the preferred node of a task, or removes the preference if the parameter "node"
+// is absent. With the parameter "pin", the task never runs on another node.
 func (h *handler) assignTask(r *web.Request) error {
 	pin, err := r.BoolParam("pin")
 	if err != nil {

@@ -7,6 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
+// The built-in tasks Expiration and ConflictResolution exist only once they are configured. Of the
+// two, only ConflictResolution can restart from a position. TombstoneCleanup is not found, because
+// it is a job that runs on each node rather than a task.
 func TestTasks_AreListedAndChanged(t *testing.T) {
 	t.Parallel()
 	const db = "/databases/db1"

@@ -110,7 +110,9 @@ func (w *exportWriter) Write(p []byte) (int, error) {
 }
 
 // postImport imports a file into the database. The file is either the body, or a part of a
-// multipart form, optionally preceded by the part "importOptions".
+// multipart form, optionally preceded by the part "importOptions". If the import stops before the
+// end of the file, because of an error or the parameter "limit", postImport drains the body before
+// it responds.
 func (h *handler) postImport(r *web.Request) error {
 	if r.Writer == nil {
 		return &web.UnsupportedError{What: "an import inside multi_get"}
@@ -132,7 +134,8 @@ func (h *handler) postImport(r *web.Request) error {
 	}
 	var result any
 	// A dry run does not run as an operation unless the client reserved an ID: dry runs are
-	// frequent, and would push the operations that changed data out of the list.
+	// frequent, and would push the operations that changed data out of the server's list of recent
+	// operations.
 	if opts.DryRun && !r.Params.Has("operationId") {
 		result, err = work(r.HTTP.Context(), func(transfer.Report) {})
 	} else {

@@ -203,9 +203,8 @@ func TestExport_ReadsOptionsFromURL(t *testing.T) {
 	n.Want(http.StatusBadRequest, "GET", "/databases/db1/smuggler/export?options={", "")
 }
 
-// A file that is truncated or corrupted at any byte either imports successfully or fails with an
-// error that gives the position. It never causes an internal error, and the data written before the
-// error stays intact.
+// Importing a file that is truncated or corrupted at any byte either succeeds or is rejected with a
+// client error. It never causes an internal error, and the store stays consistent.
 func TestTransfer_SurvivesBrokenFiles(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -247,7 +246,9 @@ func fillMinimal(n *apitest.Node) {
 	n.Want(http.StatusOK, "PUT", "/databases/db1/cmpxchg?key=k&index=0", `{"Object":1}`)
 }
 
-// The import is made to fail at each item in turn and is resumed from its marker. The final
+// The import is made to fail at each item in turn, and is resumed each time from the marker in its
+// report (the property Mark). The export has one item per line, and the test replaces that line
+// with invalid JSON of the same length, so that the other items keep their offsets. The final
 // database equals the original.
 func TestTransfer_ResumesWhereItStopped(t *testing.T) {
 	tiertest.Medium(t)
@@ -319,8 +320,8 @@ func TestTransfer_ValidatesParametersAndInput(t *testing.T) {
 	wantResponse(200, `index \"x\" was skipped: cannot create index \"x\": it has no map`, "import", `{"BuildVersion":1,"Indexes":[{"Name":"x"}]}`)
 }
 
-// The database record is in the format that other servers export. Analyzers and sorters that can
-// run here are added to the existing ones, and the report names the rest.
+// The database record in the file is in the format that RavenDB exports. Analyzers and sorters that
+// Rookery can run are added to the existing ones, and the report has a note for each of the others.
 func TestTransfer_ImportsAnalyzersAndSorters(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)
@@ -396,8 +397,8 @@ func TestImport_CancelRespondsToClientStillSending(t *testing.T) {
 	}
 }
 
-// If the file lacks the content of an attachment, as files from salvage do, the document is
-// imported without the attachment and the report has a note.
+// If the file lacks the content of an attachment, as files written by "rookery salvage" do, the
+// document is imported without the attachment and the report has a note.
 func TestTransfer_SkipsAttachmentsWithoutContent(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

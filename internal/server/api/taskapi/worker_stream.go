@@ -43,18 +43,20 @@ func (h *handler) streamSubscription(r *web.Request) error {
 	})
 }
 
-// workerStream sends the batches of one worker as JSON Lines.
+// workerStream sends the batches of one worker as JSON Lines. A batch consists of a line with its
+// ID and size, a line for each item, lines for its includes, and a line EndOfBatch. Empty lines
+// between batches are heartbeats.
 type workerStream struct {
 	r           *web.Request
 	worker      *subscription.Worker
 	explicitAck bool // if false, a batch is acknowledged as soon as it is written
 	control     *http.ResponseController
-	conn        net.Conn // may be nil
+	conn        net.Conn // nil if the HTTP server does not provide the connection (see web.WithConn)
 	lastBatchID string
 
 	// writeLock holds an element while lines are being written, so that a heartbeat cannot land in
-	// the middle of a line. It is a channel rather than a mutex because a write may block for a
-	// long time.
+	// the middle of a line. It is a channel because a write may block for a long time, and a mutex
+	// should not be held across I/O.
 	writeLock chan struct{}
 }
 
@@ -94,6 +96,9 @@ func (s *workerStream) run(ctx context.Context) error {
 	return err
 }
 
+// deliverBatch waits for the next batch and sends it. Unless the worker acknowledges explicitly,
+// deliverBatch then acknowledges the batch itself. It is not an error if the batch has expired by
+// then; the stream continues.
 func (s *workerStream) deliverBatch(ctx context.Context) error {
 	batch, err := s.worker.Next(ctx) // waits until the previous batch is acknowledged
 	if err != nil {
@@ -157,6 +162,8 @@ func writeLine(r *web.Response, prefix string, value []byte) {
 	}
 }
 
+// write passes the buffered lines to the http.ResponseWriter, which may buffer them in turn. The
+// caller must hold writeLock.
 func (s *workerStream) write() error {
 	r := s.r
 	n, err := r.Writer.Write(r.Buf)
@@ -170,6 +177,7 @@ func (s *workerStream) write() error {
 	return nil
 }
 
+// flush is like write, but also makes the http.ResponseWriter send the lines to the worker.
 func (s *workerStream) flush() error {
 	if s.write() != nil || s.control.Flush() != nil {
 		return errWorkerDisconnected

@@ -17,8 +17,9 @@ import (
 // This file has the routes for subscription workers that poll over HTTP. Workers that keep a
 // connection open are served in worker_stream.go.
 
-// nextBatch returns the next batch. It first acknowledges the previous batch if the request has its
-// ID.
+// nextBatch returns the next batch of a subscription. It first acknowledges the previous batch if
+// the parameter "ack" has the ID of that batch. It waits for documents for at most the duration in
+// the parameter "wait", and responds with 204 if there are none.
 func (h *handler) nextBatch(r *web.Request) error {
 	options, err := readWorkerOptions(r)
 	if err != nil {
@@ -87,6 +88,8 @@ func (h *handler) ackBatch(r *web.Request) error {
 	return h.withHub(r, func(hub *subscription.Hub, name string) error { return hub.Ack(r.HTTP.Context(), name, batch, failed) })
 }
 
+// extendBatch extends the visibility timeout of a batch: the time that the worker has to
+// acknowledge the batch before it is delivered again.
 func (h *handler) extendBatch(r *web.Request) error {
 	batch, err := batchParam(r)
 	if err != nil {
@@ -100,8 +103,9 @@ func (h *handler) extendBatch(r *web.Request) error {
 	return h.withHub(r, func(hub *subscription.Hub, name string) error { return hub.Extend(name, batch, extension) })
 }
 
-// withHub calls fn for the subscription that the request names. It redirects the client if another
-// node serves the subscription.
+// withHub calls fn with the database's subscription.Hub, which serves the workers of all its
+// subscriptions and is unrelated to replication hubs, and with the name of the subscription in the
+// request. It redirects the client if another node serves the subscription.
 func (h *handler) withHub(r *web.Request, fn func(hub *subscription.Hub, name string) error) error {
 	name, err := subscriptionName(r)
 	if err != nil {

@@ -10,10 +10,13 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/apitest"
 )
 
-// Behavior that depends on time is tested in package node, with synctest.
+// Worker behavior that depends on time is tested in package internal/server/node, with synctest.
 
 const workersPath = "/databases/db1/subscriptions/"
 
+// With Retries set to 1, the documents a and b become dead letters at their first failure. The
+// document c succeeds, so discarding a and c counts only one. nameParam is the subscription's name
+// "a/ %", URL-encoded and in upper case.
 func TestWorkers_FailRetryAndDiscard(t *testing.T) {
 	t.Parallel()
 	n := apitest.Start(t)

@@ -44,8 +44,9 @@ func (r *Request) AuditEntry() audit.Entry {
 		switch name := strings.ToLower(p.Name); {
 		case p.Value == "":
 		case ContainsFold(targetParams, name), name == "id" && !isDatabaseRoute:
-			// On a database route, "id" is usually a document ID, which is omitted because the
-			// database may be encrypted. The next case records the IDs of tasks.
+			// "id" is recorded here only on routes without a database. On a database route it is
+			// usually a document ID, which must stay out of the audit log because the database may
+			// be encrypted. The next case makes an exception for the IDs of tasks.
 			target = append(target, p.Name+"="+p.Value)
 		case (name == "id" || name == "key") && r.Route != nil && isTaskRoute(r.Route.Path):
 			target = append(target, p.Name+"="+p.Value)
@@ -66,8 +67,10 @@ func isTaskRoute(path string) bool {
 		path == "/databases/{db}/subscriptions/drop"
 }
 
-// AuditBody adds the names in the body of an audited request to the target of its entry. A property
-// that occurs twice is recorded twice, because handlers differ in which occurrence they use.
+// AuditBody adds to the target of r's audit entry the properties of text, the JSON request body,
+// that identify what the request acts on (see targetProperties). It does nothing if r is not
+// audited. A property that occurs twice is recorded twice, because handlers differ in which
+// occurrence they use.
 func (r *Request) AuditBody(text []byte) {
 	// The body of the routes for secrets and encryption keys is the secret itself.
 	if r.Audit == nil || strings.HasPrefix(r.Route.Path, "/admin/secret") {

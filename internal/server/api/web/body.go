@@ -9,7 +9,7 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// ReadBody returns the whole body, decompressed. A body larger than BodyBytesMax is an error.
+// ReadBody returns the whole body, decompressed. A body larger than r.BodyBytesMax() is an error.
 func (r *Request) ReadBody() ([]byte, error) { return r.readBodyInto(nil) }
 
 // ParseBody calls parse with the whole body. The text is valid only until parse returns.
@@ -45,6 +45,7 @@ func (r *Request) readBodyInto(buf []byte) ([]byte, error) {
 	return text, err
 }
 
+// receiveBody is like readBodyInto, but adds nothing to the audit entry.
 func (r *Request) receiveBody(buf []byte) ([]byte, error) {
 	if r.Body == nil || r.ContentLength == 0 {
 		return nil, nil
@@ -209,8 +210,8 @@ func BoolField(v jsondoc.Value, name string) (bool, error) {
 	return value, nil
 }
 
-// ArrayField returns a required array field of v. what describes the array's elements in the error
-// message.
+// ArrayField returns a required array field of v. The argument elements describes the array's
+// elements for the error message, which says "expected an array of <elements>".
 func ArrayField(v jsondoc.Value, name, what string) (jsondoc.Value, error) {
 	f, ok := v.Field(name)
 	if !ok || f.Kind() == jsondoc.Null {
@@ -249,7 +250,8 @@ func Truncate(s string) string {
 	return strings.ToValidUTF8(s[:maxBytes], "") + "…"
 }
 
-// WrapFormError returns the error for a failure to read a multipart body, and names the part.
+// WrapFormError returns the error for a failure to read a multipart body. The argument part
+// describes where in the body the failure occurred, for the error message.
 func WrapFormError(where string, err error) error {
 	if IsError[*BodyReadError](err) {
 		return err // the connection failed; the form is not at fault

@@ -8,6 +8,8 @@ import (
 )
 
 // The buffer for a body is reused for responses, so a short request must not reduce its capacity.
+// Each case gives the buffer's initial capacity, the length of the body, and the expected capacity
+// afterwards.
 func TestParseBody_PreservesBufferCapacity(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ capacity, body, want int }{{100, 10, 100}, {100, 100, 100}, {10, 100, 100}, {100, 0, 100}} {

@@ -9,8 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// RequestBudget limits the memory that request bodies use together. A request that finds too little
-// memory waits until other requests end. Smaller requests may overtake larger requests.
+// RequestBudget limits the memory that request bodies use together. A node has two such budgets:
+// see NewReceiveBudget and NewParseBudget. A request that finds too little memory waits until other
+// requests end. Smaller requests may overtake larger requests.
 type RequestBudget struct {
 	capacity int64
 
@@ -94,7 +95,8 @@ func (r *Request) ReserveParseMemory(n int) (err error) {
 // requests to finish. The wait has a timeout, after which the request is rejected, because several
 // growing bodies may be waiting for each other.
 
-// BodyBytesMax returns the size of the largest body that the node accepts.
+// BodyBytesMax returns the size of the largest body that this node accepts: the constant
+// BodyBytesMax, or less on a node with little memory (see NewReceiveBudget).
 func (r *Request) BodyBytesMax() int64 {
 	if r.ReceiveBudget == nil {
 		return BodyBytesMax

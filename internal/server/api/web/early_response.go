@@ -11,18 +11,19 @@ import (
 // unbounded can get its response while the client is still sending, or is waiting with the body
 // open.
 
-// RespondEarly sends the response while the client may still be sending. The caller must then call
+// RespondEarly sends the response while the client may still be sending. It enables full duplex,
+// because net/http would otherwise consume the rest of the body first. The caller must then call
 // DrainBody: some clients read the response only after they have sent everything.
 func (r *Request) RespondEarly() {
 	control := http.NewResponseController(r.Writer)
-	_ = control.EnableFullDuplex() // a writer that does not support this has read the body already
+	_ = control.EnableFullDuplex() // a writer that does not support full duplex has read the body already
 	r.Send(false)
 	r.Hijacked = true
-	_ = control.Flush() // fails if there is no connection
+	_ = control.Flush() // fails if no network connection is behind the writer
 }
 
-// ExtendReadDeadline gives the client drainIdleTimeout to send more. It returns false if there is
-// no connection.
+// ExtendReadDeadline gives the client drainIdleTimeout to send more. It returns false if the
+// deadline cannot be set, because no network connection is behind r.Writer.
 func (r *Request) ExtendReadDeadline() bool {
 	return http.NewResponseController(r.Writer).SetReadDeadline(time.Now().Add(drainIdleTimeout)) == nil
 }

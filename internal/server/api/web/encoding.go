@@ -34,7 +34,8 @@ func gunzip(in io.Reader) (io.Reader, error) { return gzip.NewReader(in) }
 
 // inflate decodes the encoding "deflate". It accepts the zlib format, which HTTP specifies for this
 // name, and also raw DEFLATE data, which many programs send instead. The first two bytes identify a
-// zlib header (RFC 1950, section 2.2).
+// zlib header (RFC 1950, section 2.2): the low four bits of the first byte are 8, and both bytes,
+// read as a big-endian number, are a multiple of 31.
 func inflate(in io.Reader) (io.Reader, error) {
 	buffered := bufio.NewReader(in)
 	head, err := buffered.Peek(2)

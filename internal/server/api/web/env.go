@@ -34,8 +34,8 @@ type Env struct {
 	Ongoing       *ongoing.Service
 	Monitor       *monitor.Service
 
-	// Silenced makes the node reject requests to every route but the admin console. A console
-	// script sets it.
+	// Silenced makes the node reject requests to every route but the admin console. A script that
+	// runs in that console sets it, and it stays set until the node is restarted.
 	Silenced atomic.Bool
 
 	configLock chan struct{} // holds an element while LockConfiguration's lock is held
@@ -64,9 +64,10 @@ func NewEnv(s *server.Server, now func() time.Time, log *slog.Logger) *Env {
 // OpenSockets returns the number of open WebSockets.
 func (env *Env) OpenSockets() int { return len(env.sockets) }
 
-// LockConfiguration waits until no other request on this node is changing a part of a
-// configuration. The other request may be waiting for a quorum, so the wait ends with an error if
-// the client of r disconnects.
+// LockConfiguration takes the lock that serializes this node's read-modify-write updates of a
+// database's configuration, such as its index definitions or time series policies. The request that
+// holds the lock may be waiting for a quorum, so LockConfiguration gives up with an error if the
+// client of r disconnects.
 func (env *Env) LockConfiguration(r *Request) error {
 	select {
 	case env.configLock <- struct{}{}:

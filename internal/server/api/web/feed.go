@@ -8,7 +8,7 @@ import (
 	"github.com/coder/websocket"
 )
 
-// FeedTiming holds the intervals and the timeout of a feed.
+// FeedTiming holds the intervals and the timeout of a Feed.
 type FeedTiming struct {
 	BatchInterval time.Duration // time between two messages with events
 	PingInterval  time.Duration // time between two pings
@@ -29,17 +29,20 @@ const (
 // returns.
 type SendFunc func(text []byte) error
 
-// Feed describes a WebSocket on which only the server sends. Each of its functions sends any number
-// of messages. An error from one of them ends the feed, and a *CloseError is sent to the client.
+// Feed describes a WebSocket on which the server pushes events to a client. (It is not the change
+// feed of a database.) Each of its functions sends any number of messages. An error from one of
+// them ends the feed; if it is a *CloseError, the client receives its status and reason.
 //
-// A feed polls its source, or is notified without blocking, so a slow client delays nothing else.
+// The source of the events never waits for a feed: the feed polls the source, or the source signals
+// Ready without blocking. A slow client therefore delays nothing else.
 type Feed struct {
-	// Poll sends the new events. It is called at the start, on Ready and at the end.
+	// Poll sends the new events. It is called when the feed starts, whenever Ready signals, and a
+	// last time when Done is closed.
 	Poll        func(SendFunc) error
 	Ready       <-chan struct{}      // signals that there are new events; may be nil
 	Tick        func(SendFunc) error // called every BatchInterval; nil means Poll
 	KeepAlive   func(SendFunc) error // called before every ping; may be nil
-	Done        <-chan struct{}      // closed when the feed ends; nil means never
+	Done        <-chan struct{}      // closing it ends the feed; may be nil
 	CloseReason string               // sent to the client when Done is closed
 }
 

@@ -7,7 +7,8 @@ import (
 )
 
 // PeerClosed reports whether the peer has closed conn, by querying the kernel. The request's
-// context reports this only after another goroutine has run.
+// context is canceled in that case too, but later: only after a background goroutine of net/http
+// has read from the connection. PeerClosed returns false if conn is not a TCP connection.
 func PeerClosed(conn net.Conn) (closed bool) {
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {
@@ -18,7 +19,8 @@ func PeerClosed(conn net.Conn) (closed bool) {
 		return true
 	}
 	err = raw.Control(func(fd uintptr) {
-		// The error is ignored: poll can be interrupted only if there is no event.
+		// The error is ignored: a signal interrupts poll only if there is no event to report, so it
+		// is correct that closed stays false.
 		n, _ := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLRDHUP}}, 0)
 		closed = n > 0
 	})

@@ -11,8 +11,10 @@ import (
 // A caller's identity and address come only from the connection and the credentials. Headers such
 // as X-Forwarded-For and X-Forwarded-Proto are never read, because any client can set them.
 
-// IsUnsecured reports whether r may do everything without credentials. On a secured node, that is
-// never true for a request with a token: such a request gets the permissions of its key, or none.
+// IsUnsecured reports whether r may do everything without credentials. That is true for every
+// request to an unsecured node. On a secured node, it is true only for a request over plain HTTP,
+// if the settings open plain HTTP to all callers, and never for a request with a bearer token: such
+// a request gets the permissions of its API key, or none.
 func (env *Env) IsUnsecured(r *http.Request) bool {
 	if env.Server.Security() == nil {
 		return true
@@ -25,8 +27,12 @@ func (env *Env) IsUnsecured(r *http.Request) bool {
 }
 
 // Identify authenticates a request to a secured node by its bearer token, its Studio session or its
-// certificate, in that order. Failed attempts are delayed, to slow down guessing. If permission is
-// access.Anyone, Identify checks no token and never delays.
+// certificate, in that order. The argument permission is the permission that the route requires; if
+// it is access.Anyone, Identify checks no bearer token and never delays.
+//
+// Otherwise failed attempts are delayed, to slow down guessing. A session cookie is first checked
+// without a delay, so that an expired cookie does not lock out a valid certificate. If the
+// certificate fails too, the cookie is checked a second time, now with the delay.
 func (env *Env) Identify(r *http.Request, permission access.Permission) (access.Caller, error) {
 	sec := env.Server.Security()
 	if token, ok := BearerToken(r); ok && permission != access.Anyone {
@@ -47,7 +53,7 @@ func (env *Env) Identify(r *http.Request, permission access.Permission) (access.
 	caller, err := sec.Identify(r.TLS.PeerCertificates)
 	switch {
 	case err == nil || permission == access.Anyone:
-		// The caller is accepted. An expired cookie must not lock out a valid certificate.
+		// Return without a delay: the certificate is valid, or the route needs no credentials.
 	case hasCookie:
 		return sec.IdentifySession(r.Context(), r.RemoteAddr, cookie)
 	case errcode.Of(err) == errcode.Unregistered && r.Context().Value(http.LocalAddrContextKey) != nil:
@@ -58,7 +64,8 @@ func (env *Env) Identify(r *http.Request, permission access.Permission) (access.
 	return caller, err
 }
 
-// Reidentify checks again the credential with which a running request began. It never blocks.
+// Reidentify checks again the credential with which a running request began, which may have been
+// revoked since. via and id are the Via and ID of the request's access.Caller. It never blocks.
 func (env *Env) Reidentify(r *http.Request, via access.Via, id string) (access.Caller, error) {
 	switch sec := env.Server.Security(); via {
 	case access.ViaKey:
@@ -71,7 +78,8 @@ func (env *Env) Reidentify(r *http.Request, via access.Via, id string) (access.C
 	}
 }
 
-// CheckKeysAllowed rejects logins and tokens without TLS, unless the settings allow them.
+// CheckKeysAllowed returns an error if r may not present an API key, in a login or as a bearer
+// token, because it arrived without TLS and the settings do not allow keys over plain HTTP.
 func (env *Env) CheckKeysAllowed(r *http.Request) error {
 	if r.TLS == nil && !env.Server.Config().Security.KeysOverHTTP {
 		return errcode.KeyOverHTTP.Errorf("this server does not accept API keys without TLS")
@@ -95,8 +103,9 @@ func HostWithoutPort(header string) string {
 	return host
 }
 
-// SessionCookie returns the session cookie of a same-origin request. SameSite alone would also
-// admit pages from other ports and sibling domains.
+// SessionCookie returns the value of the session cookie, but only for a same-origin request over
+// TLS. The cookie's SameSite attribute is not enough, because browsers would still send the cookie
+// for pages from other ports and sibling domains.
 func (env *Env) SessionCookie(r *http.Request) (value string, ok bool) {
 	if r.TLS == nil || len(r.Header["Cookie"]) == 0 || !IsSameOrigin(r) {
 		return "", false

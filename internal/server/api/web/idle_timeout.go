@@ -124,8 +124,8 @@ func (w *IdleTimeoutWriter) resume() {
 // ConnKey is the context key of a request's net.Conn.
 type ConnKey struct{}
 
-// WithConn returns a context that carries conn, for http.Server.ConnContext. The connection shows
-// whether a client is still reading.
+// WithConn returns a context that carries conn, for http.Server.ConnContext. IdleTimeoutWriter
+// needs the connection to see from its send queue whether the client is still reading.
 func WithConn(ctx context.Context, conn net.Conn) context.Context {
 	if outer, ok := conn.(interface{ NetConn() net.Conn }); ok { // unwrap connections such as TLS
 		return WithConn(ctx, outer.NetConn())

@@ -59,7 +59,8 @@ func runWithIdleTimeout(t *testing.T, serve func(w io.Writer, body io.Reader) er
 }
 
 // A client that reads a little from time to time receives all of a large response. A client that
-// stops reading is disconnected.
+// stops reading is disconnected. The client's read buffer has only 16 bytes, so that it does not
+// read ahead of the test.
 func TestIdleTimeout_AllowsSlowReaderButNotStalled(t *testing.T) {
 	t.Parallel()
 	const size = 100_000
@@ -99,7 +100,8 @@ func TestIdleTimeout_AllowsSlowReaderButNotStalled(t *testing.T) {
 	})
 }
 
-// A client that sends its body slowly is served. A client that stops sending gets an error.
+// A client that sends its body slowly is served. A client that stops sending gets an error. The
+// request announces a body of 10 bytes, and send sends n of them, one per minute.
 func TestIdleTimeout_AllowsSlowSenderButNotStalled(t *testing.T) {
 	t.Parallel()
 	serve := func(_ io.Writer, body io.Reader) error {

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/timestamp"
 )
 
-// NilIfEmpty returns a pointer to text, or nil if text is empty.
+// NilIfEmpty returns a pointer to text, or nil if text is empty, so that an empty string is encoded
+// as JSON null.
 func NilIfEmpty(text string) *string {
 	if text == "" {
 		return nil
@@ -16,7 +17,8 @@ func NilIfEmpty(text string) *string {
 	return &text
 }
 
-// NilIfZero returns a pointer to at in UTC, or nil if at is zero.
+// NilIfZero returns a pointer to at in UTC, or nil if at is zero, so that the zero time is encoded
+// as JSON null.
 func NilIfZero(at time.Time) *time.Time {
 	if at.IsZero() {
 		return nil
@@ -67,7 +69,8 @@ func (r *Response) RawOrNull(text []byte) {
 	r.Raw(text)
 }
 
-// Warnings appends the property Warnings to an open object, if there are any.
+// Warnings appends a comma and the property "Warnings" to the JSON object that is being written. It
+// appends nothing if list is empty.
 func (r *Response) Warnings(list []string) {
 	if len(list) == 0 {
 		return

@@ -28,7 +28,9 @@ func NewResponseBudget(memoryBytes int64) *ResponseBudget {
 	return &ResponseBudget{capacity: memoryBytes / responseMemoryShare}
 }
 
-// LargeText is the JSON text of a large document, in three parts.
+// LargeText is the JSON text of a large document, in the three parts that
+// docstore.Document.JSONParts returns: the text before the metadata, the metadata, and the text
+// after it. Joining the parts would copy the document.
 type LargeText struct{ parts [3][]byte }
 
 // NewLargeText returns the text that consists of the three parts. It does not copy them.
@@ -78,7 +80,8 @@ func (r *Response) IsLarge(d docstore.Document) bool {
 }
 
 // AppendDocument appends the stored document d, or streams it if it is large. The caller must not
-// use d afterwards.
+// use d afterwards, because that would keep its text from being garbage collected while it is
+// streamed; see StreamLarge.
 func (r *Response) AppendDocument(d docstore.Document, reread RereadFunc) error {
 	if !r.IsLarge(d) {
 		r.Buf = d.AppendJSON(r.Buf)
@@ -88,7 +91,8 @@ func (r *Response) AppendDocument(d docstore.Document, reread RereadFunc) error 
 }
 
 // AppendRow appends a query row, or streams it if it is a large document. The caller must not use
-// row afterwards.
+// row afterwards: AppendRow may clear it, so that the document's text can be garbage collected
+// while it is streamed.
 func (r *Response) AppendRow(result *query.Result, row *query.Row, reread RereadFunc) (err error) {
 	if !r.IsLarge(row.Document) || !result.IsWholeDocument(row) {
 		r.Buf, err = result.AppendRow(r.Buf, row)

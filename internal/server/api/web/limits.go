@@ -8,8 +8,9 @@ const (
 	// BodyBytesMax limits a request body: the largest document, plus the batch around it.
 	BodyBytesMax = 512 << 20
 	// LargeBodyBytes is the size from which a body needs the parse budget, which is
-	// 1/parseMemoryShare of the server's memory. A body of many small values takes 13 times its
-	// size when parsed, so all such bodies together leave more than half of the memory.
+	// 1/parseMemoryShare of the server's memory. The budget counts the raw size of bodies, and a
+	// body of many small values takes 13 times that size when parsed. Large bodies can therefore
+	// take 13/32 of the memory together, which leaves more than half for everything else.
 	LargeBodyBytes   = 16 << 20
 	parseMemoryShare = 32
 	// bodyPreallocBytes is the most memory that is allocated for a body based on its Content-Length
@@ -42,8 +43,8 @@ const (
 	// SocketsMax limits the WebSockets of a node. Each has two goroutines, and uses half a megabyte
 	// when its client is slow.
 	SocketsMax = 256
-	// slowReaderWaitMax limits the total time that a large response may wait for its client when
-	// memory for page versions or responses is low.
+	// slowReaderWaitMax limits the total time that a large response may wait for its client while
+	// the memory that the response retains is scarce; see Response.underMemoryPressure.
 	slowReaderWaitMax = 5 * time.Second
 	// drainIdleTimeout is how long a client that has received its response may keep the request
 	// open without sending anything.

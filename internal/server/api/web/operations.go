@@ -35,9 +35,11 @@ func (r *Request) OperationSpec(kind, description string) operation.Spec {
 	return operation.Spec{Database: r.OperationScope(), Kind: kind, Description: description, Permission: r.Route.Permission}
 }
 
-// CanSeeOperation reports whether the caller could have started an operation, and so may see and
-// kill it. It does not check which client started the operation, because a program may change its
-// credentials while it waits. An ID that is only reserved is visible to all callers.
+// CanSeeOperation reports whether the caller has the permission that is needed to start the
+// operation s, and so may see and cancel it. If s names no permission, access.Operate is needed. It
+// does not check which client started the operation, because a program may change its credentials
+// while it waits. An empty s.Kind means that the ID is reserved but its operation has not started;
+// such an ID is visible to all callers.
 func (r *Request) CanSeeOperation(s operation.Status) bool {
 	return s.Kind == "" || r.Caller.May(cmp.Or(s.Permission, access.Operate), s.Database)
 }
@@ -61,9 +63,9 @@ func (env *Env) WriteOperationStarted(r *Request, id operation.ID) {
 	r.Str(`}`)
 }
 
-// Throttled wraps the work of an operation that writes to db in database.DB.RunLoad. Its writes
-// slow down while the majority of the replicas lags, and it completes only when the write concern
-// is satisfied.
+// Throttled returns a function that runs work, an operation that writes to db, inside
+// database.DB.RunLoad. The writes of the operation then slow down while the majority of the
+// replicas lags, and the operation completes only when the write concern is satisfied.
 func Throttled[Progress, Result any](
 	db *database.DB, work func(context.Context, func(Progress)) (Result, error),
 ) func(context.Context, func(Progress)) (Result, error) {

@@ -19,9 +19,10 @@ type QueryParam struct {
 // included.
 type Params []QueryParam
 
-// ParseParams decodes a query string as clients write it: it may begin with "&", and contain names
-// without "=", ";" inside values, and "+" for a space. An invalid percent sequence is kept, because
-// some clients send values unescaped.
+// ParseParams decodes a query string, and accepts the irregular forms that clients send. The string
+// may begin with "&", a name may lack "=", and ";" is an ordinary character rather than a
+// separator. "+" means a space. An invalid percent sequence is kept, because some clients send
+// values unescaped.
 func ParseParams(raw string) Params {
 	if raw == "" {
 		return nil

@@ -10,6 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/server/api/web"
 )
 
+// Each call to check gives a query string, and then the name and the value of each expected
+// parameter.
 func TestParseParams_AcceptsClientQuirks(t *testing.T) {
 	t.Parallel()
 	check := func(raw string, want ...string) {

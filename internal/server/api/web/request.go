@@ -14,8 +14,9 @@ import (
 
 // Request is the argument of a handler: the decoded request and the response to fill.
 //
-// An inner request, which is an element of a multi_get, shares HTTP with its outer request.
-// Handlers therefore read the method, path, headers and body from the fields below, not from HTTP.
+// The route multi_get carries several requests in its body. Each of these inner requests gets its
+// own Request, whose field HTTP is still the http.Request of the outer request. Handlers therefore
+// read the method, path, headers and body from the other fields, not from the field HTTP.
 type Request struct {
 	*Response
 
@@ -29,20 +30,25 @@ type Request struct {
 	HTTP          *http.Request
 	Caller        access.Caller
 	Route         *Route       // nil until the route is found
-	Audit         *audit.Entry // nil unless the start of the request is in the audit log
+	Audit         *audit.Entry // entry for the request's outcome; nil unless its start was audited
 
 	// The budgets are nil for inner requests, whose bodies are part of the outer body.
 	ParseBudget   *RequestBudget
 	ParseBytes    int64 // acquired from ParseBudget
 	ReceiveBudget *RequestBudget
 	ReceiveBytes  int64 // acquired from ReceiveBudget
-	BodyReader    IdleTimeoutReader
+	// BodyReader is Body with an idle timeout. It is set when a handler starts to read the body.
+	BodyReader IdleTimeoutReader
 
-	DB        *database.DB // the database in the path; nil if there is none
-	DBName    string
-	QueryText string // the RQL text, for the traffic watch; empty if the request is not a query
+	DB *database.DB // the database in the path; nil if there is none
+	// DBName is the database name as it appears in the path; empty if there is none.
+	DBName string
+	// the RQL text, for the live view of requests (traffic watch); empty if the request is not a
+	// query
+	QueryText string
 
-	SnapshotToken string                  // the leased snapshot to read; empty for the newest state
+	// token of the leased snapshot to read (SnapshotHeader); empty for the newest state
+	SnapshotToken string
 	Tx            *storage.ReadTx         // the transaction that inner requests share; otherwise nil
 	QueryIndex    *executor.IndexSnapshot // the index opened for an inner query; otherwise nil
 }
@@ -113,8 +119,9 @@ func (r *Request) IsAnonymous() bool { return !r.Caller.May(access.AnyUser, "") 
 
 // Headers of retryable writes; see ADR 0060. WriteIDHeader carries the ID that makes a write safe
 // to retry, and TriedHeader the tags of the nodes that may have received that write already. The
-// response has the write's position in PositionHeader. A client sends such positions in AfterHeader
-// to read its own writes.
+// response has the write's position, a single change vector entry, in PositionHeader. To read its
+// own writes, a client sends such positions in AfterHeader, and the node waits until it has
+// replicated that far.
 const (
 	WriteIDHeader  = "Rookery-Write-Id"
 	TriedHeader    = "Rookery-Tried-Nodes"
@@ -122,7 +129,8 @@ const (
 	AfterHeader    = "Rookery-After"
 )
 
-// SnapshotHeader is the request header that carries the token of a leased snapshot.
+// SnapshotHeader is the request header that carries the token of a leased snapshot: a snapshot that
+// the database keeps open for a client, so that several requests can read the same state.
 const SnapshotHeader = "Rookery-Snapshot"
 
 // View calls fn with the snapshot that the request reads: a leased snapshot, the snapshot that a

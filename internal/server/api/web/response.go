@@ -12,16 +12,18 @@ import (
 	"github.com/rookerydb/rookery/internal/query/running"
 )
 
-// FlushBytes is the size up to which a response is buffered. Until then an error can still replace
-// it, and it is sent with its length.
+// FlushBytes is the size up to which a response is buffered. As long as nothing has been flushed,
+// an error response can still replace the buffered response. A response that is never flushed early
+// is sent with a Content-Length.
 const FlushBytes = 256 << 10
 
 // nonBlockingWriteBytes is the amount of a response that the kernel buffers for any client, so that
 // writing it never blocks.
 const nonBlockingWriteBytes = 16 << 10
 
-// corkBytes is the size from which net/http sends a response in at least two writes, and leaves
-// none of it in its own buffer.
+// corkBytes is the size from which Send corks the connection (see cork). From this size on,
+// net/http passes a response to the kernel in at least two writes, which corking merges. It also
+// leaves no part of the response in its own buffer, to be written after the cork is removed.
 const corkBytes = 8 << 10
 
 // PooledBytesMax is the capacity of the largest buffer that is kept for reuse.
@@ -36,12 +38,12 @@ type Response struct {
 	Buf          []byte // the part of the body that has not been sent
 	ContentType  string // "" means JSON
 
-	Writer      http.ResponseWriter // points to Conn; nil for inner requests, which never flush
+	Writer      http.ResponseWriter // points to TimeoutWriter; nil for inner requests, which never flush
 	Conn        IdleTimeoutWriter
 	HeadersSent bool
 	SentBytes   int64 // bytes of the body that have been sent
-	// whether the handler has taken over the connection or already sent the response, so that Send
-	// does nothing
+	// Hijacked is set if the handler has taken over the connection, as for a WebSocket, or has
+	// already sent the response with RespondEarly. Send then does nothing.
 	Hijacked  bool
 	StartedAt time.Time     // when the request arrived
 	waited    time.Duration // total time spent waiting for the client to read
@@ -213,7 +215,8 @@ var (
 	serverVersion = []string{CompatibleVersion}
 )
 
-// CopyHeaders sets the headers of Writer that do not describe the body.
+// CopyHeaders copies ETag, ExtraHeaders and the server's version into the headers of Writer. Unlike
+// WriteHeader, it does not set Content-Type or Content-Length, and sends nothing.
 func (r *Response) CopyHeaders() {
 	h := r.Writer.Header()
 	h["Raven-Server-Version"] = serverVersion
@@ -262,7 +265,7 @@ func (w BodyWriter) Write(p []byte) (int, error) {
 }
 
 // SentStatus returns the status that the client received. If Hijacked is set, it assumes a
-// WebSocket handshake and returns 101.
+// WebSocket handshake and returns 101, even if RespondEarly sent another status.
 func (r *Response) SentStatus() int {
 	switch {
 	case r.Hijacked:

@@ -10,16 +10,18 @@ import (
 // check every request and response against them. Package openapi defines the notation of types.
 type Route struct {
 	Method     string
-	Path       string // matched case-insensitively; {db} matches one path segment
+	Path       string // in lower case, and matched case-insensitively; {db} matches one path segment
 	Permission access.Permission
 	Handler    func(*Request) error
 
-	Group     string          // the OpenAPI tag; see InGroup
-	Summary   string          // one sentence
-	Query     []openapi.Param // parameters of the query string
-	Headers   []string        // request headers in addition to the ones that every route accepts
-	Bodies    []string        // accepted bodies: a JSON type, "text/plain string", or a media type
-	Responses []string        // a status, then the body if there is one: "200 Results", "204"
+	Group   string          // the OpenAPI tag; see InGroup
+	Summary string          // one sentence
+	Query   []openapi.Param // parameters of the query string
+	Headers []string        // request headers in addition to the ones that every route accepts
+	// the accepted bodies. Each is the type of a JSON body, a media type followed by a type
+	// ("text/plain string"), or a media type alone.
+	Bodies    []string
+	Responses []string // a status, then the body if there is one: "200 Results", "204"
 }
 
 // InGroup sets the Group of each route and returns routes.

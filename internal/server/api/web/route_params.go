@@ -2,7 +2,9 @@ package web
 
 import "github.com/rookerydb/rookery/internal/server/openapi"
 
-// Descriptions of query parameters that routes of several packages share.
+// Descriptions of query parameters that routes of several packages share. Each consists of a name,
+// a type and an explanation. A "!" after the name marks a required parameter, and "= 25" after the
+// type gives the default.
 var (
 	StartParam        = openapi.Param{"start", "int = 0", "number of results to skip"}
 	PageSizeParam     = openapi.Param{"pageSize", "int = 25", "maximum number of results"}

@@ -59,6 +59,9 @@ func (r *Router) Find(method, path string) (route *Route, database, allowed stri
 	return route, "", allowed
 }
 
+// lookup returns the route for method and path in routes or, if there is none, the methods that
+// path supports. prefix precedes path in the keys of r.methods: "{db}" for database routes, and
+// otherwise "".
 func (r *Router) lookup(routes map[string]*Route, prefix, method, path string) (route *Route, allowed string) {
 	if route, ok := routes[method+path]; ok {
 		return route, ""

@@ -69,11 +69,12 @@ func closeSocket(conn *websocket.Conn, status websocket.StatusCode, reason strin
 	_ = conn.Close(status, reason) // the error does not matter if the client has already disconnected
 }
 
-// waitForDisconnect reads from conn, which answers pings, until the client disconnects, and returns
-// the reason. It is for WebSockets on which only the server sends, so a message from the client
-// results in a *CloseError.
+// waitForDisconnect reads from conn until the client disconnects, and returns the reason. The read
+// is also needed because the WebSocket library processes pings and pongs only while a read is in
+// progress. waitForDisconnect is for WebSockets on which only the server sends, so a message from
+// the client results in a *CloseError.
 func waitForDisconnect(ctx context.Context, conn *websocket.Conn) error {
-	_, _, err := conn.Read(ctx) // the default read limit is 32 KiB
+	_, _, err := conn.Read(ctx) // uses little memory: the library limits a message to 32 KiB by default
 	if err == nil {
 		return &CloseError{Status: websocket.StatusPolicyViolation, Reason: "this route only sends"}
 	}

@@ -2,8 +2,10 @@ package web
 
 import "github.com/rookerydb/rookery/internal/server"
 
-// The version that clients see. Clients enable features according to it, so it is the version of
-// the protocol, not of the release. GET /build/version returns the release in RookeryVersion.
+// The version that clients see, in three forms: in full, as major.minor, and as one number. Clients
+// enable features according to it, so it is the version of the RavenDB protocol that the server
+// speaks, not the version of the Rookery release. GET /build/version returns the release in the
+// property RookeryVersion.
 const (
 	CompatibleVersion = "5.4.117"
 	ProductVersion    = "5.4"

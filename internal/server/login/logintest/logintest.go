@@ -16,7 +16,8 @@ import (
 )
 
 // Request returns a login request for the API key, encrypted to the server's public key, and a
-// function that extracts the token from the response.
+// function that extracts the token from the response. The token is the first 72 bytes of the
+// decrypted response; the function does not verify the response's MAC.
 func Request(tb testing.TB, key string, serverKey []byte, origin string) (message []byte, extractToken func(response []byte) string) {
 	tb.Helper()
 	const label = "rookery login 1 request"
@@ -40,6 +41,7 @@ func Request(tb testing.TB, key string, serverKey []byte, origin string) (messag
 }
 
 // Seal encrypts the content of a request to the server's public key, which requires no credentials.
+// It prepends the 8-byte hint by which the server recognizes its key pair.
 func Seal(tb testing.TB, serverKey, content []byte) []byte {
 	tb.Helper()
 	recipient, err := hpke.DHKEM(ecdh.X25519()).NewPublicKey(serverKey)

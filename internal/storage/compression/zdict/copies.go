@@ -17,9 +17,12 @@ type Sealer interface {
 	Unseal(dst, sealed, associated []byte) ([]byte, error)
 }
 
-// Copies is the decoded contents of a file of dictionary copies.
+// Copies is the decoded contents of a file of copies. Such a file backs up all dictionaries of an
+// environment, so that values stay readable if the dictionaries inside the environment are corrupt.
 type Copies struct {
-	Next         uint32       // no dictionary with this or a higher ID has ever been created; 0 means 1
+	// no dictionary with this or a higher ID has ever been created; IDs start at 1, so 0 is
+	// equivalent to 1
+	Next         uint32
 	Dictionaries []Dictionary // in ID order
 }
 

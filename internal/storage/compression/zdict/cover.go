@@ -32,10 +32,14 @@ type cover struct {
 }
 
 // coverContent returns up to size bytes of dictionary content, in segments of at most segmentBytes.
-// The best segments come last, where matches are cheapest to encode.
+// It fills the content from the end, so that the segments selected first, which are the best, come
+// last, where matches are cheapest to encode.
 func coverContent(samples [][]byte, size, segmentBytes int) []byte {
 	c := newCover(samples)
-	parts := max(1, size/segmentBytes/4) // make several passes, so that later segments account for earlier ones
+	// One pass over the parts takes one segment from each. Use a quarter as many parts as segments
+	// are needed, so that there are several passes and later segments account for earlier ones. A
+	// part is at least ten segments long.
+	parts := max(1, size/segmentBytes/4)
 	partBytes := max(len(c.text)/parts, 10*segmentBytes)
 	parts = max(1, len(c.text)/partBytes)
 	content := make([]byte, size)
@@ -52,7 +56,7 @@ func coverContent(samples [][]byte, size, segmentBytes int) []byte {
 		remaining -= len(segment)
 		copy(content[remaining:], segment)
 	}
-	clear(c.text) // the text is a copy of the values
+	clear(c.text) // the text is a copy of the samples, and must not remain in memory
 	return content[remaining:]
 }
 

@@ -24,7 +24,7 @@ type Decoder struct {
 type decoderState struct {
 	decoder *zstd.Decoder
 	frame   []byte // the value, rebuilt as a full zstd frame
-	longest int    // length of the longest value since the last scrub
+	longest int    // length of the longest value since the last call of scrub, which erases zstd's buffers
 	scratch []byte // output buffer for scrub, up to 256 KiB
 }
 
@@ -74,9 +74,9 @@ func (d *Decoder) newState() (*decoderState, error) {
 // ID returns the dictionary's ID, or 0 for none.
 func (d *Decoder) ID() uint32 { return d.id }
 
-// Append decompresses stored and appends the value to dst. stored must be plain, from EncodeFast,
-// or compressed with this decoder's dictionary. Append allocates at most a few bytes more than the
-// header's RawBytes.
+// Append decodes stored, the stored form of a value, and appends the value to dst. It accepts plain
+// values, the output of EncodeFast, and values that were compressed with this decoder's dictionary.
+// Append allocates at most a few bytes more than the header's RawBytes.
 //
 // On error it returns dst unchanged, with a *CorruptError or *UnknownDictionaryError.
 func (d *Decoder) Append(dst, stored []byte) ([]byte, error) {
@@ -120,14 +120,17 @@ func (d *Decoder) putState(state *decoderState) {
 	}
 }
 
-// The frame header that the decoder reconstructs (RFC 8878, section 3.1.1.1) declares a single
-// segment, a 4-byte dictionary ID if there is one, and a 4-byte content size.
+// The frame header that the decoder reconstructs (RFC 8878, section 3.1.1.1) starts with frameMagic
+// and a descriptor byte. frameDescriptor declares a single segment and a 4-byte content size, and
+// frameDictionaryIDFlag adds a 4-byte dictionary ID.
 const (
 	frameMagic      = 0xFD2FB528
 	frameHeader     = 0b10_1_0_0_0_00
 	frameDictionary = 0b11
 )
 
+// appendDecoded decompresses body and appends the value to dst. A stored value omits the zstd frame
+// header, so appendDecoded first rebuilds that header from h.
 func (s *decoderState) appendDecoded(dst []byte, h Header, body []byte) ([]byte, error) {
 	frame := binary.LittleEndian.AppendUint32(s.frame[:0], frameMagic)
 	if h.Dictionary == 0 {

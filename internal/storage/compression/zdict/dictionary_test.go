@@ -103,6 +103,7 @@ func contains(b []byte, fragment string) bool {
 	return false
 }
 
+// The newer file is the one with the higher Next, whichever argument it is.
 func TestMergeCopies_PrefersNewerFile(t *testing.T) {
 	dictionary := func(id uint32, name string) zdict.Dictionary { return zdict.Dictionary{ID: id, Name: name} }
 	older := zdict.Copies{Next: 3, Dictionaries: []zdict.Dictionary{dictionary(1, "a"), dictionary(2, "older")}}
@@ -138,6 +139,9 @@ func FuzzDecodeCopies(f *testing.F) {
 	})
 }
 
+// FuzzDecodeDictionary checks that DecodeDictionary never panics, and that every record it accepts
+// encodes to the same bytes. It then decodes a made-up compressed value (kind 0xC1) with the
+// dictionary, which may fail but must not panic.
 func FuzzDecodeDictionary(f *testing.F) {
 	d := trainDictionary(f, 1)
 	f.Add(zdict.AppendDictionary(nil, d))

@@ -1,5 +1,7 @@
 // Package zdict compresses individual values with zstd, using dictionaries trained on similar
-// values.
+// values. The result is the value's stored form: a short header, followed by the compressed bytes.
+// If compression does not pay, the stored form is plain, which means that it holds the value
+// unchanged.
 //
 // Start at Encoder.Append (encoder.go) and Decoder.Append (decoder.go). The stored formats are
 // described in format.go, and training is in train.go. Copies (copies.go) is the file format that

@@ -71,8 +71,8 @@ func (e *Encoder) Append(dst, value []byte) []byte {
 	start := len(dst)
 	dst = e.encoder.EncodeAll(value, slices.Grow(dst, len(value)+encodeOverheadBytes))
 	body := frameBody(dst[start:], e.id, len(value))
-	// The stored header is never longer than zstd's frame header, so the blocks can be moved down
-	// in place.
+	// Replace zstd's frame header with the header of a stored value. The new header is never
+	// longer, so the frame's blocks can be moved down in place.
 	header := appendHeader(dst[:start], e.id, len(value))
 	invariant.Assert(len(header)-start+len(body) <= len(dst)-start, "header of a compressed value has %d bytes", len(header)-start)
 	dst = append(header, body...)
@@ -82,7 +82,9 @@ func (e *Encoder) Append(dst, value []byte) []byte {
 	return dst
 }
 
-// frameBody returns the blocks of a frame that the encoder has just produced.
+// frameBody returns the blocks of a zstd frame that the encoder has just produced, that is,
+// everything after the frame header. It asserts that the header declares dictionary id and the
+// length rawBytes, and no checksum, because the decoder rebuilds the header from only these facts.
 func frameBody(frame []byte, id uint32, rawBytes int) []byte {
 	var h zstd.Header
 	err := h.Decode(frame)

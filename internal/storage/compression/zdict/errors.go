@@ -26,9 +26,10 @@ func (e *UnknownDictionaryError) Error() string {
 	return fmt.Sprintf("value was compressed with dictionary %d, which is missing", e.ID)
 }
 
-// SealedError reports an encrypted file of copies that was read without a Sealer, or an unencrypted
-// one that was read with a Sealer. Such a file is rejected, so that write access to an encrypted
-// environment's directory is not enough to inject dictionaries.
+// SealedError reports an encrypted file of copies that was read without a Sealer (Sealed is true),
+// or an unencrypted one that was read with a Sealer (Sealed is false). The unencrypted file is
+// rejected so that write access to an encrypted environment's directory is not enough to inject
+// dictionaries.
 type SealedError struct{ Sealed bool }
 
 func (*SealedError) Kind() fault.Kind { return fault.Forbidden }

@@ -6,8 +6,9 @@ import (
 	"github.com/klauspost/compress/s2"
 )
 
-// EncodeFast appends the stored form of value to dst. It is compressed with S2 if that saves at
-// least an eighth, and plain otherwise. The output is deterministic. value must not overlap dst.
+// EncodeFast appends the stored form of value to dst. It is compressed with S2, an extension of
+// Snappy, if that saves at least an eighth, and plain otherwise. The output is deterministic. value
+// must not overlap dst.
 //
 // EncodeFast uses no dictionary, takes about a fifth of the time of an Encoder, and saves about
 // half as much. It is meant for long values for which compression was not explicitly requested.
@@ -24,9 +25,10 @@ func EncodeFast(dst, value []byte) []byte {
 	return dst[:start+1+len(block)]
 }
 
-// DecodeFast decodes stored, which must be plain or from EncodeFast, and appends the value to dst.
-// Such values need no Decoder. On error it returns dst unchanged, with a *CorruptError or
-// *UnknownDictionaryError.
+// DecodeFast decodes stored, the stored form of a value, and appends the value to dst. It accepts
+// plain values and the output of EncodeFast, which need no Decoder. On error it returns dst
+// unchanged, with a *CorruptError, or an *UnknownDictionaryError if the value was compressed with
+// zstd.
 func DecodeFast(dst, stored []byte) ([]byte, error) {
 	h, body, err := DecodeHeader(stored)
 	switch {
@@ -40,6 +42,8 @@ func DecodeFast(dst, stored []byte) ([]byte, error) {
 	return appendFastDecoded(dst, h, body)
 }
 
+// decodeFastHeader reads the value's length from the start of an S2 block. It returns the whole
+// block as rest, because the S2 decoder needs the length too.
 func decodeFastHeader(block []byte) (h Header, rest []byte, err error) {
 	raw, err := s2.DecodedLen(block)
 	if err != nil || raw == 0 || raw > RawBytesMax {

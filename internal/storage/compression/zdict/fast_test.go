@@ -32,6 +32,8 @@ func TestEncodeFast_RoundTripsRandomValues(t *testing.T) {
 	})
 }
 
+// 0xC2 is the kind byte of a value from EncodeFast. The malformed values have no length, a length
+// of zero, a length above RawBytesMax, and a truncated block.
 func TestDecodeFast_RejectsDictionaryAndMalformedValues(t *testing.T) {
 	d := trainDictionary(t, 7)
 	got, err := zdict.DecodeFast([]byte("before"), newEncoder(t, &d).Append(nil, compressiontest.NewOrders(2).Next()))

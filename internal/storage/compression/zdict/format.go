@@ -19,15 +19,16 @@ package zdict
 //	                        1 to RawBytesMax
 //
 // The zstd frame header is omitted because it adds no information and would take 5% of a small
-// document. The kinds differ from the first byte of an encoded document (0xD1), so a field can hold
-// either.
+// document. The kinds differ from the first byte of an encoded document (0xD1), so a field of a
+// table row can hold either a stored value or an uncompressed document.
 const (
 	kindPlain      = 0xC0
 	kindCompressed = 0xC1
 	kindFast       = 0xC2
 )
 
-// A dictionary record, as stored in the registry and in the copies. Integers are little-endian.
+// A dictionary record, as package compression stores it in the environment, and as it appears in a
+// file of copies. Integers are little-endian.
 //
 //	off  bytes  field
 //	  0      1  version, 1

@@ -12,7 +12,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// The offsets in docs/format/compression.md must match the constants in the code.
+// The offsets in docs/format/compression.md must match the constants in the code. want lists the
+// document's tables in order: a plain value, a compressed value, a fast value, a dictionary record,
+// a file of copies, and that file's body.
 func TestFormat_MatchesDocumentation(t *testing.T) {
 	text, err := os.ReadFile("../../../../docs/format/compression.md")
 	if err != nil {
@@ -53,6 +55,8 @@ func TestFormat_MatchesDocumentation(t *testing.T) {
 	}
 }
 
+// exampleValue returns the stored form that the document shows as its example: 64 times the letter
+// a, compressed without a dictionary.
 func exampleValue(t *testing.T) []byte {
 	t.Helper()
 	e, err := NewEncoder(nil)

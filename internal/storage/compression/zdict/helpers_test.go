@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
-// trainDictionary returns a dictionary for the first era of orders.
+// trainDictionary returns a dictionary that is trained on generated orders with Era 0. Its Ratio is
+// truncated to thousandths, so that it survives encoding unchanged.
 func trainDictionary(t testing.TB, id uint32) zdict.Dictionary {
 	t.Helper()
 	got, err := zdict.Train(id, compressiontest.NewOrders(1).Many(512), nil)
@@ -40,7 +41,8 @@ func newDecoder(t testing.TB, d *zdict.Dictionary) *zdict.Decoder {
 	return dec
 }
 
-// xorSealer is a fake Sealer. It changes every byte, and detects changes to the associated data.
+// xorSealer is a fake Sealer. It changes every byte, and prepends a one-byte tag that detects a
+// wrong key or changes to the associated data.
 type xorSealer struct{ key byte }
 
 func (s xorSealer) Seal(dst, plain, associated []byte) ([]byte, error) {

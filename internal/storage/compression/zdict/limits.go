@@ -4,8 +4,8 @@ import "github.com/klauspost/compress/zstd"
 
 // Limits of values and dictionaries.
 const (
-	// CompressBytesMin is the shortest value that is compressed. Below it, the header and the call
-	// cost more than they can save.
+	// CompressBytesMin is the shortest value that is compressed. For a shorter one, the header and
+	// the time to call the compressor cost more than compression can save.
 	CompressBytesMin = 64
 	// DictionaryValueBytesMax is the longest value that is compressed with a dictionary. Longer
 	// values have enough internal redundancy, and the encoder would have to clear all its tables

@@ -55,8 +55,8 @@ func scrubText(n int) []byte {
 	return text
 }
 
-// scrubFrames caches dummy texts as zstd frames, one for each power of two. They are created on
-// first use.
+// scrubFrames caches dummy texts as zstd frames. frames[k] serves for values of up to 2^k bytes,
+// and is created on first use.
 type scrubFrames struct {
 	mu     sync.Mutex
 	frames [bits.UintSize][]byte

@@ -24,7 +24,8 @@ func markedValues() [][]byte {
 }
 
 // TestScrub_ErasesValuesFromMemory searches all memory reachable from an encoder and a decoder, up
-// to the capacity of each buffer.
+// to the capacity of each buffer. As a control, it must find the marker in the encoder before
+// Scrub, or in a decoder that does not wipe.
 func TestScrub_ErasesValuesFromMemory(t *testing.T) {
 	samples := make([][]byte, 100)
 	for i := range samples {
@@ -86,6 +87,7 @@ func findInMemory(root any, text string) string {
 	return w.found
 }
 
+// A walker searches the memory that is reachable from a value for text.
 type walker struct {
 	text  string
 	seen  map[unsafe.Pointer]bool

@@ -9,6 +9,7 @@ import (
 // TrainResult holds a newly trained dictionary and its evaluation. The sizes are measured on the
 // held-out samples: every eighth sample, which is excluded from training.
 type TrainResult struct {
+	// the dictionary, in zstd's format
 	Bytes   []byte
 	Samples int // number of samples used for training
 	// RawBytes, StoredBytes and CurrentBytes are the sizes uncompressed, compressed with the new
@@ -67,6 +68,9 @@ func splitSamples(samples [][]byte) (train, heldOut [][]byte) {
 	return train, heldOut
 }
 
+// trainWithSegmentSize builds one dictionary and measures it on heldOut. coverContent selects the
+// dictionary's content, and zstd adds the entropy tables. The offsets 1, 4 and 8 are zstd's default
+// repeat offsets. The result's RawBytes and CurrentBytes are not set.
 func trainWithSegmentSize(id uint32, train, heldOut [][]byte, segmentBytes int) (TrainResult, error) {
 	content := coverContent(train, DictionaryBytes, segmentBytes)
 	bytes, err := zstd.BuildDict(zstd.BuildDictOptions{

@@ -9,6 +9,9 @@ import (
 	"github.com/rookerydb/rookery/internal/storage/compression/zdict"
 )
 
+// A dictionary must improve the ratio on orders like its samples, and much less after a drift, that
+// is, on orders with another vocabulary. The ratio that Train estimates must be within 10% of the
+// real one.
 func TestTrain_ImprovesCompressionRatio(t *testing.T) {
 	d := trainDictionary(t, 1)
 	ratio := func(e *zdict.Encoder, orders *compressiontest.Orders) float64 {
@@ -82,6 +85,8 @@ func TestTrain_HandlesDegenerateSamples(t *testing.T) {
 	check("longer than SampleBytesMax", generate(100, func(int) []byte { return bytes.Repeat(orders.Next(), 5) }), false)
 }
 
+// FuzzTrain checks that Train returns either a working dictionary or an *UntrainableError. The
+// samples are suffixes of text that start step bytes apart, each with one more byte appended.
 func FuzzTrain(f *testing.F) {
 	f.Add([]byte(`{"Name":"Ada","City":"London"}`), uint8(3))
 	f.Add(compressiontest.NewOrders(1).Next(), uint8(50))

@@ -10,8 +10,8 @@ type Header struct {
 	RawBytes   int    // uncompressed length of the value
 }
 
-// IsCompressed reports whether field, which holds either a stored value or an encoded document, is
-// a compressed value.
+// IsCompressed reports whether field is a compressed value. field is the part of a table row that
+// holds either a stored value or an encoded document.
 func IsCompressed(field []byte) bool {
 	return len(field) > 0 && (field[0] == kindCompressed || field[0] == kindFast)
 }
@@ -22,8 +22,9 @@ func AppendPlain(dst, value []byte) []byte {
 	return append(dst, value...)
 }
 
-// DecodeHeader decodes the header of a stored value and returns the bytes after it, which for a
-// plain value are the value itself. It returns a *CorruptError if the header is malformed.
+// DecodeHeader decodes the header of a stored value, and returns the body that follows it. For a
+// plain value, the body is the value itself. For a value from EncodeFast, it is the whole S2 block,
+// including the length. DecodeHeader returns a *CorruptError if the header is malformed.
 //
 // RawBytes never exceeds what the body could expand to, nor RawBytesMax unless the value is plain.
 func DecodeHeader(stored []byte) (h Header, body []byte, err error) {

@@ -158,8 +158,11 @@ func TestDecoder_RejectsWrongDictionary(t *testing.T) {
 	}
 }
 
-// A header that declares more than its blocks can expand to, or less than they do, must not cause
-// large allocations.
+// A value whose header declares more than its blocks expand to, or less, must be rejected. The
+// decoder may allocate the declared length only if the body is long enough to expand to it.
+//
+// The forged values start with 0xC1 and 0: compressed, without a dictionary. The bytes 3, 2, 0, 'a'
+// are a final zstd block that repeats the letter 64 times.
 func TestDecoder_AllocatesNoMoreThanTheHeaderAllows(t *testing.T) {
 	bomb := newEncoder(t, nil).Append(nil, make([]byte, zdict.RawBytesMax))
 	body := func(stored []byte) []byte {
@@ -223,7 +226,7 @@ func FuzzDecodeValue(f *testing.F) {
 	f.Fuzz(func(t *testing.T, stored []byte) {
 		h, _, err := zdict.DecodeHeader(stored)
 		if err == nil && h.RawBytes > 8<<20 {
-			return // valid, but slow
+			return // the declared length is allowed, but decoding that much would slow down the fuzzer
 		}
 		got, err := set.Append(nil, stored)
 		if err != nil {

@@ -90,6 +90,9 @@ func TestRow_MatchesDocumentedFormat(t *testing.T) {
 	}
 }
 
+// FuzzDecode checks that Decode never panics, and that encoding a decoded row gives the same bytes.
+// The new encoding may be shorter, because Decode accepts field lengths that are encoded with more
+// bytes than necessary.
 func FuzzDecode(f *testing.F) {
 	f.Add(row.Append(nil, 1, []byte("a"), nil, []byte("bc")))
 	f.Add(row.Append(nil, 1))

@@ -75,7 +75,10 @@ func packLog(p Packing, first, last storage.TxID) (LogFile, []byte) {
 	return w.Finish()
 }
 
-// sampleTarget is a target with one of each kind of file.
+// sampleTarget is a target with every kind of file. It has a chain of a full and an incremental
+// snapshot, and a chain of one logical backup: three manifests and two README.txt files. It also
+// has a timeline with its timeline file, one log file (transactions 4 to 9) and one file of cluster
+// data. Only the full snapshot has an index, named "orders.1f".
 type sampleTarget struct {
 	*targettest.Memory
 	packing                    Packing
@@ -131,6 +134,9 @@ func (s *sampleTarget) putStream(t testing.TB, name func(Stream) string) *Stream
 	return &f
 }
 
+// putEnvironment stores one part with a single page, and a tail with the two transactions after
+// start, as files of the backup m. name and since become the Name and Since of the returned
+// Environment.
 func (s *sampleTarget) putEnvironment(t testing.TB, m *Manifest, name string, since, start storage.TxID) *Environment {
 	t.Helper()
 	w := NewPartWriter(s.packing)
@@ -239,6 +245,9 @@ func TestStream_RoundTripsAndDetectsDamage(t *testing.T) {
 	}
 }
 
+// The files a and b overlap. The damaged logs are, in order: one that lacks transaction 9, one that
+// ends before UpTo, one that does not continue the hash of After, and an unencrypted file in an
+// encrypted log.
 func TestLog_YieldsEachRecordOnce(t *testing.T) {
 	s := newSampleTarget(t, Packing{Key: goodKey})
 	a, b, c := s.putLogFile(t, 2, 6), s.putLogFile(t, 4, 8), s.putLogFile(t, 10, 11)
@@ -275,6 +284,8 @@ func TestLog_YieldsEachRecordOnce(t *testing.T) {
 	wantDamage(t, err, plain.Name)
 }
 
+// The test adds 50 log files and a user's file to the sample target. The catalog then has 51 log
+// files, and three other files: the user's and two README.txt.
 func TestList_FindsAllAndFetchesOnlyManifests(t *testing.T) {
 	for _, packing := range []Packing{{}, {Key: goodKey}} {
 		s := newSampleTarget(t, packing)
@@ -383,12 +394,17 @@ func TestKey_EncryptsAllFilesAndRejectsWrongKey(t *testing.T) {
 	}
 }
 
-// editAndRehash edits a document and updates its hash, as an attacker who knows the format could.
+// editAndRehash edits a manifest file and updates its hash, as an attacker who knows the format
+// could.
 func editAndRehash(name string, b []byte, old, replacement string) []byte {
 	rest := bytes.Replace(b[documentHashEnd:], []byte(old), []byte(replacement), 1)
 	return append([]byte(documentStart+documentSum(name, rest)), rest...)
 }
 
+// Each row of the table is a text in the manifest's JSON and its replacement. The hash is updated,
+// so only validation can reject the result: a file name that leaves the backup's own files, an
+// unsafe folder name for an index, or a field that is out of range or contradicts the rest. The
+// test then tries a manifest under another name, changed bytes, truncations and a newer format.
 func TestManifest_RejectsForeignNamesAndDamage(t *testing.T) {
 	s := newSampleTarget(t, Packing{})
 	name := s.full.Name()

@@ -40,7 +40,8 @@ type LogFolder struct {
 	File     Object        // the timeline file; zero if there is none
 	Files    []LogFile     // sorted by First, then Last
 	Cluster  []ClusterFile // sorted by Index
-	Faults   []*DamagedError
+	// Faults lists the files whose size differs from the size in their name.
+	Faults []*DamagedError
 }
 
 // Unreadable is a manifest or a timeline file that cannot be used.
@@ -71,7 +72,7 @@ func List(ctx context.Context, t objstore.Target, key *Key) (*Catalog, error) {
 // folder, in a subfolder or under another name, does not belong to the task, which must not count
 // it, add to it or delete it.
 func ListOwn(ctx context.Context, t objstore.Target, key *Key, o Owner) (*Catalog, error) {
-	var lastFolder string // the listing is grouped by folder
+	var lastFolder string // isOwn is cached for this folder, because the listing is grouped by folder
 	var isOwn bool
 	return list(ctx, t, key, func(name string) bool {
 		if folder, _, _ := strings.Cut(name, "/"); folder != lastFolder {
@@ -213,8 +214,8 @@ func (l *lister) readMetadataFiles(ctx context.Context, t objstore.Target, key *
 	return cmp.Or(failures...)
 }
 
-// read fetches and decodes the file. It returns errors of the target, and stores errors in the
-// file's content in d.err.
+// read fetches and decodes the file. It returns an error only if the target fails. If the file
+// cannot be decoded, read stores that error in d.err and returns nil.
 func (d *metadataFile) read(ctx context.Context, t objstore.Target, key *Key) error {
 	b, err := fetchDocument(ctx, t, d.name)
 	if isMissing(err) { // retention has deleted it since the listing
@@ -235,8 +236,9 @@ func (d *metadataFile) read(ctx context.Context, t objstore.Target, key *Key) er
 	return nil
 }
 
-// fetchDocument reads a manifest or timeline file, whose size and hash are not known in advance. It
-// truncates a file that is too long.
+// fetchMetadataFile reads a manifest or timeline file, whose size and hash are not known in
+// advance. It returns at most ManifestBytesMax+1 bytes, so a longer file later fails the check of
+// its hash.
 func fetchDocument(ctx context.Context, t objstore.Target, name string) ([]byte, error) {
 	r, err := t.Get(ctx, name, 0, -1)
 	if err != nil {

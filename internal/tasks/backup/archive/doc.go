@@ -1,14 +1,25 @@
-// Package archive defines the format of everything that a backup stores in a target: names,
-// manifests, parts (files of pages), log files and streams.
+// Package archive defines the format of everything that a backup stores in a target (a folder, a
+// bucket or the like; see objstore.Target), and the names of those files:
+//
+//   - A manifest describes one backup. Manifests and timeline files are JSON, and are together
+//     called metadata files.
+//   - A part holds pages of a snapshot.
+//   - A log file holds journal records. It belongs either to a snapshot, whose pages it makes
+//     consistent (Environment.Tail), or to the log that is shipped continuously for a Timeline.
+//   - A stream holds the export of a logical backup, or cluster data: the database's record,
+//     compare-exchange values and identities (see package clusterdata).
+//
+// To pack a file is to split it into checksummed frames that are compressed and encrypted as a
+// Packing specifies.
 //
 // Start at Manifest (manifest.go), which describes one backup, and List (catalog.go), which returns
 // the contents of a target. The byte layouts are in format.go, and are documented in
 // docs/format/backup.md.
 //
 // A file is written once and never changed. The manifest is written last, and has the size and
-// SHA-256 of each file of its backup; without the manifest the backup does not exist. Log files
-// have no manifest. Their names carry everything that planning a restore needs, so one listing is
-// enough.
+// SHA-256 of each file of its backup; without the manifest the backup does not exist. The files of
+// the shipped log have no manifest. Their names carry everything that planning a restore needs, so
+// one listing is enough.
 //
 // Everything read from a target is validated before use: no name can escape its folder, no length
 // is trusted, and a file that differs from what was written yields a *DamagedError with its name.

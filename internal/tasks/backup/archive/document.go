@@ -10,9 +10,8 @@ import (
 	"strconv"
 )
 
-// A manifest or timeline file is called a document in this package, and has nothing to do with the
-// documents of a database. It is JSON with a fixed beginning and end, so that the hash covers every
-// byte. All later versions keep this envelope:
+// The content of a manifest or timeline file is wrapped in an envelope: a JSON object with a fixed
+// beginning and end, so that the hash covers every byte. All later versions keep this envelope:
 //
 //	{"SHA256":"<of the file's own name, a line feed, and all that follows>","Format":1,"Content":{…}}
 const (
@@ -21,13 +20,15 @@ const (
 	documentHashEnd = len(documentStart) + 2*sha256.Size
 )
 
-// document is the envelope of a manifest or timeline file. It has either Content, in clear text, or
-// Encrypted: a packed file that holds the file's name, a line feed and the content.
+// envelope is the outer JSON object of a manifest or timeline file. It has either Content, in clear
+// text, or Encrypted: a packed file that holds the file's name, a line feed and the content.
 type document struct {
 	Content   json.RawMessage
 	Encrypted []byte
 }
 
+// envelopeSum returns the hash for the envelope of the named file. rest is all that follows the
+// digits of the hash. The name is hashed without its folder, so that folders can be moved.
 func documentSum(name string, rest []byte) string {
 	h := sha256.New()
 	h.Write([]byte(path.Base(name) + "\n"))
@@ -54,6 +55,9 @@ func encodeDocument(name string, v any, key *Key) (Object, []byte, error) {
 	return Describe(name, b), b, nil
 }
 
+// decodeEnvelope checks the envelope in b, decrypts its content if necessary, and unmarshals that
+// content into v. If the hash does not match, it reports a file that begins like an envelope but
+// lacks the final "}\n" as Shortened, and any other file as Changed.
 func decodeDocument(name string, b []byte, key *Key, v any) (encrypted bool, err error) {
 	if len(b) < documentHashEnd || !bytes.HasPrefix(b, []byte(documentStart)) ||
 		string(b[len(documentStart):documentHashEnd]) != documentSum(name, b[documentHashEnd:]) {

@@ -54,7 +54,8 @@ func (e *KeyError) Error() string {
 
 // NewerFormatError reports a file that was written by a later version.
 type NewerFormatError struct {
-	Name  string
+	Name string
+	// Found is the format version of the file, which is greater than Version.
 	Found int
 }
 

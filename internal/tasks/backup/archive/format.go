@@ -9,7 +9,7 @@ const (
 	magic = "rookbkup"
 
 	versionOff   = 8  // 2 bytes
-	contentOff   = 10 // 1 byte
+	contentOff   = 10 // 1 byte: a contentType
 	cipherOff    = 11 // 1 byte: a crypt.Algorithm, 0 without encryption
 	keyIDOff     = 16 // 8 bytes
 	saltOff      = 24 // 32 bytes
@@ -17,12 +17,13 @@ const (
 	headerBytes  = 64
 )
 
-// A frame consists of these fields, followed by the stored bytes.
+// A frame consists of these fields, followed by the stored bytes: the frame's data after
+// compression and encryption.
 const (
 	frameSumOff      = 0  // 8 bytes: XXH3-64 of the rest of the frame, with the frame's number as the seed
 	storedLengthOff  = 8  // 4 bytes: length of the stored bytes
 	rawLengthOff     = 12 // 4 bytes: length before compression
-	codecOff         = 16 // 1 byte
+	codecOff         = 16 // 1 byte: one of the codecs below
 	flagsOff         = 17 // 1 byte
 	frameHeaderBytes = 18
 
@@ -49,10 +50,10 @@ const (
 
 // A record in a log file consists of these fields, followed by its bytes.
 const (
-	recordTxOff       = 0  // 8 bytes
-	recordHashOff     = 8  // 8 bytes
-	recordPrevOff     = 16 // 8 bytes
+	recordTxOff       = 0  // 8 bytes: the transaction ID
+	recordHashOff     = 8  // 8 bytes: the hash of this record
+	recordPrevOff     = 16 // 8 bytes: the hash of the previous record
 	recordTimeOff     = 24 // 8 bytes: nanoseconds since 1970, 0 if unknown
-	recordLengthOff   = 32 // 4 bytes
+	recordLengthOff   = 32 // 4 bytes: the length of the record's bytes
 	recordHeaderBytes = 36
 )

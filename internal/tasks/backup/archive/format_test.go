@@ -7,6 +7,8 @@ import (
 	"testing"
 )
 
+// Each row has the offset of a field, the offset of its end, and the start of its description in
+// the tables of docs/format/backup.md.
 func TestFormat_MatchesDocumentation(t *testing.T) {
 	page := string(must(os.ReadFile("../../../../docs/format/backup.md")))
 	for _, field := range []struct {

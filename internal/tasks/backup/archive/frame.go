@@ -33,7 +33,8 @@ type Packing struct {
 
 var le = binary.LittleEndian
 
-// The encoder and the decoder keep their tables between calls, and start no goroutines.
+// One zstd encoder and one decoder are shared by all files, so that their internal buffers are
+// reused. They start no goroutines.
 var (
 	zstdEncoder = sync.OnceValue(func() *zstd.Encoder {
 		e, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderCRC(false), zstd.WithWindowSize(FrameBytes))
@@ -76,6 +77,10 @@ func (p *packer) start(dst []byte, packing Packing, content contentType) []byte 
 
 // appendFrame compresses raw, which has at most FrameBytes, directly into dst, and encrypts it in
 // place.
+//
+// The frame's number within the file is both the seed of its checksum and its nonce, so frames
+// cannot be reordered unnoticed. Encryption also authenticates the lengths, the codec and the flags
+// in the frame's header.
 func (p *packer) appendFrame(dst, raw []byte, flags byte) []byte {
 	start := len(dst)
 	body := start + frameHeaderBytes
@@ -123,6 +128,7 @@ func (p *packer) compress(dst, raw []byte) ([]byte, byte) {
 // unpacker decodes the frames of one file. It is immutable, and safe for concurrent use.
 type unpacker struct {
 	name string
+	// aead is nil if the file is not encrypted.
 	aead cipher.AEAD
 }
 
@@ -230,7 +236,7 @@ func (p *packer) appendFrames(dst, raw []byte) []byte {
 }
 
 // decodeFrames returns the decoded contents of src, which holds the frames from number n to the end
-// of a file.
+// of a file. If the contents exceed bytesMax, it reports the file as damaged.
 func (u unpacker) decodeFrames(src []byte, n uint64, bytesMax int) ([]byte, error) {
 	var bufs frameBuffers
 	var all []byte

@@ -83,6 +83,9 @@ func FuzzStream(f *testing.F) {
 	})
 }
 
+// FuzzDocument fuzzes the decoding of manifests and timeline files. The input rest is the part of
+// the file after the envelope's hash. The hash is computed for each input, so that the fuzzer gets
+// past it.
 func FuzzDocument(f *testing.F) {
 	s := newSampleTarget(f, Packing{})
 	for _, name := range []string{s.full.Name(), s.logical.Name(), s.timeline.FileName()} {

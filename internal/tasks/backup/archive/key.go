@@ -18,11 +18,12 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 )
 
-// KeyBytes is the length of a user's key and of a database's key.
+// KeyBytes is the length of the key that the user provides for a backup, and of a database's key.
 const KeyBytes = crypt.KeyBytes
 
-// The HKDF info strings of the keys that are derived from a user's key. The user's key itself
-// encrypts nothing.
+// These strings separate the uses of a key. The user's key itself encrypts nothing: HKDF derives
+// the root key from it with rootInfo, and the key of each file from the root key with fileInfo.
+// wrapInfo is the associated data with which the root key wraps a database's key.
 const (
 	rootInfo = "rookery backup 1"
 	fileInfo = "rookery backup file 1"

@@ -9,10 +9,12 @@ const (
 	// FrameBytes is the unit of compression and encryption, and therefore the smallest amount that
 	// is fetched to read one page.
 	FrameBytes = 64 << 10
-	// PartPages is the number of pages in a full part: about 32 MiB, which is one request to a
-	// target.
+	// PartPages is the nominal number of pages in a large part: about 32 MiB, which a target can
+	// take in one request. Readers size their buffers by it. The writer decides when to finish a
+	// part, and package backup writes smaller ones.
 	PartPages = 4064
-	// LogBytes is the size of the records in a full log file.
+	// LogBytes is the uncompressed size of a log file at which LogWriter.Full returns true. A
+	// writer may finish a file earlier, as package backup does.
 	LogBytes = 16 << 20
 	// FileBytesMax limits the size of a part, a log file or a file of cluster data, packed or
 	// unpacked, since each is held in memory. It is large enough for the longest run of consecutive
@@ -24,12 +26,15 @@ const (
 	// months.
 	FilesMax = 5_000_000
 
+	// partPagesMax limits the pages in a part. It leaves a quarter of FileBytesMax for the overhead
+	// of packing.
 	partPagesMax         = FileBytesMax / PageBytes * 3 / 4
 	framePages           = FrameBytes / PageBytes
 	pageNoMax            = 1 << 48 // so that offsets in a data file cannot overflow
 	nameBytesMax         = 255     // limit of most file systems for one path element
-	databaseNameBytesMax = 64      // length of a database name within a folder name
-	listFetchers         = 8       // manifests that are fetched concurrently
-	// missing files of one backup that are checked by name before the listing is trusted
+	databaseNameBytesMax = 64      // limit for the database name, and for the node tag, within a folder name
+	listFetchers         = 8       // number of manifests and timeline files that List fetches concurrently
+	// If the listing lacks a file of a backup, List opens that file by name, in case the listing is
+	// stale. Once the backup has probesMax faults, List trusts the listing for its remaining files.
 	probesMax = 8
 )

@@ -13,8 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// LogFile describes a file of consecutive journal records. All its fields are encoded in the file's
-// name.
+// LogFile describes a file of consecutive journal records. For a file of the shipped log, all
+// fields are encoded in the file's name. For a file of a snapshot's tail, they are stored in the
+// manifest.
 type LogFile struct {
 	Object
 	First, Last storage.TxID
@@ -80,7 +81,8 @@ type LogWriter struct {
 func NewLogWriter(p Packing) *LogWriter { return &LogWriter{packing: p} }
 
 // Add packs a record, which must directly follow the previous one in this file. It does not retain
-// the record's bytes.
+// the record's bytes. The times in the LogFile are passed through encodeTime and decodeTime, so
+// that they equal the times that a reader decodes.
 func (w *LogWriter) Add(r storage.LogRecord) error {
 	switch {
 	case len(r.Bytes) > FileBytesMax*3/4-w.rawBytes:
@@ -123,8 +125,8 @@ func (w *LogWriter) Finish() (LogFile, []byte) {
 }
 
 // ReadLogFile fetches a log file, checks it against f, and returns its records. If key is not nil,
-// the file must be encrypted. No manifest authenticates a log file, so without this rule an
-// attacker could replace it with an unencrypted one.
+// the file must be encrypted. No manifest authenticates a file of the shipped log, so without this
+// rule an attacker could replace it with an unencrypted one.
 func ReadLogFile(ctx context.Context, t objstore.Target, key *Key, f LogFile) ([]storage.LogRecord, error) {
 	b, err := Fetch(ctx, t, f.Object, nil)
 	if err != nil {
@@ -133,8 +135,8 @@ func ReadLogFile(ctx context.Context, t objstore.Target, key *Key, f LogFile) ([
 	return decodeLog(b, key, f)
 }
 
-// unpackUnlisted decodes a complete file that no manifest lists. If key is not nil, the file must
-// be encrypted.
+// unpackFile decodes the complete packed file b. If key is not nil, the file must be encrypted; see
+// ReadLogFile for the reason.
 func unpackUnlisted(name string, b []byte, key *Key, c contentType) ([]byte, error) {
 	u, err := newUnpacker(name, b, key, c)
 	if err != nil {
@@ -180,9 +182,11 @@ type Log struct {
 	After storage.LogPoint // the records begin after this point
 	Files []LogFile        // in order
 	UpTo  storage.TxID     // the last record
-	// NotAfter, if not zero, may end the range before UpTo: the range then ends at the last record
-	// in the last file whose time is not later than NotAfter.
-	NotAfter  time.Time
+	// NotAfter, if not zero, may end the range before UpTo. Only the last of Files is examined: its
+	// trailing records with a time later than NotAfter are cut off, except that its first record
+	// always remains.
+	NotAfter time.Time
+	// Encrypted is set if the files must be encrypted. If it is not set, Records ignores its key.
 	Encrypted bool
 }
 

@@ -42,15 +42,16 @@ type Manifest struct {
 	ReplicaID string `json:",omitempty"` // the ID that the node's replica has in change vectors
 	Timeline  string `json:",omitempty"` // Timeline.Name; set for every snapshot, even if no log is shipped
 
-	// Time is when the database was in the state that the backup contains. For a snapshot, read the
-	// clock just before Export.Tail, so that no transaction after End is earlier than Time.
+	// Time is when the database was in the state that the backup contains. The writer of a snapshot
+	// must read the clock just before it calls storage.Export.Tail, so that no transaction after
+	// Documents.End is earlier than Time.
 	Time      time.Time
 	Finished  time.Time `json:",omitzero"`
 	KeepUntil time.Time `json:",omitzero"` // the end of the object lock
 
 	Encrypted         bool   // the files are encrypted with the user's key
 	DatabaseEncrypted bool   `json:",omitempty"`
-	DatabaseKey       []byte `json:",omitempty"` // from Key.Wrap
+	DatabaseKey       []byte `json:",omitempty"` // the encrypted database's own key, wrapped by Key.Wrap
 	Continuous        bool   `json:",omitempty"` // the timeline's log is shipped to a sibling of the chain's folder
 
 	Documents *Environment `json:",omitempty"` // snapshots only
@@ -59,12 +60,14 @@ type Manifest struct {
 	Indexes []Environment `json:",omitempty"`
 	Export  *Stream       `json:",omitempty"` // logical backups only
 
-	Cluster      *Stream `json:",omitempty"` // all cluster data, not a delta
-	ClusterIndex uint64  `json:",omitempty"` // orders Cluster among the timeline's files of cluster data
+	Cluster *Stream `json:",omitempty"` // all cluster data, not a delta
+	// position of Cluster among the timeline's files of cluster data; comparable with
+	// ClusterFile.Index
+	ClusterIndex uint64 `json:",omitempty"`
 
 	// Counts has the number of exported items of each kind. It is set only for logical backups.
 	Counts map[string]int64 `json:",omitempty"`
-	Resume json.RawMessage  `json:",omitempty"` // where the next incremental logical backup begins
+	Resume json.RawMessage  `json:",omitempty"` // a logical.Point: where the next incremental logical backup begins
 }
 
 // Environment is a snapshot's copy of one storage environment.
@@ -80,8 +83,9 @@ type Environment struct {
 	// Since is 0 if Parts has all pages. Otherwise Parts has only the pages written after Since,
 	// and the parent backup has the rest.
 	Since storage.TxID `json:",omitempty"`
-	// the commit at which the copy began, and the one at which it ended (the first that can be
-	// restored)
+	// Start is the last commit when the copy began, and End is the last commit when it ended. The
+	// pages changed while they were being copied, so they are consistent only after Tail has been
+	// replayed. End is therefore the earliest commit to which the copy can be restored.
 	Start, End storage.LogPoint
 	Parts      []Part    // a page in a later part replaces the same page in an earlier one
 	Tail       []LogFile // the records after Start, up to End
@@ -238,8 +242,8 @@ func DecodeManifest(name string, b []byte, key *Key) (*Manifest, error) {
 	return m, nil
 }
 
-// check validates a manifest in its stored form. encrypted reports whether the manifest's own file
-// is encrypted.
+// check validates a manifest in its stored form. encrypted is true if the manifest's own file is
+// encrypted.
 func (m *Manifest) check(encrypted bool) error {
 	switch {
 	case !m.ID.valid() || !m.ID.BelongsTo(m.Owner) || !m.Full() && (!m.Parent.valid() || m.Parent >= m.ID):

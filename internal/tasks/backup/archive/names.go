@@ -23,14 +23,20 @@ type Owner struct {
 type ID string
 
 const (
-	stampLayout      = "2006-01-02-15-04-05.000"
+	// stampLayout is the format of the timestamp with which an ID begins. In the ID, the period is
+	// replaced by a dash.
+	stampLayout = "2006-01-02-15-04-05.000"
+	// databaseTagBytes is the length of the start of the owner tag, which identifies the database.
 	databaseTagBytes = 6
-	ownerTagBytes    = 10
-	randomBytes      = 8
-	ownerTagOff      = len(stampLayout) + 1
-	randomOff        = ownerTagOff + ownerTagBytes + 1
-	idBytes          = randomOff + randomBytes
-	alphabet         = "0123456789abcdefghjkmnpqrstvwxyz"
+	// ownerTagBytes is the length of Owner.Tag.
+	ownerTagBytes = 10
+	// randomBytes is the length of the random suffix, which is 5 random bytes in base32.
+	randomBytes = 8
+	ownerTagOff = len(stampLayout) + 1
+	randomOff   = ownerTagOff + ownerTagBytes + 1
+	idBytes     = randomOff + randomBytes
+	// alphabet is Crockford's base32 in lower case.
+	alphabet = "0123456789abcdefghjkmnpqrstvwxyz"
 )
 
 var tagEncoding = base32.NewEncoding(alphabet).WithPadding(base32.NoPadding)
@@ -86,7 +92,10 @@ func cutID(element string) (id ID, rest string, ok bool) {
 	return ID(element[:idBytes]), element[idBytes:], true
 }
 
-// Suffixes that follow an ID in names. Official clients recognize the names that contain "ravendb".
+// The fixed parts of names; docs/format/backup.md shows the whole layout. The suffixes that begin
+// with a period end the names of files, and of a backup's subfolders. The suffixes that begin with
+// a dash mark a folder as a chain of snapshots, a chain of logical backups, or a timeline (see
+// folderName). For the names that official clients recognize, see officialSuffix.
 const (
 	logicalManifestSuffix = ".manifest"
 	pagesSuffix           = ".pages"

@@ -21,9 +21,11 @@ const sumDigits = 16
 
 // Object describes a file in a target.
 type Object struct {
-	Name   string // relative to the root of the target
-	Size   int64
-	SHA256 string // hexadecimal; only the first 16 digits for a file that is known only by its name
+	Name string // relative to the root of the target
+	Size int64
+	// SHA256 is the file's hash in hexadecimal. For the files that are shipped with the log, a
+	// listing yields only the sumDigits digits that their names contain.
+	SHA256 string
 }
 
 // Describe returns the description of a file with these bytes.
@@ -82,8 +84,8 @@ func Fetch(ctx context.Context, t objstore.Target, o Object, buf []byte) ([]byte
 }
 
 // readAll reads r to the end, reusing buf. The expected length comes from the target and is not
-// trusted, so readAll preallocates at most twice the size of a full part, and beyond that grows the
-// buffer as bytes arrive.
+// trusted, so readAll preallocates at most twice the size of PartPages pages, and beyond that grows
+// the buffer as bytes arrive.
 func readAll(r io.Reader, buf []byte, expected int) ([]byte, error) {
 	buf = slices.Grow(buf[:0], min(expected, 2*PartPages*PageBytes)+1)
 	for {

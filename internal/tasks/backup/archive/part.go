@@ -64,6 +64,10 @@ func (w *PartWriter) Pages() int { return w.part.Pages }
 // Finish ends the part, which must not be empty. The caller names it with Manifest.PartName. The
 // bytes are valid until the next Add, so to pack while a part is being uploaded, alternate between
 // writers.
+//
+// Finish appends the part's index in frames of its own. The index consists of uvarints: the number
+// of extents, the first page and the page count of each extent, and the length of each frame of
+// pages.
 func (w *PartWriter) Finish() (Part, []byte) {
 	invariant.Assert(w.part.Pages > 0, "PartWriter.Finish called on an empty part")
 	f := &w.framer
@@ -132,6 +136,9 @@ func OpenPart(ctx context.Context, t objstore.Target, key *Key, p Part) (*PartIn
 	return decodeIndex(p, header, index, key)
 }
 
+// decodeIndex decodes and validates the index of p; PartWriter.Finish describes its layout. header
+// begins with the file's header, and frames is the file from p.IndexOff on. A valid index has at
+// most one extent per page, which bounds its decoded size.
 func decodeIndex(p Part, header, frames []byte, key *Key) (*PartIndex, error) {
 	u, err := newUnpacker(p.Name, header, key, pagesContent)
 	if err != nil {
@@ -166,8 +173,9 @@ func decodeIndex(p Part, header, frames []byte, key *Key) (*PartIndex, error) {
 	return index, nil
 }
 
-// Locate returns the frame that holds a page, and the page's offset within the decoded frame. ok is
-// false if the part does not contain the page.
+// Locate returns the frame that holds a page, and the page's offset within the decoded frame. If
+// the page was added twice, it finds the later copy. ok is false if the part does not contain the
+// page.
 func (x *PartIndex) Locate(no storage.PageNo) (frame, off int, ok bool) {
 	pagesBefore := x.part.Pages
 	for i := len(x.extents) - 1; i >= 0; i-- {
@@ -267,7 +275,8 @@ func (r *PartReader) unpack(b []byte, key *Key, p Part, write func(storage.PageN
 	return nil
 }
 
-// decodeBatch decodes consecutive frames into r.pages until it is full.
+// decodeBatch decodes consecutive frames into r.pages until that buffer is full or no frames
+// remain. To avoid a copy, it points the decompression buffer at each frame's place in r.pages.
 func (r *PartReader) decodeBatch(index *PartIndex, b []byte, frame int) (pages, rest []byte, err error) {
 	at := 0
 	for ; at < len(r.pages) && frame < index.Frames(); frame++ {
@@ -275,7 +284,7 @@ func (r *PartReader) decodeBatch(index *PartIndex, b []byte, frame int) (pages, 
 		if pages, b, err = index.decodePages(&r.bufs, b, frame); err != nil {
 			return nil, nil, err
 		}
-		if &pages[0] != &r.pages[at] { // an uncompressed frame is not decoded in place
+		if &pages[0] != &r.pages[at] { // the frame was not compressed, so its pages are still elsewhere
 			copy(r.pages[at:], pages)
 		}
 		at += len(pages)

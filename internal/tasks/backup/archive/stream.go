@@ -96,14 +96,16 @@ func OpenStream(ctx context.Context, t objstore.Target, key *Key, s Stream) (io.
 	}{unpacked, r}, nil
 }
 
-// streamReader decodes a packed stream, one frame at a time.
+// streamReader decodes a packed stream, one frame at a time. Its field unread holds the decoded
+// bytes of the current frame that Read has not returned yet.
 type streamReader struct {
 	r io.Reader
 	unpacker
 	bufs          frameBuffers
 	frame, unread []byte
-	frameCount    uint64
-	err           error
+	// frameCount is the number of frames decoded so far.
+	frameCount uint64
+	err        error
 }
 
 func newStreamReader(name string, r io.Reader, key *Key) (*streamReader, error) {

@@ -12,8 +12,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// Timeline is one history of transactions of one replica. It lasts from one restore, compaction or
-// change of owner to the next. The transactions of different timelines are unrelated.
+// Timeline is one unbroken history of the transactions of one replica. A new timeline begins, for
+// example, when the database is restored or compacted, or when the backup task moves to another
+// node. The transactions of different timelines are unrelated.
 //
 // To create one, set Owner, Database, Node and Encrypted, and call Start. Call Put before shipping
 // the first log file.
@@ -24,6 +25,7 @@ type Timeline struct {
 	Database  string
 	Node      string
 	ReplicaID string `json:",omitempty"`
+	// Identity identifies the replica's storage environment. A compaction changes it.
 	Identity  storage.Identity
 	Encrypted bool
 	Reason    string `json:",omitempty"` // human-readable reason why the timeline began
@@ -98,7 +100,7 @@ func (tl *Timeline) LogName(f LogFile) string {
 // encoded in the file's name.
 type ClusterFile struct {
 	Object
-	Index    uint64       // increases with the cluster's log, and therefore from file to file
+	Index    uint64       // orders the files; the value of clusterdata.Mark.Index, which grows with the Raft log
 	Previous uint64       // Index of the timeline's previous file; 0 for the first
 	Delta    bool         // the file has only the changes since Previous
 	Time     time.Time    // when the data was read

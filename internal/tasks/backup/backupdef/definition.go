@@ -33,13 +33,17 @@ const (
 // Task is a definition together with the task properties that the cluster stores. It is the body of
 // the HTTP requests and responses.
 type Task struct {
-	TaskID            uint64 `json:"TaskId"`
-	Name              string
-	Disabled          bool
-	MentorNode        *string
-	PinToMentorNode   bool
-	CreatedAt         any      // output only
-	ExcludedDatabases []string `json:",omitzero"` // for server-wide tasks
+	TaskID   uint64 `json:"TaskId"`
+	Name     string
+	Disabled bool
+	// MentorNode is the tag of the node that should run the task, if any. The name comes from
+	// official clients, and is unrelated to the mentor of a replica. If PinToMentorNode is set, no
+	// other node takes over.
+	MentorNode      *string
+	PinToMentorNode bool
+	CreatedAt       any // set in responses, and ignored in requests
+	// databases that a server-wide task (one task for all databases) skips
+	ExcludedDatabases []string `json:",omitzero"`
 	Definition
 }
 
@@ -49,10 +53,14 @@ type Definition struct {
 	BackupType       string
 	BackupUploadMode string `json:",omitempty"` // stored, but has no effect
 
+	// FullBackupFrequency and IncrementalBackupFrequency are cron expressions in TimeZone. Null or
+	// empty means that such backups are not scheduled.
 	FullBackupFrequency        *string
 	IncrementalBackupFrequency *string
 	TimeZone                   string `json:",omitempty"`
-	Continuous                 bool
+	// Continuous makes the task ship the log continuously, which allows a restore to any point in
+	// time. It requires snapshots.
+	Continuous bool
 
 	MaxBytesPerSec int64 `json:",omitempty"`
 	// ObjectLockFor is how long the files of a restore point are protected from deletion, in S3 and
@@ -67,7 +75,8 @@ type Definition struct {
 	objstore.Settings
 }
 
-// Retention specifies which backups are kept.
+// Retention specifies which backups are kept. The fields correspond to those of plan.Rule, where
+// MinimumBackupAgeToKeep is called MinAge. If Disabled is set, all backups are kept.
 type Retention struct {
 	Disabled               bool
 	MinimumBackupAgeToKeep *timespan.Span
@@ -76,7 +85,8 @@ type Retention struct {
 }
 
 // SnapshotSettings specifies how files are compressed, and whether a snapshot includes the pages of
-// indexes.
+// indexes. It accepts the algorithms and levels that official clients send, and schedule.ConfigOf
+// maps them to S2, Zstd or no compression.
 type SnapshotSettings struct {
 	CompressionAlgorithm string `json:",omitempty"`
 	CompressionLevel     string `json:",omitempty"`
@@ -127,7 +137,8 @@ func (d *Definition) normalize() error {
 	}
 	switch e := d.BackupEncryptionSettings; {
 	case e == nil:
-	case e.EncryptionMode == "" && e.Key == "": // empty settings do not mean that the user wants no encryption
+	case e.EncryptionMode == "" && e.Key == "":
+		// treat as absent, so that an encrypted database still gets encrypted backups
 		d.BackupEncryptionSettings = nil
 	default:
 		e.EncryptionMode = cmp.Or(e.EncryptionMode, UseProvidedKey)

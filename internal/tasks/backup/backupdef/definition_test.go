@@ -11,8 +11,12 @@ import (
 )
 
 const (
-	key      = "Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2E="
-	daily    = `"FullBackupFrequency":"@daily","LocalSettings":{"FolderPath":"/b"}`
+	// key is a valid encryption key. The other secrets in these tests are the word "canary", which
+	// must never appear in an error or a redacted definition.
+	key = "Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2FuYXJ5Y2E="
+	// daily holds the properties of a minimal valid task, without the enclosing braces.
+	daily = `"FullBackupFrequency":"@daily","LocalSettings":{"FolderPath":"/b"}`
+	// complete is a valid task with several targets and secrets.
 	complete = `{"BackupType":"snapshot",` + daily + `,"BackupEncryptionSettings":{"Key":"` + key +
 		`"},"RetentionPolicy":{"MinimumBackupAgeToKeep":"1.01:00:00"},` +
 		`"S3Settings":{"BucketName":"bucket","AwsAccessKey":"id","AwsSecretKey":"canary"},"FtpSettings":{"Disabled":true,"Password":"canary"}}`
@@ -92,6 +96,9 @@ func TestDefinition_IsUnencryptedOnlyIfExplicit(t *testing.T) {
 	}
 }
 
+// The table maps a new definition to the number of privileges that it needs. A changed local folder
+// needs one, even if the target is disabled. The changed SFTP target needs two: for its script and
+// for its SecretName. Merely disabling a target needs none.
 func TestPrivileges_ListsOnlyChangedTargets(t *testing.T) {
 	const sftp = `"SftpSettings":{"SecretName":"backup/x","GetBackupConfigurationScript":{"Exec":"p"},"Host":`
 	old := parse(t, `{"LocalSettings":{"FolderPath":"/a"},`+sftp+`"a"}}`)

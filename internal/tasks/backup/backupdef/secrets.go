@@ -34,8 +34,9 @@ func (d Definition) Join(secrets Secrets) (Definition, error) {
 	})
 }
 
-// WithSecretsOf returns d with each redact.Mask replaced by the secret of the stored definition
-// old. It is for a definition that a client has read, changed and sent back.
+// WithSecretsOf returns d with each redact.Mask replaced by the stored secret. It is for a
+// definition that a client has read, changed and sent back. old and secrets are the two results of
+// Split for the stored definition.
 func (d Definition) WithSecretsOf(old Definition, secrets Secrets) (_ Definition, err error) {
 	old, _ = old.mapSecrets(func(property, _ string) (string, error) { return secrets[property], nil })
 	if e := d.BackupEncryptionSettings; e != nil && e.Key == redact.Mask {
@@ -72,8 +73,10 @@ func (d *Definition) Privileges(old *Definition) []connection.Privilege {
 	return connection.TargetPrivileges(d.Settings, old.Settings)
 }
 
-// InDatabase returns a server-wide definition as the administrators of one database see it: with
-// the database's folder in each target, and with the details that only operators may know redacted.
+// InDatabase returns a server-wide definition, which applies to all databases, as the
+// administrators of one database see it. It appends folder, the database's subfolder, to the path
+// of each target. Besides the secrets of the targets, it redacts the details that only operators
+// may know: the arguments of scripts and the S3 access key.
 func (d Definition) InDatabase(folder string) Definition {
 	adaptTarget := func(dir *string, script **objstore.Script) {
 		if *script != nil && (*script).Arguments != "" {

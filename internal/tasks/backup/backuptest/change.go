@@ -96,8 +96,11 @@ type generator struct {
 	uploads *database.Uploads
 }
 
+// pick returns a random element of list. Callers repeat an element to make it more likely.
 func pick[T any](g *generator, list ...T) T { return list[g.IntN(len(list))] }
 
+// command returns a random change to a random document. The bounds of the cases are cumulative
+// percentages.
 func (g *generator) command(ctx context.Context) (database.Command, error) {
 	id := pick(g, documentIDs...)
 	switch n := g.IntN(100); {
@@ -132,7 +135,8 @@ func (g *generator) command(ctx context.Context) (database.Command, error) {
 	}
 }
 
-// collection returns the collection that matches the ID's prefix, or occasionally "Things".
+// collection returns the collection that matches the ID's prefix, or occasionally "Things". The
+// prefix "loose" has no collection, and yields "".
 func (g *generator) collection(id string) string {
 	if g.IntN(20) == 0 {
 		return "Things"
@@ -159,8 +163,8 @@ func (g *generator) body(collection string) jsondoc.Doc {
 	return doc
 }
 
-// putCommand returns a command that stores a random document. If the document is moved to the
-// collection Things, the command deletes it first.
+// putCommand returns a command that stores a random document. A put cannot change the collection of
+// a document, so the command deletes the document first if it moves to the collection Things.
 func (g *generator) putCommand(id string) database.Command {
 	collection := g.collection(id)
 	put := &database.Put{In: docstore.Put{ID: id, Data: g.body(collection)}}
@@ -198,7 +202,8 @@ func (g *generator) changeCounters(id string) database.Command {
 	return cmd
 }
 
-// The range of minutes in which time series have entries.
+// Changes to time series begin at a whole minute within seriesMinutes after seriesStart. A
+// timeseries.Instant counts milliseconds.
 const (
 	firstEntry = timeseries.Instant(1_699_999_200_000)
 	minute     = 60_000

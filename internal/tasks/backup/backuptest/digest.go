@@ -21,7 +21,8 @@ import (
 )
 
 // Contents describes the contents of a database: it maps the kind and name of each item to a
-// description.
+// description. Examples of keys are "document users/1", "revision 1 of users/1" and "counter Likes
+// of users/1".
 type Contents map[string]string
 
 // Diff returns the first differences, one per line, or "" if there are none.
@@ -57,16 +58,17 @@ func Equal(t testing.TB, got, want Contents) {
 	}
 }
 
-// Digest checks a database, and returns the contents that every restore preserves: documents,
-// revisions and conflicting versions with their change vectors, times and flags; the bytes of
-// attachments; counters; and time series entries. It reads a single snapshot.
+// Digest runs the integrity check of the database's store, and returns the contents that every
+// restore preserves: documents, revisions and conflicting versions with their change vectors, times
+// and flags; the bytes of attachments; counters; and time series entries. It reads everything in
+// one transaction.
 func Digest(t testing.TB, db *database.DB) Contents {
 	t.Helper()
 	return digest(t, db, false)
 }
 
 // ExactDigest is like Digest, but adds what only a snapshot backup preserves: etags, tombstones and
-// deleted ranges.
+// the deleted ranges of time series.
 func ExactDigest(t testing.TB, db *database.DB) Contents {
 	t.Helper()
 	return digest(t, db, true)
@@ -130,8 +132,9 @@ func (di *digester) addRevisions() {
 		must(di.t, err)
 		id := strings.ToLower(d.ID)
 		if counts[id]++; !di.exact {
-			// Ignore the collection, which an export does not preserve: a version that lost a
-			// conflict is stored under the winner's collection.
+			// Replace the collection with a fixed placeholder, because an export does not preserve
+			// it: a version that lost a conflict is stored under the winner's collection. The
+			// collection in the revision's body is still compared.
 			d.Collection = "its body's"
 		}
 		key := fmt.Sprintf("revision %d of %s", counts[id], id)
@@ -141,6 +144,8 @@ func (di *digester) addRevisions() {
 	}
 }
 
+// addConflicts adds the versions of each document that is in conflict, and that document's
+// extensions. If all versions are deletions, only the exact digest includes the extensions.
 func (di *digester) addConflicts() {
 	for versions, err := range di.store.InConflict(di.tx, "") {
 		must(di.t, err)

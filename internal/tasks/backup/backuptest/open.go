@@ -12,8 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/database"
 )
 
-// Options returns the options for a small database in the directory name. The replica ID is derived
-// from name.
+// Options returns the options for a small database. name is both the database's name and its
+// directory, and the replica ID is derived from it.
 func Options(fsys vfs.FS, name string) database.Options {
 	return database.Options{
 		Name: name, Dir: name, FS: fsys, NodeTag: "A", DatabaseID: deriveID(name), Now: time.Now, Rand: rand.New(rand.NewPCG(1, 2)),

@@ -134,6 +134,8 @@ func TestOpen_MatchesOriginalDatabase(t *testing.T) {
 }
 
 // recoverableContents returns the data that Recover restores, for the documents that keep accepts.
+// The key of a document is its lower-case ID. The keys of attachments, counters and time series
+// entries contain " of ", which no ID in these tests does.
 func recoverableContents(t *testing.T, db *database.DB, keep func(id string) bool) backuptest.Contents {
 	t.Helper()
 	c, store := backuptest.Contents{}, db.Store()
@@ -190,6 +192,9 @@ func recoverAll(t *testing.T, b *browse.Backup, into *database.DB, onlyMissing b
 	return sum
 }
 
+// The first recovery must undo the changes since the backup, and leave newer documents alone. The
+// second must write nothing. The third runs with OnlyMissing after all documents of the backup were
+// deleted, and must bring them back.
 func TestRecover_RecoversEverythingAndIsIdempotent(t *testing.T) {
 	forEachSeed(t, func(t *testing.T, db *database.DB, rng *rand.Rand, b *browse.Backup) {
 		t.Helper()
@@ -242,6 +247,9 @@ func newUsersBackup(t *testing.T, count int) (*database.DB, *targettest.Memory) 
 	return db, target
 }
 
+// After the backup, users/0 is changed and users/1 is deleted. The first run, with OnlyMissing,
+// restores only users/1. The second, without it, restores users/0. "USERS/1" is a duplicate, so
+// Total is 4.
 func TestRecover_ByIDSavesReplacedVersionAsRevision(t *testing.T) {
 	db, target := newUsersBackup(t, 3)
 	b := openBackup(t, newestPointOptions(t, target, nil))

@@ -65,9 +65,9 @@ func (c *recoverCommand) write(tx *storage.WriteTx, store *bundle.Store) error {
 		return fault.Errorf(fault.Conflict,
 			"attachment %q of document %q changed during the restore; run the restore again", missing[0].Name, c.ID)
 	}
-	// Compute the counter operations again, because the put may have changed the counters:
-	// replacing a document of another collection deletes them, and counters that were hidden become
-	// visible again.
+	// Compute the counter operations again, because the put may have changed the counters.
+	// Replacing a document of another collection deletes them, and recreating a deleted document
+	// brings back any counters that outlived its deletion.
 	ops, err := c.counterOps(tx, store)
 	if err != nil || len(ops) == 0 {
 		return err

@@ -2,12 +2,15 @@
 // it.
 //
 // Start at Open. The data file of a snapshot is never copied. Instead, a virtual file system
-// (remote_fs.go) fetches the frames that the storage engine reads (page_reader.go), and keeps the
-// pages that journal recovery writes in a scratch file. Reading one document therefore costs a few
-// range requests, plus the log between the snapshot and the restore point. A logical backup has no
-// index, so it is read from start to end, and the selected documents go into a scratch database.
+// (remote_fs.go) fetches pages from the target as the storage engine reads them, in the frames in
+// which package archive stores them (page_reader.go). The pages that the engine writes while it
+// replays the backup's log go into a scratch file. Reading one document therefore costs a few range
+// requests, plus the log between the snapshot and the restore point. A logical backup allows no
+// random access, so it is read from start to end, and the selected documents go into a scratch
+// database.
 //
-// Recover (recover.go) writes documents from a restore point into a live database, as new versions.
+// Recover (recover.go) writes documents from a restore point into a running database, as new
+// versions. That database and its documents are called live.
 //
 // Lock order: remoteFS.mu, then pageReader.mu.
 package browse

@@ -20,17 +20,18 @@ type Options struct {
 	Target objstore.Target
 	Key    *archive.Key // nil unless the backup is encrypted
 	Path   plan.RestorePath
-	// Database describes the scratch database, whose directory Close removes. For a snapshot, its
-	// Encryption must be the same as that of the original database. For a logical backup,
-	// Encryption may have any key; it only keeps the documents from reaching the disk in clear
-	// text.
+	// Database holds the options of the scratch database, whose directory Close removes. For a
+	// snapshot, Database.Encryption must match the encryption of the database that was backed up,
+	// including its key. For a logical backup, Database.Encryption may have any key; it only keeps
+	// the documents from reaching the disk in clear text.
 	Database database.Options
 	// Only selects the documents to read from a logical backup. A snapshot always has all
 	// documents.
 	Only Selection
 }
 
-// Selection selects documents by ID or by collection.
+// Selection selects documents either by ID or by collection. If Collection is set, Recover ignores
+// IDs.
 type Selection struct {
 	IDs        []string
 	Collection string
@@ -39,7 +40,8 @@ type Selection struct {
 // Backup is a restore point that can be read like a database. It has no indexes.
 type Backup struct {
 	*database.DB
-	Tx   storage.TxID // the last transaction included; 0 for a logical backup
+	Tx storage.TxID // the last transaction included; 0 for a logical backup
+	// Time is the time of the restore point.
 	Time time.Time
 
 	options database.Options
@@ -62,6 +64,9 @@ func Open(ctx context.Context, o Options) (*Backup, error) {
 	return b, nil
 }
 
+// openSnapshot assembles a storage environment from the snapshot's header and log, but copies no
+// pages: remoteFS supplies them on demand. Opening the database then replays the log. The data file
+// is virtual, so it cannot be memory-mapped.
 func (b *Backup) openSnapshot(ctx context.Context, o *Options) error {
 	documents, options := &o.Path.Documents, o.Database
 	if err := documents.Identity.Check(); err != nil {

@@ -33,12 +33,14 @@ type documentReader struct {
 	done      bool
 
 	notFound []string
-	// inConflict counts the requested documents that are in conflict in the backup, and were
-	// skipped.
+	// conflictCount counts the requested documents that were skipped because they are in conflict
+	// in the backup. Recover resets it after each batch.
 	inConflict int64
 }
 
-// nextBatch returns the next batch of documents. A batch may be empty before the reader is done.
+// nextBatch returns the next batch of documents. A batch ends after batchDocumentsMax documents, or
+// when either their bodies or the pages that the transaction holds in memory reach batchBytesMax. A
+// batch may be empty before the reader is done.
 func (r *documentReader) nextBatch() (list []*backupDocument, err error) {
 	err = r.db.View(func(tx *storage.ReadTx) error {
 		var size int
@@ -138,8 +140,8 @@ func distinctIDs(ids []string) (list []string) {
 	return list
 }
 
-// seriesEntries yields one entry for each timestamp of a series. For an incremental series it
-// yields the sum, without a tag.
+// seriesEntries yields one entry for each timestamp of a series. For an incremental series, that
+// entry is the sum of all increments at the timestamp, and has no tag.
 func seriesEntries(tx storage.Tx, store *bundle.Store, id, name string, from, to timeseries.Instant) iter.Seq2[timeseries.Entry, error] {
 	return func(yield func(timeseries.Entry, error) bool) {
 		series, _, found, err := store.Series(tx, id, name)

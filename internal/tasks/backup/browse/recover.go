@@ -19,9 +19,10 @@ type Recovery struct {
 	Selection
 	OnlyMissing bool         // leave existing documents unchanged
 	Progress    func(Result) // called after each transaction; may be nil
-	// Guard, if not nil, restores atomic guards. It is called before each write transaction, with
-	// the IDs of those documents in it whose version in the backup was written by a cluster-wide
-	// transaction.
+	// Guard, if not nil, creates atomic guards: the compare-exchange values that cluster-wide
+	// transactions keep for the documents that they write. It is called before each write
+	// transaction, with the IDs of the documents in that transaction whose version in the backup
+	// was written by a cluster-wide transaction.
 	Guard func(ids []string) error
 	// HadGuard, if not nil, reports whether a document had an atomic guard although its change
 	// vector does not show that, as with imported documents. Such documents are also passed to
@@ -46,7 +47,7 @@ func (r Result) Processed() int64 {
 	return r.Restored + r.Unchanged + r.Kept + r.Skipped + int64(len(r.NotFound))
 }
 
-// Recover copies documents from the database from to the database into as new versions, with the
+// Recover copies documents from src, usually an open Backup, to dst as new versions, with the
 // attachments and counters that they had. Each replaced version becomes a revision. Time series
 // entries overwrite entries with the same timestamp; other entries remain, since no revision would
 // preserve them. No document is deleted.
@@ -78,13 +79,15 @@ type recoverer struct {
 	from, into *database.DB
 	result     Result
 
-	// The contents of the next transaction.
+	// The fields below collect the work for the next transaction, and are reset by commit.
 	batch       database.Batch
 	batchBytes  int
 	guarded     []string          // IDs for Recovery.Guard
 	fullyQueued []*recoverCommand // documents whose last command is in batch
 	uploads     *database.Uploads
-	contents    map[blob.Hash]*bundle.Content
+	// contents holds the attachment contents that were uploaded for the batch, by their hash in the
+	// backup.
+	contents map[blob.Hash]*bundle.Content
 }
 
 func (r *recoverer) countTotal() error {
@@ -175,6 +178,8 @@ func (r *recoverer) lookUpContent(h blob.Hash) (bundle.Content, bool) {
 	return bundle.Content{}, false
 }
 
+// addSeries queues the entries of one time series, in commands of up to entriesMax entries. It
+// commits whenever the batch reaches batchBytesMax, so a long series spans several transactions.
 func (r *recoverer) addSeries(ctx context.Context, put *recoverCommand, name string) error {
 	for from, more := timeseries.InstantMin, true; more; {
 		c := &putEntriesCommand{document: put, name: name}

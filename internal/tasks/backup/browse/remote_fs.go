@@ -14,16 +14,17 @@ import (
 
 const pageBytes = archive.PageBytes
 
-// remoteFS is a scratch directory whose data file is read from a backup. The local file of that
-// name holds only the pages that were written after opening, packed one after another. It is
-// therefore only as large as the changes replayed from the log, even on file systems without sparse
-// files.
+// remoteFS is the file system of a scratch database whose data file is read from a backup. All
+// other files are ordinary ones. The local file that has the data file's name, called the scratch
+// file, holds only the pages that were written after opening, one after another. It is therefore
+// only as large as the changes replayed from the log, even on file systems without sparse files.
 type remoteFS struct {
 	vfs.FS
 	dataName string
 	backup   *pageReader
 
-	mu      sync.RWMutex // guards the fields below
+	mu sync.RWMutex // guards the fields below
+	// size is the length of the data file as the storage engine sees it.
 	size    int64
 	written map[storage.PageNo]int64 // offsets in the scratch file
 }

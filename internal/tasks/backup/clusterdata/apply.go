@@ -32,8 +32,9 @@ const (
 type ApplyOptions struct {
 	Cluster Cluster
 	DB      *database.DB
-	// Keys returns the keys that encrypt the progress of tasks, for a single use, and Random
-	// supplies their nonces. Keys is nil if the database is not encrypted.
+	// Keys returns the keys that encrypt the saved positions (progress) of tasks, and Random
+	// supplies the nonces. Apply wipes each result of Keys after one use. Keys is nil if the
+	// database is not encrypted.
 	Keys   func() *crypt.ExternalKeys
 	Random io.Reader
 	// State supplies this cluster's server-wide analyzers and sorters; nil means none. Analyzers
@@ -92,8 +93,9 @@ type applier struct {
 	databaseName, databaseID string
 	notes                    []string
 	inventory                inventory
-	// newTaskIDs maps the old ID of each subscription, and the old Key of each ongoing task, to its
-	// new value.
+	// newTaskIDs maps the ID of each subscription, and the Key of each ongoing task, in the
+	// original to its counterpart in the restored database. Dead letters are stored under these
+	// numbers, and are renumbered with this map.
 	newTaskIDs map[uint64]uint64
 }
 
@@ -101,8 +103,9 @@ func (a *applier) addNote(format string, args ...any) {
 	a.notes = append(a.notes, fmt.Sprintf(format, args...))
 }
 
-// restoreTransactions writes the documents of the cluster-wide transactions whose values are in the
-// backup. The database skips transactions that it has already applied.
+// restoreTransactions writes the documents of the cluster-wide transactions that the cluster data
+// lists as pending. The compare-exchange values of those transactions are part of the data already.
+// The database skips transactions that it has already applied.
 func (a *applier) restoreTransactions(ctx context.Context) error {
 	list := a.sortedEntries(transactionKind)
 	// The keys are decimal numbers in text order, so a stable sort by length gives numeric order.
@@ -175,6 +178,9 @@ func (a *applier) restoreIdentities(ctx context.Context) error {
 // none.
 func (d *Data) RecordField(name string) json.RawMessage { return d.get(recordFieldKind, name) }
 
+// restoreRecord restores the properties of the database record, except LockMode, which
+// restoreLockMode sets in the last step. Settings and Client have commands of their own. It adds a
+// note for each property that the backup omitted.
 func (a *applier) restoreRecord(ctx context.Context) error {
 	var commands []state.Command
 	fields := map[string]json.RawMessage{}
@@ -308,6 +314,8 @@ func (a *applier) encryptProgress(task state.TaskName, progress []byte) ([]byte,
 	return keys.AppendValue(nil, progress, &nonce, task.AssociatedData()), nil
 }
 
+// restorePausedTasksAndBackupTasks pauses the tasks that were paused in the original, and recreates
+// its backup tasks, all of them paused.
 func (a *applier) restorePausedTasksAndBackups(ctx context.Context) error {
 	for _, e := range a.sortedEntries(pausedKind) {
 		task, err := decode[state.TaskName](&e)

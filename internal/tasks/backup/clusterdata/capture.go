@@ -22,8 +22,8 @@ import (
 type Source struct {
 	Cluster  *cluster.Cluster
 	Database string
-	// Keys returns the keys that decrypt the progress of tasks, for a single use. It is nil if the
-	// database is not encrypted.
+	// Keys returns the keys that decrypt the saved positions (progress) of tasks. Each result is
+	// wiped after one use. Keys is nil if the database is not encrypted.
 	Keys func() *crypt.ExternalKeys
 	// Encrypted is set if the backup is encrypted. The capture then includes the record properties
 	// that may hold credentials. It never includes the credentials of backup tasks.
@@ -48,16 +48,18 @@ type Mark struct {
 }
 
 // Index orders the captures of one node: a later capture with different data has a higher index. It
-// is the sum of two Raft log indexes, that of the values and that of the cluster state. Neither
-// would do alone, because each tracks only its own last entry, and the two are not read at the same
-// instant.
+// is the sum of valuesIndex and stateIndex, and so is not itself an index of the Raft log. Neither
+// would do alone: each is the last log entry that its own part of the data reflects, and the two
+// parts are not read at the same instant, so either can grow while the other stays the same.
 func (m *Mark) Index() uint64 { return m.valuesIndex + m.stateIndex }
 
 // ValuesIndex returns the index of the last Raft log entry that is reflected in the captured
 // values.
 func (m *Mark) ValuesIndex() uint64 { return m.valuesIndex }
 
-// versions maps each entry to a number that changes when the entry does.
+// versions maps each entry to a number that changes when the entry does: the Raft log index of a
+// compare-exchange value or a transaction, 1 for an atomic guard, and a hash of the value for all
+// other entries.
 type versions map[entryID]uint64
 
 // Capture writes the cluster data of a database to w: all of it if since is nil, otherwise the
@@ -135,7 +137,8 @@ func (s *Source) view(read func(*state.State, *state.Database, *values.View) err
 	})
 }
 
-// listSmallEntries returns all entries except compare-exchange values and transactions.
+// listSmallEntries returns all entries except compare-exchange values, atomic guards and
+// transactions. These entries are few enough to be read in full for each comparison.
 func (s *Source) listSmallEntries(current *state.State, record *state.Database, v *values.View) ([]entry, error) {
 	list, err := recordEntries(record, s.Encrypted)
 	if err != nil {
@@ -214,6 +217,7 @@ func (s *Source) decryptProgress(t state.Task) ([]byte, error) {
 	return bytes.TrimSpace(text), nil
 }
 
+// versionsByHash returns the versions of the entries in list, using a hash of each entry's value.
 func hashVersions(list []entry) versions {
 	all := make(versions, len(list))
 	for i := range list {
@@ -279,7 +283,8 @@ func (c *capture) writeRemoved(before, current versions) {
 	}
 }
 
-// writeValues writes the compare-exchange values and the atomic guards.
+// writeValues writes the compare-exchange values and the atomic guards that differ from since, and
+// the removals. It skips the scan if no value has changed since that capture.
 func (c *capture) writeValues(v *values.View, since *Mark) error {
 	if since.values != nil && c.Cluster.ValuesChanged(since.databaseID) <= since.valuesIndex {
 		c.mark.values = since.values

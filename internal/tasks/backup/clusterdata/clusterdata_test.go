@@ -51,6 +51,8 @@ func (f *fixture) propose(commands ...state.Command) {
 	}
 }
 
+// capture takes the next capture, appends it to f.captures, and returns its text. The capture is a
+// delta unless f.mark is nil.
 func (f *fixture) capture() string {
 	f.t.Helper()
 	var file bytes.Buffer
@@ -176,7 +178,11 @@ func TestRecord_EachFieldIsIncludedOrExcludedExplicitly(t *testing.T) {
 }
 
 // The secret "hunter1" may appear in encrypted backups, and "hunter2" in none. "aHVudGVy" is
-// "hunter" in base64.
+// "hunter" in base64, and "Novel" is a property that this version does not know.
+//
+// The restore of the unencrypted capture gives four notes: one each for the omitted
+// SqlConnectionStrings and Novel, the server-wide sorter, and the backup task. The restore of the
+// encrypted capture, with SkipIndexes, must have Novel but no indexes.
 func TestApply_RestoresTheRecordWithoutCredentials(t *testing.T) {
 	f := newFixture(t)
 	id := findRecord(t, f.Cluster, "shop").ID
@@ -218,6 +224,9 @@ func TestApply_RestoresTheRecordWithoutCredentials(t *testing.T) {
 	}
 }
 
+// The document must end up as the last transaction wrote it, and the restore must create no
+// compare-exchange values besides guards. There are 12 transactions so that their indexes have
+// different numbers of digits, and text order differs from numeric order.
 func TestApply_WritesPendingTransactions(t *testing.T) {
 	f, db := newFixture(t), openCopy(t)
 	for i := range 12 {
@@ -234,6 +243,7 @@ func TestApply_WritesPendingTransactions(t *testing.T) {
 
 // Dead letters are stored by subscription ID, and a restore assigns new IDs. In this test, the new
 // IDs of some subscriptions are the old IDs of others, so a careless renumbering would mix them up.
+// The dead letter of task 999 belongs to no subscription, and must be deleted.
 func TestApply_KeepsPositionsAndDeadLetters(t *testing.T) {
 	newKeys := func(id string) func() *crypt.ExternalKeys {
 		return func() *crypt.ExternalKeys { return crypt.NewExternalKeys(&[crypt.KeyBytes]byte{1}, id) }
@@ -305,6 +315,8 @@ func TestApply_RestoresOngoingTasksWithoutConnectionStrings(t *testing.T) {
 	}))
 }
 
+// The damaged inputs are, in order: a delta without its full capture, a missing delta, a truncated
+// capture, an empty file, and bytes after the end.
 func TestRead_DetectsDamage(t *testing.T) {
 	f := newFixture(t)
 	for range 3 {

@@ -19,7 +19,8 @@ type Comparison struct {
 
 // Compare compares the data with the current cluster. A compare-exchange value that has not been
 // written since the capture must be in the capture, with the same contents. If no value has changed
-// since then, the capture must have no other values either.
+// since then, the capture must have no other values either. An identity that differs always counts
+// as Changed, and never as Different. Atomic guards are not compared.
 func (d *Data) Compare(src Source) (c Comparison, err error) {
 	err = src.view(func(_ *state.State, db *state.Database, v *values.View) error {
 		count, identities, _ := d.Counts()

@@ -3,13 +3,18 @@
 // documents of cluster-wide transactions that the database may not have applied yet.
 //
 // Start at Capture (capture.go) and Data.Apply (apply.go). The data is a set of entries, each with
-// a kind, a key and a JSON value (format.go, documented in docs/format/backup.md). A capture is
-// either full, with all entries, or a delta, with the entries that differ from the previous
-// capture. record.go lists the properties of a database record that are backed up.
+// a kind, a key and a JSON value (format.go, documented in docs/format/backup.md). A capture is a
+// file that holds this data as of one moment. It is either full, with all entries, or a delta, with
+// the entries that differ from the previous capture. record.go lists the properties of a database
+// record that are backed up.
 //
-// A capture that is shipped with the continuous log also lists the individual changes of values,
-// which let a restore reach a point between two captures (rollforward.go). documents.go restores
-// atomic guards.
+// A capture that is shipped with the continuous log also lists the individual changes of
+// compare-exchange values and identities, which let a restore reach a point between two captures
+// (rollforward.go).
+//
+// An atomic guard is the compare-exchange value that exists for each document that a cluster-wide
+// transaction has written. cluster_tx_documents.go finds such documents in a restored database, and
+// restores the guards. In this package, "the original" is the database that was backed up.
 //
 // Captures are written in clear text: the caller compresses and encrypts them.
 package clusterdata

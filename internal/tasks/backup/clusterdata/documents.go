@@ -16,7 +16,7 @@ import (
 const scanRowsMax = 65_536
 
 // scanClusterTxDocuments calls visit for each document and tombstone of db that a cluster-wide
-// transaction has written. The ID of a tombstone is empty.
+// transaction has written, with its change vector. For a tombstone, visit gets an empty id.
 func scanClusterTxDocuments(ctx context.Context, db *database.DB, visit func(id string, v changevector.Vector)) error {
 	var after int64
 	scan := func(tx *storage.ReadTx) (more bool, err error) {
@@ -77,10 +77,13 @@ func GuardDocuments(ctx context.Context, c Cluster, db *database.DB) error {
 
 // inventory records which cluster-wide transactions the restored documents contain.
 type inventory struct {
-	// newest has the highest index for each ID under which cluster-wide transactions appear in
-	// change vectors. A database has several such IDs if the original was itself restored.
+	// A cluster-wide transaction appears in a change vector as an entry with the tag
+	// docstore.ClusterTxTag, the database's ID for such transactions (head.DecisionID), and the
+	// transaction's Raft log index. newest has the highest such index for each ID. There are
+	// several IDs if the original was itself restored.
 	newest changevector.Vector
-	// newerDocuments lists the documents and tombstones that are newer than the cluster data.
+	// newerDocuments lists the documents and tombstones that were written by a transaction after
+	// head.Index, which the cluster data does not reflect.
 	newerDocuments []writtenDocument
 }
 
@@ -90,6 +93,7 @@ type writtenDocument struct {
 	index uint64
 }
 
+// takeInventory fills a.inventory from the change vectors of the restored documents and tombstones.
 func (a *applier) takeInventory(ctx context.Context) error {
 	return scanClusterTxDocuments(ctx, a.DB, func(id string, v changevector.Vector) {
 		for _, e := range v {

@@ -32,7 +32,7 @@ const (
 	// a record property that was omitted because it may hold credentials
 	omittedKind         kind = "Omitted"
 	codeKind            kind = "Code"            // the server-wide analyzers or sorters
-	pausedKind          kind = "Paused"          // a state.TaskName
+	pausedKind          kind = "Paused"          // the state.TaskName of a task that is paused
 	subscriptionKind    kind = "Subscription"    // a state.Subscription
 	progressKind        kind = "Progress"        // the progress that a subscription's task has saved
 	backupKind          kind = "Backup"          // a backup definition without its secrets
@@ -42,7 +42,8 @@ const (
 	valueKind           kind = "Value"           // an exchangeValue
 	transactionKind     kind = "Transaction"     // a values.PendingTransaction
 	guardKind           kind = "Guard"           // its key is the lower-case ID of a document with an atomic guard
-	// a values.Change; it belongs to its capture only, and no delta removes it
+	// a values.Change; unlike other entries, it is not carried over to the deltas that follow its
+	// capture
 	changeKind kind = "Change"
 )
 
@@ -58,14 +59,16 @@ type head struct {
 	Version    int
 	Database   string
 	DatabaseID string
-	DecisionID string // ID of the database's cluster-wide transactions in change vectors
+	// DecisionID is the ID under which the database's cluster-wide transactions appear in change
+	// vectors: the ClusterTransactionID of its topology.
+	DecisionID string
 	Index      uint64 // index of the last Raft log entry that the captured values reflect
 	Base       string `json:",omitempty"` // checksum of the previous capture; empty for a full capture
 
 	// Guards reports whether the capture lists the atomic guards. Older versions left them out.
 	Guards bool `json:",omitempty"`
 	// ChangesAfter is the Raft log index after which the capture lists every change. It is nil if
-	// the capture lists no changes.
+	// changes were not being recorded (see Source.Changes).
 	ChangesAfter *uint64 `json:",omitempty"`
 }
 
@@ -73,6 +76,8 @@ type head struct {
 // name of its connection string, so that a restored copy cannot write to the original's destination
 // until the user allows it.
 type ongoingTask struct {
+	// Key is the task's state.OngoingTask.Key in the original, under which its dead letters are
+	// stored.
 	Key              uint64
 	Kind             string
 	Paused           bool                 `json:",omitempty"`

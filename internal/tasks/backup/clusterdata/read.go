@@ -23,9 +23,9 @@ type Data struct {
 	entries  map[entryID]entry
 	later    []*Data // captures after the restore point; see AddLater
 
-	// These fields are set only in an element of later. Such a capture is read by itself, without
-	// the captures that it builds on. changes has the changes that it lists, and removed the
-	// entries that it removes.
+	// These fields are set only in an element of Data.later. Such a capture is read by itself,
+	// without the captures that it builds on. The field changes holds the changes that the capture
+	// lists, and the field removed holds the IDs of the entries that it removes.
 	isLater bool
 	changes []values.Change
 	removed map[entryID]bool

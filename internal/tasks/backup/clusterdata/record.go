@@ -20,13 +20,17 @@ var includedFields = slices.Concat(indexFields, []string{
 var indexFields = []string{"Indexes", "AutoIndexes", "IndexesHistory"}
 
 // secretFields lists the properties that hold passwords or private keys. Only encrypted backups
-// include them. The same applies to properties that this version does not know.
+// include them, and the same applies to properties that this version does not know. recordEntries
+// therefore does not need this list; a test uses it to check that every known property has been
+// classified.
 var secretFields = []string{
 	"Integrations", "SinkPullReplications",
 	"RavenConnectionStrings", "SqlConnectionStrings", "OlapConnectionStrings", "ElasticSearchConnectionStrings", "QueueConnectionStrings",
 }
 
-// excludedFields maps the properties that no backup includes to the reason.
+// excludedFields maps the properties that no backup includes to the reason, which only serves as
+// documentation. state.RecordBackups is excluded because the real backup tasks are entries of
+// backupKind; schedules that a client puts into that property are stored but never run.
 var excludedFields = map[string]string{
 	"DatabaseName":                     "the restore chooses it",
 	"Encrypted":                        "the restore chooses it",
@@ -43,8 +47,10 @@ var excludedFields = map[string]string{
 	state.RecordBackups:                "schedules are entries of their own; this text never runs, and may have credentials",
 }
 
-// recordEntries returns the entries for the record's properties. It skips properties that only have
-// their empty default value.
+// recordEntries returns the entries for the record's properties. It skips an empty value that
+// AppendRecord filled in as a default, but not an empty value that a user stored, which d.Field
+// returns. It also drops the settings for which isPathSetting is true. Unless withSecrets is set, a
+// nonempty property that is not in includedFields yields only an entry of omittedKind.
 func recordEntries(d *state.Database, withSecrets bool) (list []entry, err error) {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal(d.AppendRecord(nil, nil), &fields); err != nil {

@@ -25,8 +25,8 @@ import (
 
 // Point is the point up to which changes are restored. The zero value selects no changes.
 type Point struct {
-	BeforeTx storage.TxID // select changes that were applied before this commit of the replica
-	Time     time.Time    // and no later than this time; zero means any time
+	BeforeTx storage.TxID // selects the changes that the node applied before its replica made this commit
+	Time     time.Time    // if not zero, also excludes the changes that were applied after this time
 }
 
 func (p Point) includes(commit values.CommitPoint) bool {
@@ -46,7 +46,8 @@ func (d *Data) AddLater(r io.Reader) error {
 	return nil
 }
 
-// changesAfter returns the index after which the capture lists every change.
+// changesAfter returns the index after which the capture lists every change. For a capture that was
+// taken without recording changes, that is the capture's own index.
 func (d *Data) changesAfter() uint64 {
 	if d.head.ChangesAfter == nil {
 		return d.head.Index

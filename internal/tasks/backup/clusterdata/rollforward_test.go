@@ -77,6 +77,9 @@ func (f *fixture) restoreAndRollForward(options clusterdata.ApplyOptions) (keys 
 	return strings.TrimSpace(keys), notes
 }
 
+// Change 1 is the transaction of signUp, and change 2 deletes emails/1 (see recordChanges for their
+// commits and times). The four points select no change, change 1 by commit, change 1 by time, and
+// both changes.
 func TestApply_RollsForwardToThePoint(t *testing.T) {
 	f := newFixture(t)
 	f.recordChanges()
@@ -115,7 +118,8 @@ func TestApply_CompletesTransactionThatReplicationDeliveredEarly(t *testing.T) {
 	}
 }
 
-// A crash loses the recorded changes, so the next capture has only the resulting values.
+// A crash loses the recorded changes, so the next capture has only the resulting values. The test
+// simulates a restart by dropping the mark, and by starting to record only after the transactions.
 func TestApply_BridgesAndReportsUnlistedChanges(t *testing.T) {
 	f := newFixture(t)
 	f.capture()
@@ -130,6 +134,8 @@ func TestApply_BridgesAndReportsUnlistedChanges(t *testing.T) {
 	}
 }
 
+// The capture is at Raft log index 20, and the document was written by the transaction at index 10.
+// The capture is therefore not behind the document, and there is nothing to warn about.
 func TestApply_DerivesGuardsThatAnOlderBackupLacks(t *testing.T) {
 	f := newFixture(t)
 	f.captures = [][]byte{clusterdata.CaptureWithoutGuards(findRecord(t, f.Cluster, "shop").Topology.ClusterTransactionID, 20)}

@@ -43,6 +43,8 @@ func newPut(id, text string) database.Command {
 	return &database.Put{In: docstore.Put{ID: id, Data: doc}}
 }
 
+// newSeriesAppend returns a command that appends count entries to the series "Pulse" of a document,
+// one per second, starting at Unix time from.
 func newSeriesAppend(id string, from, count int) database.Command {
 	in := bundle.SeriesChange{ID: id, Name: "Pulse"}
 	for i := from; i < from+count; i++ {
@@ -125,6 +127,9 @@ func TestRestore_KeepsExtensionsOfRecreatedDocument(t *testing.T) {
 	}
 }
 
+// Each case disrupts a chain, expects a *logical.FullNeededError with the given reason, and then
+// checks that a new chain works. A replica ID has 22 characters. In the last case the cleaner needs
+// two passes, because a pass purges only tombstones that existed at the previous one.
 func TestWrite_RequiresFullBackup(t *testing.T) {
 	wantFullNeeded := func(reason string, disrupt func(c *chain)) {
 		t.Helper()
@@ -184,7 +189,8 @@ func TestWrite_UsesScratchCopyUnderMemoryPressure(t *testing.T) {
 		attempts := 0
 		c.wrapWriter = func(file io.Writer) io.Writer {
 			want = backuptest.Digest(t, c.src.DB)
-			// the second attempt reads the scratch copy, so these writes must not be in the backup
+			// Each backup makes two attempts. The second reads the scratch copy, which is complete
+			// by now, so these writes must not be in the backup.
 			if attempts++; attempts%2 == 0 {
 				write()
 				return file
@@ -206,6 +212,9 @@ func TestWrite_UsesScratchCopyUnderMemoryPressure(t *testing.T) {
 	}
 }
 
+// The check function compares the items whose key contains selectedID with the source, and rejects
+// any item whose key contains excludedID. No key contains "\x00", so the second check rejects
+// nothing: other documents may have been in the collection Things at some time.
 func TestRestore_SelectsDocuments(t *testing.T) {
 	forEachSeed(t, 5, func(t *testing.T, r *rand.Rand) {
 		t.Helper()
@@ -235,6 +244,9 @@ func TestRestore_SelectsDocuments(t *testing.T) {
 	})
 }
 
+// The first four cases combine files that do not form a chain. The others damage the full backup:
+// they truncate it, raise its format version, inflate the document count in its header, and hide
+// its attachment contents.
 func TestRestore_RejectsInvalidChain(t *testing.T) {
 	c := newChain(t)
 	c.apply(newPut("users/1", userJSON))

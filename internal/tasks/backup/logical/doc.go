@@ -3,8 +3,9 @@
 //
 // Start at Write (write.go) and Restore (restore.go). Package transfer defines the contents of the
 // files. This package adds two things that an export of a live database needs. Tombstones are
-// retained until the next backup has them (hold.go). If the database changes too fast for a
-// snapshot to be kept in memory, the export reads a scratch copy instead (scratch.go).
+// retained until the next backup has them (hold.go). And if the database changes so fast that it
+// cannot keep the old pages for the export's read transaction, Write copies the database's files to
+// a temporary directory, and exports that scratch copy instead (scratch.go).
 // docs/adr/0087-logical-backups.md has the reasons.
 //
 // The package does not deal with targets, encryption or manifests.

@@ -24,7 +24,8 @@ func (*FullNeededError) Kind() fault.Kind { return fault.Conflict }
 func (e *FullNeededError) Error() string { return "a full backup is needed: " + e.Reason }
 
 // Advance moves a hold to the end of a backup that is complete in its target. Only then can an
-// incremental backup follow. A hold that was released in the meantime stays released.
+// incremental backup follow. A hold that was released in the meantime stays released. Advance does
+// nothing if the backup is of another replica, whose etags mean nothing here.
 func Advance(ctx context.Context, db *database.DB, hold string, to Point) error {
 	if to.Replica != db.ID() {
 		return nil
@@ -85,8 +86,8 @@ func holdPositions(tx storage.Tx, store *bundle.Store) (map[string]int64, error)
 }
 
 // checkIncremental returns a *FullNeededError unless the database, as seen by tx, still has all
-// changes since the point after, and each hold is at that point. A zero after means a full backup,
-// which is always possible.
+// changes since the end of the previous backup, and each hold is at that point. If previous is
+// zero, the backup is a full one, which is always possible.
 func checkIncremental(tx storage.Tx, db *database.DB, holds []string, after *Point) error {
 	switch {
 	case after.IsZero():

@@ -37,14 +37,16 @@ func wantError[E error](t *testing.T, err error) {
 func openDB(t testing.TB, name string, configure ...func(*database.Options)) *database.DB {
 	t.Helper()
 	db := backuptest.Open(t, memfs.New(memfs.WithoutCrashes()), name, configure...)
-	must(t, db.Indexes().ApplyDefinitions(nil, nil)) // all tombstones are retained until the indexes are known
+	// declare that there are no indexes; until then, no tombstone can be purged
+	must(t, db.Indexes().ApplyDefinitions(nil, nil))
 	return db
 }
 
 // chain is a database and its backups.
 type chain struct {
-	t          testing.TB
-	src        logical.Source
+	t   testing.TB
+	src logical.Source
+	// point is the end of the last backup, and is zero before the full backup.
 	point      logical.Point
 	files      [][]byte
 	wrapWriter func(io.Writer) io.Writer // wraps the writer of each file; may be nil

@@ -30,7 +30,7 @@ type RestoreOptions struct {
 	Subscriptions transfer.Subscriptions // if nil, subscriptions are skipped
 	SkipIndexes   bool
 
-	Progress func(Progress) // may be nil; called from another goroutine, and restarts with each file
+	Progress func(Progress) // may be nil; called from another goroutine, with counts that start at 0 for each file
 	Note     func(string)   // receives notes about skipped data; may be nil
 }
 

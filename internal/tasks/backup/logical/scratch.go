@@ -15,9 +15,10 @@ import (
 // copyBufferBytes is the total size of the pages that are read at once.
 const copyBufferBytes = 1 << 20
 
-// writeFromScratchCopy copies the database's files the way a snapshot does, which does not require
-// the database to retain old pages in memory, and then exports that copy. The copy of an encrypted
-// database is encrypted.
+// writeFromScratchCopy copies the database's files the way a snapshot backup does, which does not
+// require the database to retain old pages in memory, and then exports that copy. The copy of an
+// encrypted database is encrypted. clusterTxID is the ID under which the database's cluster-wide
+// transactions appear in change vectors.
 func (s *Source) writeFromScratchCopy(ctx context.Context, clusterTxID string, after Point, begin BeginFunc) (r Result, err error) {
 	dir := path.Join(s.TempDir, "logical-"+rand.Text())
 	defer func() { err = errors.Join(err, s.FS.RemoveAll(dir)) }()
@@ -38,8 +39,9 @@ func (s *Source) writeFromScratchCopy(ctx context.Context, clusterTxID string, a
 	return r, err
 }
 
-// copyTo copies the database's files to dir. It calls onEnd once the last commit of the copy is
-// known.
+// copyTo copies the database's files to dir. Once the last commit of the copy is known, it calls
+// onEnd with the index of the last cluster-wide transaction that the copy is known to include. It
+// reads that index before it copies the log, so that the copy cannot end before that transaction.
 func (s *Source) copyTo(ctx context.Context, dir, clusterTxID string, onEnd func(lastClusterTx uint64) error) error {
 	export, err := s.DB.Env().Export()
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/rookerydb/rookery/internal/documents/dump"
 )
 
-// selection selects some documents of a chain. The items of a document depend only on items of the
+// selection selects some documents of a chain. A file consists of items (dump.Item): documents,
+// revisions, tombstones, counters and so on. The items of a document depend only on items of the
 // same document in earlier files, so restoring all items with its ID restores it completely.
 type selection struct {
 	collection string
@@ -30,7 +31,8 @@ func newSelection(ids []string, collection string) *selection {
 }
 
 // scan reads one file to find the documents of the collection, and the attachment contents that
-// documents need.
+// documents need. When a collection is selected, scan records the attachments of all documents,
+// because a later item may yet add any of them to s.ids.
 func (s *selection) scan(ctx context.Context, r io.Reader) error {
 	file, err := dump.Open(r, dump.ReadOptions{
 		Format: dump.Dump, Kinds: dump.KindsOf(dump.Documents, dump.RevisionDocuments, dump.Conflicts, dump.Tombstones),

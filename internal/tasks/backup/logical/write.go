@@ -14,16 +14,17 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/transfer"
 )
 
-// Point is the end of a backup. It is stored as JSON, and may contain document IDs. The zero value
-// requests a full backup.
+// Point is the end of a backup. It is stored as JSON, and may contain the IDs of deleted documents
+// (see transfer.Position.Hidden). The zero value requests a full backup.
 type Point = transfer.Position
 
 // Source describes the database to back up.
 type Source struct {
 	DB      *database.DB
 	Cluster *cluster.Cluster
-	// Holds has one name for each target that receives the file and will receive incremental
-	// backups after it. See Advance.
+	// Holds names the holds that retain tombstones for the next incremental backup (see hold.go):
+	// one for each target that receives this file and will receive incremental backups after it.
+	// The caller calls Advance for each hold once its target has the file.
 	Holds []string
 	// Encrypted is set if the caller encrypts the file, and ClearText if the user wants it
 	// unencrypted. An encrypted database requires one of them.

@@ -1,5 +1,7 @@
-// Package plan decides, from the catalog of a target, which files a restore needs and which files
-// retention may delete.
+// Package plan decides, from the catalog of a target (an archive.Catalog), which files a restore
+// needs and which files retention may delete. A restore point is a state of a database that can be
+// restored: the end of a backup, or a transaction that the shipped log reaches from a snapshot.
+// Messages for users call the target a location.
 //
 // Start at Find (find.go). Points (points.go) lists the restore points that Find can find, and
 // Retain (retain.go) keeps the files that they need. All three use the same view of the catalog

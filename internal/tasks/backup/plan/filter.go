@@ -10,8 +10,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/archive"
 )
 
-// filterCatalog returns the part of a catalog that matches request. It fails unless that part
-// belongs to exactly one database.
+// filterCatalog returns the part of a catalog that matches request. It fails unless the matching
+// backups belong to exactly one database. All logs are kept, since a log is only used together with
+// a snapshot of its timeline.
 func filterCatalog(c *archive.Catalog, request Request) (*archive.Catalog, error) {
 	chosen := &archive.Catalog{Logs: c.Logs}
 	for _, u := range c.Unreadable {
@@ -33,9 +34,10 @@ func filterCatalog(c *archive.Catalog, request Request) (*archive.Catalog, error
 		return nil, notFoundError(c, chosen, request)
 	}
 	for _, u := range chosen.Unreadable {
-		// An unreadable manifest of another database makes the request ambiguous. The exception is
-		// a manifest that the user's key does not decrypt: a user who gives a key means a database
-		// that this key decrypts.
+		// If the request names no database, an unreadable manifest of another database makes it
+		// ambiguous: the user may have meant that database. The exception is a manifest that was
+		// encrypted with another key than the one that the user gave. Giving a key shows that the
+		// user means a database whose backups it decrypts.
 		keyErr, isKeyError := errors.AsType[*archive.KeyError](u.Err)
 		if len(ids) == 1 && !request.isSpecific() && !u.ID.BelongsToDatabase(ids[0]) && (!isKeyError || keyErr.Given == "") {
 			return nil, ambiguousSource(append(descriptions, fmt.Sprintf("one that cannot be read (%v)", u.Err)))
@@ -59,6 +61,9 @@ func (r Request) isSpecific() bool {
 	return r.Database != "" || r.Timeline != "" || r.LastFileName != ""
 }
 
+// matches reports whether b has the database, timeline and folder that the request asks for. It
+// ignores LastFileName, because restoring the named backup also needs the earlier backups of its
+// chain.
 func (r Request) matches(b *archive.Backup) bool {
 	return (r.Database == "" || r.Database == b.DatabaseID || strings.EqualFold(r.Database, b.Database)) &&
 		(r.Timeline == "" || r.Timeline == b.Timeline) && r.matchesFolder(b.Folder)

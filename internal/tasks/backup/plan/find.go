@@ -37,8 +37,9 @@ type RestorePath struct {
 	// The following fields are set for a snapshot. Documents has the parts of all Backups, in
 	// order; archive.Stages groups them for concurrent writing.
 	Documents archive.Environment
-	Indexes   []archive.Environment // merged likewise; omits indexes whose files are known to be damaged
-	Log       archive.Log           // all records of Documents, from its Start to the point
+	// each with the parts of all Backups; omits indexes whose files are known to be damaged
+	Indexes []archive.Environment
+	Log     archive.Log // all records of Documents, from its Start to the point
 
 	// Cluster is the cluster data, if it comes from the files shipped with the log: a full file,
 	// then deltas. If it is empty, use Last().Cluster.
@@ -146,6 +147,8 @@ func (f *finder) findByName() (route, *UnrestorableError) {
 	return route{link: l, point: l.point()}, nil
 }
 
+// findByTx returns the route to Request.Tx in the newest timeline of the filtered catalog. If the
+// request names a timeline, that is the only one.
 func (f *finder) findByTx() (route, *UnrestorableError) {
 	if len(f.timelines) == 0 {
 		return route{}, &UnrestorableError{
@@ -171,6 +174,8 @@ func (f *finder) findByTx() (route, *UnrestorableError) {
 	return route{}, unrestorable
 }
 
+// routeToTx returns the route from the best snapshot to tx. It returns false if all restorable
+// snapshots are later than tx, or if the log between the snapshot and tx has a hole.
 func (t *timeline) routeToTx(tx storage.TxID) (route, bool) {
 	i := t.baseIndex(tx)
 	if i < 0 {
@@ -223,6 +228,9 @@ func (f *finder) blockingDamage(t *timeline, lastGood *Point, tx storage.TxID) e
 	return nil
 }
 
+// findByTime returns the route to the state at Request.Time. It tries the timelines, newest first,
+// and then any backup whose time is exactly the requested one, which is the only way to select a
+// logical backup by time.
 func (f *finder) findByTime() (route, *UnrestorableError) {
 	when := f.request.Time
 	for _, t := range slices.Backward(f.timelines) {
@@ -252,8 +260,8 @@ func (f *finder) findByTime() (route, *UnrestorableError) {
 	return route{}, unrestorable
 }
 
-// findLogFile returns the log file that has the last transaction committed no later than when, or a
-// zero LogFile if there is none.
+// findLogFile returns the log file that has the last transaction committed at or before the given
+// time, or a zero LogFile if there is none.
 func (t *timeline) findLogFile(when time.Time) archive.LogFile {
 	var found archive.LogFile
 	for _, f := range t.log.Files {
@@ -264,7 +272,8 @@ func (t *timeline) findLogFile(when time.Time) archive.LogFile {
 	return found
 }
 
-// lastPossibleTx returns the last transaction that may have committed no later than when.
+// lastPossibleTx returns the last transaction that may have committed at or before the given time.
+// It is an upper bound if that time falls inside a log file.
 func (t *timeline) lastPossibleTx(when time.Time) storage.TxID {
 	tx := t.findLogFile(when).Last
 	for _, l := range t.links {
@@ -297,7 +306,12 @@ func (t *timeline) routeToTime(when time.Time) (route, bool) {
 }
 
 // routeIntoFile returns the route to the state at the given time, which falls inside a log file.
-// The exact transaction is known only once the file is read.
+// The exact transaction is known only once the file is read. It is at least file.First and at most
+// file.Last-1, because the last transaction is later than that time; the route's point has this
+// upper bound.
+//
+// The route starts from the newest snapshot that cannot be beyond that transaction: one that ends
+// at or before file.First, or that ends inside the file but not after the given time.
 func (t *timeline) routeIntoFile(file archive.LogFile, when time.Time) (route, bool) {
 	if !slices.ContainsFunc(t.intact, func(f archive.LogFile) bool { return f.Name == file.Name }) {
 		return route{}, false
@@ -367,6 +381,14 @@ func (v *view) newestPoint() *Point {
 
 // findNewest returns the route to the newest restorable point. It fails if the catalog shows a
 // later backup or transaction that cannot be restored, so that a restore never loses data silently.
+// It checks for four such cases, in order:
+//
+//   - The point's own timeline mentions a later transaction.
+//   - The log of another timeline ends later, and its end cannot be restored.
+//   - A backup outside the point's timeline cannot be restored, and is later than the point. If the
+//     point is a backup without further log, a higher ID also counts as later.
+//   - An unreadable manifest has a higher ID than the point's backup, unless the log leads past the
+//     time at which that unreadable backup began.
 func (f *finder) findNewest() (route, *UnrestorableError) {
 	best := f.newestPoint()
 	if best == nil {

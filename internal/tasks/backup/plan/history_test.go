@@ -26,16 +26,19 @@ var (
 // the catalog that a listing would return.
 type history struct {
 	archive.Catalog
-	rng          *rand.Rand
-	random       *rand.ChaCha8
-	now          time.Time
-	owner        archive.Owner
-	commits      map[string][]time.Time // commit times by timeline and transaction
+	rng    *rand.Rand
+	random *rand.ChaCha8
+	now    time.Time
+	owner  archive.Owner
+	// commit times by timeline and transaction; transaction 0 is the start of the timeline
+	commits      map[string][]time.Time
 	timeline     archive.Timeline
 	shipped      storage.TxID
 	lastBackups  map[archive.Kind]*archive.Backup
 	clusterIndex uint64 // index of the last cluster data
-	fileCount    int
+	// fileCount counts the files created so far. It makes their names unique, and also serves as
+	// the ever-growing index of cluster data.
+	fileCount int
 }
 
 func newHistory(seed uint64) *history {
@@ -77,6 +80,7 @@ func (h *history) logPoint(tx storage.TxID) storage.LogPoint {
 
 func (h *history) advanceClock(d time.Duration) { h.now = h.now.Add(d) }
 
+// commit commits n transactions, one second apart.
 func (h *history) commit(n int) {
 	for range n {
 		h.advanceClock(time.Second)
@@ -84,6 +88,7 @@ func (h *history) commit(n int) {
 	}
 }
 
+// startTimeline starts a timeline and commits its transaction 1, which is never shipped.
 func (h *history) startTimeline() {
 	h.advanceClock(time.Second)
 	h.timeline = archive.Timeline{Owner: h.owner, Database: "Shop", Node: "A"}
@@ -313,6 +318,8 @@ func bruteForceRestorable(c *archive.Catalog, timeline string) map[storage.TxID]
 	return restorable
 }
 
+// hasAllPages reports whether the parts of snapshot b and of all its ancestors exist. In a history,
+// each snapshot has exactly one part.
 func hasAllPages(c *archive.Catalog, b *archive.Backup) bool {
 	return slices.Contains(existingFiles(b), objstore.Object{Name: b.Documents.Parts[0].Name}) &&
 		(b.Full() || slices.ContainsFunc(c.Backups, func(p *archive.Backup) bool { return p.ID == b.Parent && hasAllPages(c, p) }))

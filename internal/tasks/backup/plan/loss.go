@@ -36,8 +36,8 @@ func (l Loss) String() string {
 	return strings.Join(parts, ", ")
 }
 
-// LossOf returns the restore points that damage makes unrestorable, assuming that no other file of
-// a backup or log is damaged.
+// LossOf returns the restore points that become unrestorable because of one damaged file, assuming
+// that no other file of a backup or log is damaged.
 func LossOf(c *archive.Catalog, damage *archive.DamagedError) Loss {
 	before, after := Points(c.WithFaults()), Points(c.WithFaults(damage))
 	var loss Loss
@@ -65,7 +65,7 @@ func LossOf(c *archive.Catalog, damage *archive.DamagedError) Loss {
 }
 
 // LossOfManifest returns the backups that cannot be restored without the manifest of the backup
-// with this ID.
+// with this ID. That backup itself is listed first, by its ID, because its file name is unknown.
 func LossOfManifest(c *archive.Catalog, id archive.ID) Loss {
 	lost := []archive.ID{id}
 	loss := Loss{Backups: []string{string(id)}}

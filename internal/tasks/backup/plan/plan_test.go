@@ -20,6 +20,9 @@ func wantFindError(t *testing.T, h *history, request plan.Request, phrases ...st
 	}
 }
 
+// The snapshot ends at transaction 1, and the three log files have the transactions 2-3, 4-5 and
+// 6-7. The test deletes the middle file, so 3 is the last restorable transaction until an
+// incremental snapshot at transaction 7 closes the gap.
 func TestFind_ReportsGapAndNearestPoints(t *testing.T) {
 	h := newHistory(1)
 	h.addBackup(archive.Snapshot, true, 0)
@@ -92,6 +95,9 @@ func TestFind_RequiresOneDatabase(t *testing.T) {
 	wantFindError(t, h, plan.Request{}, "several databases", second.Name())
 }
 
+// After 30 days, the 7 backups of the first chain remain because it is locked, and the 9 backups of
+// the last two chains because of MinAge. The recovery window keeps the log files of the last 3
+// days, and their files of cluster data plus the one before them.
 func TestRetain_RemovesFilesOutsideTheRule(t *testing.T) {
 	h := newHistory(1)
 	for i := range 30 { // a full backup each week, an incremental one each day

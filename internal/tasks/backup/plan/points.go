@@ -107,6 +107,8 @@ func Points(c *archive.Catalog) Overview {
 	return overview
 }
 
+// spans returns the restorable ranges of the timeline, in order. Each restorable snapshot begins a
+// span that extends as far as the log leads from it, and spans that overlap are merged.
 func (t *timeline) spans() []Span {
 	var spans []Span
 	for _, l := range t.usable {

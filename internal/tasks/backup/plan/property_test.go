@@ -13,7 +13,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/plan"
 )
 
-// replay follows a path as a restore would, and returns the transaction at which it ends.
+// replay follows a path as a restore would, and returns the transaction at which it ends, or 0 for
+// a logical backup. It fails the test if the path is inconsistent, or needs a file that is not
+// among names, the names of the existing files.
 func (h *history) replay(t *testing.T, names []string, p plan.RestorePath) storage.TxID {
 	t.Helper()
 	for _, o := range p.Objects() {
@@ -57,6 +59,7 @@ func newRequest(p plan.Point) plan.Request {
 	return plan.Request{Timeline: p.Timeline, Tx: p.Tx}
 }
 
+// mustFind checks that each of points can be found in c, and restored from the files in names.
 func (h *history) mustFind(t *testing.T, c *archive.Catalog, names []string, points ...plan.Point) {
 	t.Helper()
 	for _, point := range points {
@@ -67,6 +70,8 @@ func (h *history) mustFind(t *testing.T, c *archive.Catalog, names []string, poi
 	}
 }
 
+// mustSuggestRestorablePoints checks that the nearest points that err names, if any, can really be
+// restored.
 func (h *history) mustSuggestRestorablePoints(t *testing.T, names []string, err error) {
 	t.Helper()
 	if unrestorable, ok := errors.AsType[*plan.UnrestorableError](err); ok {
@@ -119,6 +124,10 @@ func TestFind_AgreesWithPointsAndBruteForce(t *testing.T) {
 	})
 }
 
+// The test requests the time of each commit, a nanosecond before it, and an hour after it. Find
+// must never return a transaction that committed after the requested time. In histories without
+// damage and with a steady clock, it must also return the last transaction up to that time, and
+// must succeed for every time within a listed span.
 func TestFind_ByTimeReturnsExactStateOrFails(t *testing.T) {
 	found, refused := 0, 0
 	forEachSeed(t, 10, func(t *testing.T, seed uint64) {

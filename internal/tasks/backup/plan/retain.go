@@ -165,8 +165,10 @@ func (r *retainer) keepByRule(chains []*chain) {
 }
 
 // keepChainsForLog keeps the chains that are needed to restore a timeline's transactions in the
-// recovery window, and its newest point if withNewest is set. It returns the snapshot after which
-// the log is needed, or nil if none of the log is needed.
+// recovery window, the chains from a pinned snapshot on, and the chain of the timeline's newest
+// point if withNewest is set. It returns the snapshot after which the log is needed, or nil if none
+// of the log is needed. If the rule has no recovery window, that is the oldest restorable snapshot
+// of any kept chain.
 func (r *retainer) keepChainsForLog(t *timeline, withNewest bool) *chainLink {
 	from := len(t.usable)
 	if withNewest {
@@ -194,6 +196,8 @@ func (r *retainer) keepChainsForLog(t *timeline, withNewest bool) *chainLink {
 
 func (r *retainer) isPinned(l *chainLink) bool { return slices.Contains(r.task.Pinned, l.ID) }
 
+// inRecoveryWindow reports whether the last commit of f is younger than Rule.PointInTimeFor. It is
+// always false if the rule has no recovery window.
 func (r *retainer) inRecoveryWindow(f archive.LogFile) bool {
 	return r.rule.PointInTimeFor > 0 && r.now.Sub(f.Time) < r.rule.PointInTimeFor
 }
@@ -214,7 +218,9 @@ func (r *retainer) removeChain(ch *chain) {
 }
 
 // removeUnfinished plans the removal of files left by interrupted backups and interrupted
-// deletions.
+// deletions. Files without a manifest are kept until UnfinishedAgeMax, unless their chain is being
+// removed, and beyond that if TaskInfo.Keep lists their backup or a later backup depends on them.
+// The README.txt of a folder in which nothing else remains is removed at the same age.
 func (r *retainer) removeUnfinished() {
 	keptFolders := map[string]bool{}
 	for _, unfinished := range r.catalog.Unclaimed {
@@ -269,6 +275,10 @@ func (r *retainer) trimLog(log *archive.LogFolder, base *chainLink) {
 	}
 }
 
+// mustKeepEntireLog reports whether nothing may be deleted from a log. That is the case if an
+// unreadable file leaves its needs unknown. If there is no base, it is also the case for the task's
+// current timeline, for a log with commits in the recovery window, and for a log without any
+// snapshot until it reaches UnfinishedAgeMax, because its first snapshot may still be running.
 func (r *retainer) mustKeepEntireLog(log *archive.LogFolder, base *chainLink) bool {
 	for _, u := range r.catalog.Unreadable {
 		// An unreadable manifest may be the one that the log builds on. An unreadable timeline file
@@ -292,6 +302,11 @@ func (r *retainer) mustKeepEntireLog(log *archive.LogFolder, base *chainLink) bo
 
 // mayNeedUnreadableBackup reports whether transactions that must stay restorable could need the
 // backup with the unreadable manifest u.
+//
+// A backup that is newer than base needs no log beyond what is kept anyway. An older one matters if
+// the rule has no recovery window, because its chain is kept and so must be the log after it. With
+// a recovery window, it matters only if the window begins before any readable snapshot can serve
+// it.
 func (r *retainer) mayNeedUnreadableBackup(log *archive.LogFolder, base *chainLink, u archive.Unreadable) bool {
 	if base != nil && u.ID > base.ID {
 		return false

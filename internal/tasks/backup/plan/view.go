@@ -30,9 +30,11 @@ type timeline struct {
 	name   string
 	links  []*chainLink // sorted by their last transaction
 	usable []*chainLink // the links that can be restored
+	// log is the timeline's shipped log. It is empty, but not nil, if there is none.
 	log    *archive.LogFolder
 	intact []archive.LogFile // the log files that have the right size
-	runs   []logRun
+	// runs groups the intact log files into sequences without holes, in transaction order.
+	runs []logRun
 	// idleUntil maps a transaction to the time until which it is known to have been the latest
 	// commit. Backups and files of cluster data provide this, because each records the last commit
 	// at its time.
@@ -86,8 +88,13 @@ func (v *view) addDamage(faults []*archive.DamagedError) {
 	}
 }
 
-// checkLink sets the errors that prevent a backup from being restored. An incremental backup needs
-// only the pages or the export of its parent. Indexes are ignored, because they can be rebuilt.
+// checkLink sets chainErr and restoreErr. An incremental backup needs only the pages or the export
+// of its parent, so damage to those sets both errors. A damaged tail or damaged cluster data
+// affects only the backup itself, and sets only restoreErr. Indexes are ignored, because they can
+// be rebuilt.
+//
+// parentUnreadable is the error of the parent's manifest, if that manifest exists but cannot be
+// read.
 func (v *view) checkLink(l *chainLink, parentUnreadable error) {
 	switch {
 	case l.Full():
@@ -177,6 +184,8 @@ func (l *chainLink) stateTime() time.Time {
 	return l.Documents.End.Time
 }
 
+// point returns the restore point at the end of the backup. Its time is when the backup was taken,
+// or the time of its last commit if the clock has gone back since that commit.
 func (l *chainLink) point() Point {
 	p := Point{Time: l.Time, FileName: l.FileName()}
 	if l.Documents != nil {

@@ -15,15 +15,15 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// Backup is an open backup location, with its catalog. The location may hold any number of backups.
-// The caller must call Close.
+// Location is an open target that holds any number of backups, together with its catalog. The
+// caller must call Close.
 type Backup struct {
 	Target  objstore.Target
 	Key     *archive.Key // nil if none was given
 	Catalog *archive.Catalog
 
 	source Source
-	file   string // the file that the location names, if any
+	file   string // the name of the backup file, if the Source refers to a file instead of a folder
 	pin    *pin
 }
 
@@ -63,6 +63,8 @@ func Open(ctx context.Context, o Options, s Source) (*Backup, error) {
 	return b, nil
 }
 
+// locate returns the destination that the Source refers to. If the Source names a task, locate also
+// takes that task's key, and makes that task's database the default for SourceDatabase.
 func (b *Backup) locate(ctx context.Context, o Options) (d objstore.Destination, err error) {
 	switch {
 	case b.source.FromTask == nil:
@@ -110,11 +112,12 @@ func (b *Backup) selectedFileName() string {
 	return cmp.Or(b.source.LastFileNameToRestore, b.file)
 }
 
-// DatabaseKey stores in key the key that encrypts the pages of an encrypted snapshot. The caller
-// clears it after use.
+// DatabaseKey fills key with the database's own key, which encrypts the pages of a snapshot of an
+// encrypted database. The caller clears key after use.
 //
-// A backup that is not itself encrypted cannot contain that key. In that case the key given for the
-// backup is used, and only reading the pages shows whether it is right.
+// A backup that is not itself encrypted cannot contain the database's key. In that case
+// BackupEncryptionSettings.Key is taken to be the database's key, and only reading the pages shows
+// whether it is right.
 func (b *Backup) DatabaseKey(p plan.RestorePath, key *[archive.KeyBytes]byte) error {
 	if wrapped := p.Last().DatabaseKey; len(wrapped) > 0 {
 		return b.Key.Unwrap(key, wrapped)

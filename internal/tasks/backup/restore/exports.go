@@ -78,7 +78,9 @@ func parseFolderName(folder string) (database, node string) {
 }
 
 // FindExports returns a full export and the incremental exports that follow it, if the Source
-// refers to exports. It returns nil if the Source refers to a backup with a manifest.
+// refers to exports. It returns nil if no export matches the Source. Unless the Source names an
+// export file, backups with a manifest take precedence: FindExports also returns nil if the
+// location has one that the Source could mean.
 func (b *Backup) FindExports() ([]Export, error) {
 	source, catalog := &b.source, b.Catalog
 	name := b.selectedFileName()
@@ -97,7 +99,7 @@ func (b *Backup) FindExports() ([]Export, error) {
 	if last < 0 || name == "" && hasManifest {
 		return nil, nil
 	}
-	b.pin.resolve("") // Exports belong to no chain.
+	b.pin.resolve("") // Retention does not manage exports, so there is no backup to pin.
 	if source.PointInTime != "" || source.Transaction != 0 || source.Timeline != "" {
 		return nil, Invalidf("these are export files, which cannot be restored to a time or a transaction: choose one with LastFileNameToRestore")
 	}

@@ -144,7 +144,9 @@ func (c *copier) addDone(o archive.Object) {
 	}
 }
 
-// writeEnvironment assembles one environment, and returns its last transaction.
+// writeEnvironment assembles one environment, and returns its last transaction. One goroutine
+// writes the journal records while others write the pages. Parts that overlap are written one after
+// the other, so that the later copy of a page wins.
 func (c *copier) writeEnvironment(
 	ctx context.Context, dir string, e archive.Environment, log archive.Log,
 ) (last storage.LogPoint, err error) {

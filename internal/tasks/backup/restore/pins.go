@@ -15,7 +15,7 @@ import (
 // A restore takes its pin before it lists the target, and resolves the pin once it has chosen a
 // backup. List waits for unresolved pins, so it cannot miss a backup that is about to be chosen.
 type Pins struct {
-	mu   sync.Mutex // guards held
+	mu   sync.Mutex // guards the map below
 	held map[*pin]struct{}
 }
 

@@ -22,8 +22,9 @@ type Points struct {
 
 // DatabasePoints lists the restore points of one database, oldest first.
 type DatabasePoints struct {
-	Name      string
-	ID        string `json:"Id"` // empty for export files
+	Name string
+	ID   string `json:"Id"` // empty for export files
+	// Encrypted is set if the database was encrypted, whether or not its backups are.
 	Encrypted bool
 	Backups   []BackupPoint
 	Spans     []Span
@@ -31,7 +32,7 @@ type DatabasePoints struct {
 	Timelines []Timeline
 }
 
-// BackupPoint is one backup.
+// BackupPoint is one backup. Chain is the folder of its chain, within the location.
 type BackupPoint struct {
 	Chain, FileName string
 	Kind            archive.Kind
@@ -45,7 +46,8 @@ type BackupPoint struct {
 	Problem         string `json:",omitempty"` // why it cannot be restored
 }
 
-// Span is the range of transactions of a timeline between two points.
+// Span is the range of transactions of a timeline between two points. In DatabasePoints.Spans, each
+// transaction of the range can be restored. In DatabasePoints.Gaps, none between the two ends can.
 type Span struct {
 	Timeline string
 	From, To SpanBound
@@ -77,7 +79,8 @@ type OfficialPoint struct {
 	DateTime                                      time.Time
 	Location, FileName, DatabaseName, NodeTag     string
 	IsSnapshotRestore, IsIncremental, IsEncrypted bool
-	FilesToRestore                                int
+	// FilesToRestore is the number of backups from the full backup up to and including this one.
+	FilesToRestore int
 }
 
 // Points lists the restore points of the Source's database, or of all databases if it names none.

@@ -18,6 +18,8 @@ type Source struct {
 	Settings       json.RawMessage // for the other types, as in a backup definition
 	FromTask       *TaskSource     // replaces the three fields above
 
+	// BackupEncryptionSettings.Key is the backup's key in base64. It takes precedence over the key
+	// of FromTask.
 	BackupEncryptionSettings struct{ Key, EncryptionMode string }
 
 	SourceDatabase string // name or ID, if a folder has backups of several databases
@@ -85,7 +87,9 @@ func (s *Source) Destination() (d objstore.Destination, file string, err error) 
 func (s *Source) hasSettings() bool { return len(s.Settings) > 0 && string(s.Settings) != "null" }
 
 // cutFile removes the name of a backup file from the end of a location, and returns it. If the
-// location has no folder part, it becomes defaultFolder.
+// location has no folder part, it becomes defaultFolder; if the file is in the root, it becomes
+// "/". A location that does not end with the name of a backup file is left unchanged, and the
+// result is "".
 func cutFile(location *string, defaultFolder string) (file string) {
 	i := strings.LastIndexByte(*location, '/')
 	if file = (*location)[i+1:]; backupSuffix(file) == "" {
@@ -119,7 +123,7 @@ func backupSuffix(name string) string {
 	return ""
 }
 
-// validate rejects conflicting properties.
+// validate rejects conflicting properties, an unknown encryption mode and a malformed PointInTime.
 func (s *Source) validate() error {
 	points := 0
 	for _, given := range []bool{s.PointInTime != "", s.Transaction != 0, s.LastFileNameToRestore != ""} {

@@ -17,7 +17,8 @@ func parseSource(t *testing.T, text string) (s restore.Source) {
 	return s
 }
 
-// A successful result is formatted as "folder | file.", and an error as its text.
+// A successful result is formatted as "folder | file.", and an error as its text. The expectation
+// is matched as a substring, so the final period marks the end of the file name.
 func TestSource_Destination(t *testing.T) {
 	check := func(source, want string) {
 		t.Helper()
@@ -48,7 +49,8 @@ func TestSource_Destination(t *testing.T) {
 }
 
 // A chain is formatted as the days of the month of its files, such as "days: 1 2.", and an error as
-// its text.
+// its text. "days:." means that FindExports returned nil. The last three sources are invalid, and
+// are already rejected by Open.
 func TestFindExports_SelectsChainOrReportsError(t *testing.T) {
 	folder := targettest.New()
 	for _, name := range []string{

@@ -2,9 +2,10 @@
 // accepts requests to run a backup now, and maintains each task's status.
 //
 // Start at Set.Run (set.go), which package job calls while this node owns a task. One goroutine
-// then runs that task's backups, drills and verifications one at a time, each as an operation
-// (task.go). Two more goroutines run the backup.Runner's log shipping and periodic checks. The
-// backups themselves are taken by package backup.
+// then runs that task's backups, drills and verifications one at a time (task.go). Each such run is
+// registered as an operation, which clients can watch and cancel by its ID. Two more goroutines run
+// the backup.Runner's log shipping and periodic checks. The backups themselves are taken by package
+// backup.
 //
 // The Status (status.go) is saved as JSON in the cluster state, in the field where other tasks save
 // their position in the change feed. This package therefore calls that text the position too. From

@@ -27,8 +27,9 @@ func (s Status) Resume(b state.Backup, now time.Time) Status {
 	return s
 }
 
-// resetFutureTimes resets times that are more than clockSkewMax ahead to now. Otherwise a clock
-// that was once years ahead would stop all backups until then.
+// resetFutureTimes replaces FullUntil, IncrementalUntil and RetryAt with the current time if they
+// are more than clockSkewMax in the future. Otherwise a clock that was once years ahead would stop
+// all backups until that date.
 func (s *Status) resetFutureTimes(now time.Time) {
 	for _, t := range []*time.Time{&s.FullUntil, &s.IncrementalUntil, &s.RetryAt} {
 		if t.Sub(now) > clockSkewMax {

@@ -23,7 +23,9 @@ const (
 	// gapWarningPeriod is how long a gap is still reported as a warning after it was closed.
 	gapWarningPeriod = 24 * time.Hour
 
-	// These limits keep a status with four targets well below state.TaskProgressBytesMax.
+	// These limit what a Status holds: the drills of the task, the gaps and the names of damaged
+	// files per target, and the length of each message or name. They keep a status with four
+	// targets well below state.TaskProgressBytesMax.
 	drillsMax    = 5
 	gapsMax      = 5
 	damagedMax   = 5

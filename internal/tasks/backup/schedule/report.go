@@ -8,16 +8,17 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// The types in this file are the results of operations and the responses of the API. They always
-// include all their properties.
+// The types in this file are the results of operations and the responses of the API. Unlike the
+// saved Status, their JSON omits no property: a value that is absent is null.
 
 // Result is the outcome of a backup.
 type Result struct {
 	Kind         Kind
 	DurationInMs int64
 	Targets      []TargetReport
-	Drill        *DrillResult
-	LocalBackup  *LocalFile // in the form that official clients read
+	// Drill is the newest drill that finished since the backup began, or nil if there was none.
+	Drill       *DrillResult
+	LocalBackup *LocalFile // in the form that official clients read
 }
 
 // LocalFile is the location of a backup in a local folder of the node.

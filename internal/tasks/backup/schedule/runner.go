@@ -16,8 +16,8 @@ type Runner interface {
 	Backup(ctx context.Context, full bool, progress func(backup.Progress)) (backup.Result, error)
 	Drill(ctx context.Context) error
 	Verify(ctx context.Context, budgetBytes int64) (backup.Verification, error)
-	// RunBackground does the work that needs no schedule, log shipping and periodic checks, until
-	// ctx is done.
+	// RunBackground ships the log and runs the periodic checks, which need no schedule, until ctx
+	// is done.
 	RunBackground(ctx context.Context)
 	Status() backup.Status
 	Close()
@@ -25,6 +25,11 @@ type Runner interface {
 
 // ConfigOf returns the Runner configuration for a valid definition, without the task's ID, name,
 // key and targets.
+//
+// Compression is S2 by default. Any other algorithm (Zstd, Deflate or Gzip) means Zstd, and so does
+// the level SmallestSize without an algorithm. AllowClearText is set only if the definition
+// explicitly turns encryption off, so that even an encrypted database would get unencrypted
+// backups.
 func ConfigOf(d backupdef.Definition, now time.Time) backup.Config {
 	timetable, _ := d.Timetable()
 	c := backup.Config{
@@ -61,7 +66,7 @@ func NewRunner(o backup.Options, c backup.Config) Runner {
 }
 
 // slotRunner is a *backup.Runner that acquires one of the node's backup slots for each backup and
-// drill.
+// drill. The slots limit how many of those run on the node at a time.
 type slotRunner struct {
 	*backup.Runner
 	options backup.Options

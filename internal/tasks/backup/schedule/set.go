@@ -32,8 +32,9 @@ type Options struct {
 type Operations interface {
 	// Reserve returns the ID for an operation that will be run later.
 	Reserve() int64
-	// Run calls work as the operation with a reserved ID. It returns an error without calling work
-	// if the operation was already canceled, or if too many are running.
+	// Run calls work as the operation with a reserved ID. task is the name of the backup task, and
+	// work calls report to publish its progress. Run returns an error without calling work if the
+	// operation was already canceled, or if too many are running.
 	Run(ctx context.Context, id int64, kind Kind, task string, work func(ctx context.Context, report func(any)) (any, error)) error
 	Cancel(id int64)
 	// IsClosing reports whether the node is canceling all operations because it is shutting down.
@@ -42,8 +43,11 @@ type Operations interface {
 	IsReserved(id int64) bool
 }
 
-// Ownership is this node's ownership of a task. *job.Task implements it. The position is the
-// encoded Status.
+// Ownership is this node's ownership of a task. *job.Task implements it, and documents the methods
+// in full. The position is the encoded Status: Position returns the latest one, Advance replaces
+// it, and Save waits until the cluster has committed it. Count adds to the number of completed
+// backups, Report marks the task as failing or healthy, and Confirm returns nil only if this node
+// still owns the task.
 type Ownership interface {
 	Position() string
 	Advance(position string)
@@ -83,8 +87,9 @@ func (s *Set) Close() {
 	s.running.Wait()
 }
 
-// Run runs a schedule until ctx is done. It first waits for any earlier Run with the same ID to
-// return; such a Run can still be active after a task was renamed.
+// Run runs the backup task defined by b until ctx is done. It first waits for a running sweep, and
+// for any earlier Run with the same task ID to return; such a Run can still be active after a task
+// was renamed.
 func (s *Set) Run(ctx context.Context, b state.Backup, ownership Ownership) error {
 	t := newTask(&s.options, b, ownership)
 	err := s.waitUntil(ctx, func() bool {
@@ -132,8 +137,9 @@ func (s *Set) waitUntil(ctx context.Context, isDone func() bool) error {
 // in progress the request is queued, and queued requests of the same kind share one operation.
 //
 // The task may have been defined or changed a moment ago, so Start waits until this node runs a
-// version of its definition with at least the given etag. It returns an error of kind
-// fault.Unavailable if ctx ends first, or the reason why the task cannot be opened.
+// version of its definition with at least the given etag. If that version ends before the request
+// is queued, Start waits for the next one. It returns an error of kind fault.Unavailable if ctx
+// ends first, or the reason why the task cannot be opened.
 func (s *Set) Start(ctx context.Context, id, etag uint64, kind Kind) (int64, error) {
 	var t *task
 	for previous := t; ; previous = t {
@@ -158,7 +164,7 @@ func (s *Set) Start(ctx context.Context, id, etag uint64, kind Kind) (int64, err
 }
 
 // IsPending reports whether an operation that Start returned is still queued, or is the last one
-// that a task took from its queue.
+// that a task took from its queue. The latter may be about to start, running, or already finished.
 func (s *Set) IsPending(operation int64) bool {
 	s.mu.Lock()
 	owned := slices.Collect(maps.Values(s.owned))

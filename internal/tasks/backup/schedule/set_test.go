@@ -16,8 +16,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/backupdef"
 )
 
-// fixture fakes a task's dependencies in virtual time, which starts at midnight: its ownership, the
-// node's operations, and a Runner whose backups take a minute.
+// fixture fakes a task's dependencies in virtual time, which starts at midnight. It is the task's
+// Ownership and the node's Operations, and it opens a fakeRunner, whose backups take a minute.
+//
+// If partialFailure is set, a backup's result lists one target that succeeded and one that failed.
+// closing is the result of IsClosing, which reports that the node is shutting down.
 type fixture struct {
 	t   *testing.T
 	def state.Backup
@@ -26,7 +29,7 @@ type fixture struct {
 	mu                      sync.Mutex
 	position                string
 	saveCount               int
-	runs                    []string // the backups that have started
+	runs                    []string // kind and start time of each backup since the last call of wantRuns
 	failures                int      // number of upcoming backups that fail
 	partialFailure, closing bool
 	// fenced makes Confirm fail, as if another node had taken over the task.
@@ -40,6 +43,8 @@ type fixture struct {
 	sweepResults []string
 }
 
+// withFixture runs test in virtual time, with a fixture for one task. frequencies holds the
+// properties of the task's JSON definition, without the braces.
 func withFixture(t *testing.T, frequencies string, test func(f *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -67,6 +72,7 @@ func (f *fixture) sleepUntil(clock string) {
 	synctest.Wait()
 }
 
+// wantRuns checks the backups that have started since its last call, and then forgets them.
 func (f *fixture) wantRuns(runs string) {
 	f.t.Helper()
 	f.withLock(func() {
@@ -192,6 +198,9 @@ const (
 	twoHourlyAndHourly = twoHourly + `,"IncrementalBackupFrequency":"0 * * * *"`
 )
 
+// A new owner does not repeat a finished backup, but does repeat an interrupted one. All scheduled
+// times that were missed while the task had no owner, here from 04:30 to 11:30, get a single
+// backup. An owner that cannot confirm its ownership starts no backup.
 func TestTask_RunsOnceForEachDueTime(t *testing.T) {
 	withFixture(t, twoHourlyAndHourly, func(f *fixture) {
 		stop := f.startOwning()
@@ -215,6 +224,9 @@ func TestTask_RunsOnceForEachDueTime(t *testing.T) {
 	})
 }
 
+// The delay before a retry doubles from retryMin to retryMax, and survives a change of owner. A
+// changed definition is tried at once. A full backup that fails in only some targets, here at
+// 04:00, is retried as an incremental one.
 func TestTask_RetriesWithBackoff(t *testing.T) {
 	withFixture(t, twoHourly, func(f *fixture) {
 		f.failures = 10
@@ -242,6 +254,9 @@ func TestTask_RetriesWithBackoff(t *testing.T) {
 	})
 }
 
+// A canceled backup (01:00) is not repeated. A delayed one (02:00) starts again after the delay,
+// and no other scheduled backup starts before it. Of three manual starts, the first runs at once,
+// and the other two share one queued operation.
 func TestTask_CancelDelayAndManualStart(t *testing.T) {
 	withFixture(t, twoHourlyAndHourly, func(f *fixture) {
 		stop := f.startOwning()
@@ -270,10 +285,12 @@ func TestTask_CancelDelayAndManualStart(t *testing.T) {
 		stop()
 		f.withLock(func() { f.closing, f.fenced = false, false })
 		defer f.startOwning()()
-		f.wantRuns("full 04:00:30") // a shutdown does not skip the backup
+		f.wantRuns("full 04:00:30") // a backup that was canceled by a shutdown, not by a user, is repeated
 	})
 }
 
+// The task tries to open once a minute (sleepMax), so the backup that was due at 02:00 starts at
+// the first attempt after the error has gone.
 func TestTask_RetriesOpenUntilItSucceeds(t *testing.T) {
 	withFixture(t, twoHourly, func(f *fixture) {
 		f.openErr = errors.New("no key")
@@ -307,6 +324,9 @@ func TestTask_SavesOnlySignificantChanges(t *testing.T) {
 	})
 }
 
+// A hold keeps journals or tombstones from being deleted while a task needs them. ReleaseExcept
+// sweeps the holds only when the set of tasks to keep has changed, so the four calls cause two
+// sweeps: the first call keeps the task's holds, and the third releases them.
 func TestSet_ReleasesHoldsOfRemovedTasks(t *testing.T) {
 	withFixture(t, twoHourly, func(f *fixture) {
 		releaseExcept := func(ids ...uint64) {

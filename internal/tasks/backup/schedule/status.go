@@ -82,13 +82,16 @@ type Target struct {
 	Target, Location          string
 	LastFull, LastIncremental *backup.Summary `json:",omitempty"`
 	// LastProven is when a restore drill last passed.
-	LastProven      time.Time     `json:",omitzero"`
-	LastDrill       DrillResult   `json:",omitzero"`
-	RestorableUntil time.Time     `json:",omitzero"`
-	Continuous      bool          `json:",omitempty"`
-	UnprotectedFor  time.Duration `json:",omitempty"`
-	Gaps            []backup.Gap  `json:",omitempty"`
-	Damaged         []string      `json:",omitempty"`
+	LastProven time.Time   `json:",omitzero"`
+	LastDrill  DrillResult `json:",omitzero"`
+	// RestorableUntil is the latest time for which the target was reported to have a restore point.
+	// It never moves back.
+	RestorableUntil time.Time `json:",omitzero"`
+	Continuous      bool      `json:",omitempty"`
+	// UnprotectedFor is how far the continuous log lags; see UnprotectedSince.
+	UnprotectedFor time.Duration `json:",omitempty"`
+	Gaps           []backup.Gap  `json:",omitempty"`
+	Damaged        []string      `json:",omitempty"`
 	// LogFailsSince is when log shipping began to fail, or zero if it is not failing.
 	LogFailsSince time.Time `json:",omitzero"`
 	VerifyError   string    `json:",omitempty"`
@@ -138,8 +141,9 @@ func (s *Status) encode() string {
 	return string(text)
 }
 
-// fingerprint is like encode, but omits the metrics that change constantly. A status is saved
-// immediately when its fingerprint changes.
+// fingerprint is like encode, but omits the metrics that change constantly. It reduces
+// UnprotectedFor to 0 or 1, so that only crossing unprotectedMax counts as a change. A status is
+// saved immediately when its fingerprint changes.
 func (s Status) fingerprint() string {
 	if s.Running != nil {
 		s.Running = &Run{OperationID: s.Running.OperationID}
@@ -157,6 +161,10 @@ func (s Status) fingerprint() string {
 // owner has stopped saving the status, the log is assumed not to be shipped any more, so
 // UnprotectedFor grows even if it was 0 when it was saved. isStopped is set if the task is known
 // not to be running.
+//
+// A status has no timestamp of its own, but UnprotectedSince plus UnprotectedFor is the time at
+// which it was saved. The owner is assumed to have stopped if that time is more than staleAfter
+// ago.
 func (s Status) Extrapolate(now time.Time, isStopped bool) Status {
 	s.Targets = slices.Clone(s.Targets)
 	for i := range s.Targets {
@@ -167,7 +175,7 @@ func (s Status) Extrapolate(now time.Time, isStopped bool) Status {
 		}
 		age := now.Sub(since)
 		savedAgo := age - t.UnprotectedFor
-		if t.UnprotectedSince.IsZero() { // saved by an older build
+		if t.UnprotectedSince.IsZero() { // saved by an older build, which did not record UnprotectedSince
 			savedAgo = age
 		}
 		if isStopped || s.Unopened || savedAgo > staleAfter {
@@ -346,6 +354,7 @@ func newVerification(v *backup.Verification) Verification {
 	}
 }
 
+// truncateNames returns the first damagedMax names, each truncated to textBytesMax.
 func truncateNames(names []string) (first []string) {
 	for _, name := range names[:min(len(names), damagedMax)] {
 		first = append(first, truncate(name))

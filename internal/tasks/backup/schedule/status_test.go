@@ -20,6 +20,8 @@ func reportLog(s *Status, location string, now, since int, shipped bool) {
 	s.mergeRunnerStatus(backup.Status{Targets: []backup.TargetStatus{{Target: "Local", Location: location, Log: log}}}, atMinute(now))
 }
 
+// wantUnprotected checks Target.UnprotectedFor, the period whose commits may be missing from the
+// only target of s. minutes is a plain count of minutes, despite its type. stage labels a failure.
 func wantUnprotected(t *testing.T, stage string, s Status, minutes time.Duration) {
 	t.Helper()
 	if got, want := s.Targets[0].UnprotectedFor, minutes*time.Minute; got != want {
@@ -59,12 +61,17 @@ func TestStatus_UnprotectedTimeOutlivesTheRunner(t *testing.T) {
 	wantUnprotected(t, "a new owner has shipped nothing, so minute 19 still applies", s, 7)
 }
 
+// An older build did not save Target.UnprotectedSince, so the unprotected time counts from
+// RestorableUntil.
 func TestStatus_UnprotectedTimeContinuesFromAnOlderBuild(t *testing.T) {
 	s := Status{Targets: []Target{{Target: "Local", Location: "/a", Continuous: true, RestorableUntil: atMinute(1)}}}
 	reportLog(&s, "/a", 5, 5, false)
 	wantUnprotected(t, "on a new owner", s, 4)
 }
 
+// Extrapolate lets the unprotected time grow if the log was lagging when the status was saved, or
+// if its second argument says that the task has stopped. If the log was up to date in a recently
+// saved status, the time stays 0.
 func TestStatus_SavedUnprotectedTimeGrows(t *testing.T) {
 	var s Status
 	reportLog(&s, "/a", 10, 0, false)

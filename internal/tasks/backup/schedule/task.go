@@ -15,7 +15,7 @@ import (
 // phaseWaiting is the phase of a run that is waiting for a backup slot on the node.
 const phaseWaiting = "Waiting"
 
-// task is one schedule while this node owns it.
+// task is one backup task while this node owns it.
 type task struct {
 	options   *Options
 	def       state.Backup
@@ -28,19 +28,23 @@ type task struct {
 	openErr          error      // why the task could not be opened
 	status           Status
 	savedFingerprint string // fingerprint of the status last passed to ownership.Advance
-	savedAt          time.Time
+	// savedAt is when the status was last passed to ownership.Advance. Setting it to zero makes the
+	// next updateStatus pass the status on.
+	savedAt time.Time
 	// when the Runner was last seen idle; approximates the start of a backup that it started by
 	// itself
 	runnerIdleAt time.Time
 	requests     []request
 	lastDequeued int64         // operation of the last request taken from the queue
-	delayBy      time.Duration // the delay for which the running backup was canceled
+	delayBy      time.Duration // set by Set.Delay when it cancels the running backup: how long to postpone it
 }
 
 // request is a run that is waiting to start.
 type request struct {
 	kind      Kind
 	operation int64
+	// scheduled is true if the timetable or a retry caused the run, and false if a user or the
+	// Runner started it.
 	scheduled bool
 }
 
@@ -137,8 +141,9 @@ func (t *task) sleep(ctx context.Context, until time.Time) {
 	}
 }
 
-// execute runs one request. It returns false if a scheduled backup could not start, in which case
-// the backup remains due.
+// execute runs one request. It returns false only if a scheduled backup could not start. That
+// backup remains due, so the caller must pause before it tries again. A user's request that cannot
+// start is canceled, and execute returns true.
 func (t *task) execute(ownerCtx context.Context, runner Runner, r request) (started bool) {
 	// Confirm ownership first: a process that was frozen may not know that another node has already
 	// taken this backup.
@@ -241,6 +246,8 @@ func classifyBackup(r backup.Result, err error) outcome {
 func targetSucceeded(t backup.TargetResult) bool { return t.Error == "" && t.Method != "" }
 
 // recordBackup updates s for a finished backup, and schedules a retry if a scheduled backup failed.
+// Even a failed scheduled backup is marked as done for its scheduled time, because otherwise it
+// would be due again immediately; Status.Owed and RetryAt then govern the retry.
 func (t *task) recordBackup(s *Status, r request, run Run, backupResult backup.Result, err error) {
 	startedAt, outcome := maxTime(run.Started, backupResult.Started), classifyBackup(backupResult, err)
 	if run.Duration = backupResult.Duration; backupResult.Full {
@@ -267,7 +274,8 @@ func (t *task) recordBackup(s *Status, r request, run Run, backupResult backup.R
 }
 
 // onRunnerBackup records a backup that the Runner took for the continuous log. The Runner retries
-// such backups by itself.
+// such backups by itself. The backup counts as a scheduled full backup only if it was a full one in
+// each target that it covered.
 func (t *task) onRunnerBackup(backupResult backup.Result, err error) {
 	if errors.Is(err, context.Canceled) || err == nil && len(backupResult.Targets) == 0 {
 		return

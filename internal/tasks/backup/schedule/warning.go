@@ -11,7 +11,18 @@ import (
 // WarningKind is the subject of a warning.
 type WarningKind string
 
-// The kinds of warnings.
+// The kinds of warnings. Status.Warnings returns the following kinds:
+//   - Failed: the task cannot start, its last backup failed, or it cannot ship the log.
+//   - DrillFailed: the last restore drill from a target failed.
+//   - VerifyFailed: a target has damaged or missing files, or could not be verified.
+//   - Unprotected: a target of a continuous task lacks commits that are unprotectedMax old or
+//     older.
+//   - Gap: the log in a target omits a range of time, which is still growing or ended recently.
+//
+// Package backups adds the other kinds:
+//   - NotRunning: an enabled task or definition runs on no node.
+//   - NoSchedule: the database has no enabled backup task.
+//   - NotProven: no backup of the database has passed a restore drill recently.
 const (
 	Failed       WarningKind = "Failed"
 	DrillFailed  WarningKind = "DrillFailed"
@@ -84,8 +95,9 @@ func (s *Status) Warnings(name string, now time.Time) (list []Warning) {
 	return list
 }
 
-// Failure returns why the task is failing, or nil. A brief failure of the continuous log is
-// ignored, unless the target has never had a full backup.
+// Failure returns why the task is failing, or nil. The result is s.Error if that is set, and
+// otherwise a failure to ship the log to a target. A shipping failure is ignored until it has
+// lasted unprotectedMax, unless the target has never had a full backup.
 func (s *Status) Failure(now time.Time) *Failure {
 	if s.Error != nil {
 		return s.Error
@@ -98,6 +110,8 @@ func (s *Status) Failure(now time.Time) *Failure {
 	return nil
 }
 
+// lagHint returns the last sentence of an Unprotected warning if the target reports no error: the
+// likely reason why log shipping lags.
 func (s *Status) lagHint() string {
 	if s.Running != nil && s.Running.Kind.isBackup() {
 		return "A backup is running"

@@ -14,8 +14,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/backup/verify"
 )
 
-// BenchmarkDrill runs unthrottled drills of 40,000 in-memory documents of 1 KB. Together they
-// exceed TxPageBytesMax as the benchmark sets it, so a drill must not read them in one transaction.
+// BenchmarkDrill runs unthrottled drills of 40,000 in-memory documents of 1 KB. The documents
+// together exceed TxPageBytesMax as the benchmark sets it, so a drill must not read them in one
+// transaction.
 func BenchmarkDrill(b *testing.B) {
 	const documents = 40_000
 	for _, encrypted := range []bool{false, true} {

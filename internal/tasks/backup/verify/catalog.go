@@ -27,13 +27,16 @@ func manifestFinding(d *archive.DamagedError, id archive.ID) finding {
 	return finding{d, func(c *archive.Catalog) plan.Loss { return plan.LossOfManifest(c, id) }}
 }
 
-// findingWithoutLoss returns the finding for a file whose loss affects no backup or transaction, or
-// none that can be named.
+// findingWithoutLoss returns a finding that lists no lost restore points. It is for a file that no
+// backup or transaction depends on, and for damage whose effect cannot be determined.
 func findingWithoutLoss(d *archive.DamagedError) finding {
 	return finding{d, func(*archive.Catalog) plan.Loss { return plan.Loss{} }}
 }
 
-// checkCatalog returns the damage that can be detected from the catalog, without reading any files.
+// checkCatalog returns the damage that can be detected from the catalog, without reading any
+// further files: unreadable manifests and timeline files, files that are missing or have the wrong
+// size, and holes in the logs. A manifest counts as missing if e lists it, or if an incremental
+// backup names it as its parent.
 func (e Expect) checkCatalog(ctx context.Context, t objstore.Target, c *archive.Catalog) ([]finding, error) {
 	var found []finding
 	known := map[archive.ID]bool{}
@@ -94,8 +97,11 @@ func (e Expect) checkLog(c *archive.Catalog, log *archive.LogFolder) []finding {
 		}
 		found = append(found, finding{d, func(c *archive.Catalog) plan.Loss { return plan.LossOfLog(c, log, first, last) }})
 	}
-	// Retention deletes the log up to a snapshot that is older than LogSince. So the log must exist
-	// from the last such snapshot, or else from the first snapshot.
+	// covered is the last transaction that the log files seen so far have, or that the log need not
+	// have. Retention deletes the log only up to a snapshot that is not newer than LogSince. So
+	// covered starts at the end of the last such snapshot, or else of the timeline's first
+	// snapshot. If there is no snapshot, LogSince is zero, or the log begins earlier, the check
+	// starts at the first log file instead.
 	var covered storage.TxID
 	hasStart := false
 	for _, b := range c.Backups {
@@ -126,8 +132,10 @@ func (e Expect) checkLog(c *archive.Catalog, log *archive.LogFolder) []finding {
 	return found
 }
 
-// checkClusterFiles returns the files of cluster data that are missing from a log. If the first
-// listed file is a full one, retention may have deleted its predecessor.
+// checkClusterFiles returns the files of cluster data that are missing from a log folder. Each file
+// names its predecessor, which must exist, and the last file must reach e.ClusterIndex. The
+// exception is a first listed file that has all the data rather than a delta: retention may have
+// deleted its predecessor.
 func (e Expect) checkClusterFiles(log *archive.LogFolder) []finding {
 	var found []finding
 	present := map[uint64]bool{0: true}

@@ -24,9 +24,10 @@ func appendAttachmentList(lists [][]byte, c *bundle.Change) [][]byte {
 	return lists
 }
 
-// verifyContents reads the attachments in lists from the restored copy, and checks them against the
-// SHA-256 hashes in the lists. The lists themselves have already been compared with the running
-// database.
+// verifyAttachments reads the contents of the attachments in lists from the restored copy, and
+// checks them against the SHA-256 hashes in the lists. It skips contents that it has verified
+// before. The caller compares the lists themselves with the running database, as part of their
+// documents.
 func (d *drill) verifyContents(ctx context.Context, lists [][]byte) error {
 	for _, text := range lists {
 		list, err := attachment.ParseList(text)
@@ -49,6 +50,8 @@ func (d *drill) verifyContents(ctx context.Context, lists [][]byte) error {
 	return ctx.Err()
 }
 
+// verifyContent checks that the restored copy, which tx reads, has the attachment content with the
+// given hash, and that the stored bytes match the hash.
 func (d *drill) verifyContent(ctx context.Context, tx *storage.ReadTx, hash blob.Hash) error {
 	blobs := d.restored.Store().Blobs()
 	b, ok, err := blobs.Get(tx, hash)

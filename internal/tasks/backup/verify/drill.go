@@ -37,9 +37,13 @@ type DrillOptions struct {
 
 	// BytesPerSecond limits reading and writing the copy. The default is DrillBytesPerSecond; a
 	// negative value means no limit.
-	BytesPerSecond   int64
-	SampleAboveBytes int64 // default SampleAboveBytes
-	Round            int   // selects the sample; increment it for each drill, and 16 drills cover everything
+	BytesPerSecond int64
+	// a snapshot whose data file is larger than this is only sampled; 0 means the constant
+	// SampleAboveBytes
+	SampleAboveBytes int64
+	// selects which sixteenth of the data a sample reads; increment it for each drill, so that 16
+	// drills cover all data
+	Round int
 
 	Now      func() time.Time   // default time.Now
 	Progress func(stage string) // may be nil
@@ -47,9 +51,11 @@ type DrillOptions struct {
 
 // Compared counts the items that are equal in the restored copy and the running database.
 type Compared struct {
-	Documents   int64
-	Other       int64 // stored rows of revisions, tombstones, conflicts, attachments, counters and time series
-	Attachments int64 // contents that were read and match their hash
+	Documents int64
+	// revisions, tombstones, conflicts, attachments, counters and time series: stored rows for a
+	// snapshot, items for a logical backup
+	Other       int64
+	Attachments int64 // attachment contents that were read and match their hash
 	Values      int   // compare-exchange values
 	Identities  int
 }
@@ -68,9 +74,12 @@ type DrillResult struct {
 
 	Compared Compared
 	// ChangedSince counts the items that were changed or deleted after the point, and so were not
-	// compared. For a logical backup it counts only documents.
+	// compared. It includes compare-exchange values and identities. For a logical backup it omits
+	// document extensions.
 	ChangedSince int64
-	Notes        []string
+	// Notes are remarks for the user, for example that an earlier point than the requested one was
+	// restored.
+	Notes []string
 
 	Started  time.Time
 	Duration time.Duration
@@ -80,7 +89,8 @@ type DrillResult struct {
 type drill struct {
 	DrillOptions
 	DrillResult
-	path           plan.RestorePath
+	path plan.RestorePath
+	// copyOptions are the options with which the restored copy is opened.
 	scratch        database.Options
 	limiter        *objstore.Limiter
 	restored       *database.DB
@@ -169,8 +179,9 @@ func (d *drill) findPath(ctx context.Context) error {
 }
 
 // decideSampling decides between a full copy and a sample, and returns a *NoSpaceError if the disk
-// cannot hold the choice. Only a snapshot can be sampled. A sample needs disk space only for the
-// log.
+// cannot hold the choice. Only a snapshot can be sampled, which happens if it is too large or a
+// full copy does not fit. A sample reads its pages directly from the target, and so needs disk
+// space only to replay the log.
 func (d *drill) decideSampling(dir string) error {
 	free, known := vfs.FreeBytes(d.FS, dir)
 	withReserve := func(n int64) int64 { return n + n/10 + reserveBytes }
@@ -180,7 +191,7 @@ func (d *drill) decideSampling(dir string) error {
 	} else if d.path.Documents.DataBytes > cmp.Or(d.SampleAboveBytes, SampleAboveBytes) || known && free < withReserve(needed) {
 		d.Sampled, needed = true, 0
 		for _, f := range d.path.Log.Files {
-			needed += 8 * f.Size // an estimate: the log is stored both as journals and as pages
+			needed += 8 * f.Size // a rough estimate: the replayed log takes space both as journals and as pages
 		}
 	}
 	if known && free < withReserve(needed) {
@@ -189,6 +200,9 @@ func (d *drill) decideSampling(dir string) error {
 	return nil
 }
 
+// restore creates the copy and opens it as d.restored. The copy of a snapshot must end at the
+// transaction that the plan names, unless the log was cut off at a time (Log.NotAfter). In that
+// case the plan has only an upper bound, and restore records the actual transaction in d.Point.
 func (d *drill) restore(ctx context.Context) (err error) {
 	switch {
 	case d.path.Last().Kind == archive.Logical:
@@ -262,6 +276,9 @@ func checkPages(env *storage.Env) error {
 	})
 }
 
+// compareCluster reads the compare-exchange values and identities of the restore point, and
+// compares them with the cluster. They come from the files shipped with the log if the restore path
+// has any, and otherwise from the last backup.
 func (d *drill) compareCluster(ctx context.Context) error {
 	var data clusterdata.Data
 	for _, f := range d.path.Cluster {
@@ -296,6 +313,9 @@ func (d *drill) compareCluster(ctx context.Context) error {
 	return err
 }
 
+// compareDatabase compares the copy with the running database, up to the backup's last etag. Etags
+// are meaningful only within one replica's history. If the backup is not part of this replica's
+// history, compareDatabase only sets d.unprovenReason.
 func (d *drill) compare(ctx context.Context) error {
 	last := d.path.Last()
 	var backupEnd logical.Point
@@ -333,6 +353,9 @@ func lastEtag(db *database.DB) (etag int64, err error) {
 	return etag, err
 }
 
+// summarize sets d.Summary and d.Proven. A drill that compared no rows proves nothing if it read
+// only a sample, or if items have changed since and no compare-exchange value was compared either.
+// Otherwise, as for an empty database, it passes.
 func (d *drill) summarize(err error) {
 	c := d.Compared
 	if d.unprovenReason == "" && c.Documents+c.Other == 0 && (d.Sampled || d.ChangedSince > 0 && c.Values == 0) {

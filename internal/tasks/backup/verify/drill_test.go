@@ -89,7 +89,8 @@ func TestDrill_ReportsNoFalseMismatch(t *testing.T) {
 	}
 }
 
-// startWriter writes, deletes and purges in the background until stop is called.
+// startWriter makes random changes and purges tombstones in the background, until stop is called or
+// it has made a fixed number of changes.
 func (f *fixture) startWriter() (stop func()) {
 	ctx, cancel := context.WithCancel(f.t.Context())
 	rng := rand.New(rand.NewPCG(f.rng.Uint64(), 0))
@@ -111,6 +112,9 @@ func (f *fixture) startWriter() (stop func()) {
 	return func() { cancel(); wg.Wait() }
 }
 
+// The last snapshot is taken just before the counter that splits the only counter group of "b". One
+// half of the group keeps the old etag, and must match the unsplit group of the copy (Other == 1).
+// Of the two documents only "a" is compared, since "b" changes when it gets a new counter.
 func TestDrill_AcceptsSplitCounterGroup(t *testing.T) {
 	f := newFixture(t, 1, false)
 	f.putDocument("a", `{}`)
@@ -186,6 +190,8 @@ func TestDrill_FindsDifferences(t *testing.T) {
 	}
 }
 
+// The test calls IndexDigest only to wait for the indexes. It damages each kind of file in two
+// ways: it removes the first byte, and it sets that byte to zero.
 func TestDrill_FindsMissingPagesAndDamagedFiles(t *testing.T) {
 	f := newFixture(t, 2, false)
 	f.makeChanges(20)
@@ -217,7 +223,7 @@ func TestDrill_FindsMissingPagesAndDamagedFiles(t *testing.T) {
 func TestDrill_ProvesOnlyWhatItCompared(t *testing.T) {
 	f := newFixture(t, 1, false)
 	f.takeSnapshot(true)
-	f.mustProve() // for an empty database, the drill passes although it compares nothing
+	f.mustProve() // the exception: the drill of an empty database passes although it compares nothing
 	f.putDocument("a", `{}`)
 	f.takeSnapshot(true)
 	other := backuptest.Open(t, f.temp, "other")
@@ -277,6 +283,7 @@ func TestDrill_StopsOnCancelOrTargetFailure(t *testing.T) {
 	}
 }
 
+// stopClock fixes the time of a database, so that equal writes to two databases produce equal rows.
 func stopClock(o *database.Options) {
 	o.Now = func() time.Time { return time.Date(2026, 12, 24, 0, 0, 0, 0, time.UTC) }
 }
@@ -305,6 +312,8 @@ func (f watchedFile) WriteAt(b []byte, off int64) (int, error) {
 	return f.File.WriteAt(b, off)
 }
 
+// The free space of 256<<20 + 1 bytes is just above reserveBytes: enough for a sample of this
+// snapshot, but not for a full copy.
 func TestDrill_ChecksFreeSpaceAndWritesNoClearText(t *testing.T) {
 	const text = "the clear text of a document"
 	for _, kind := range []archive.Kind{archive.Snapshot, archive.Logical} {
@@ -328,6 +337,7 @@ func TestDrill_ChecksFreeSpaceAndWritesNoClearText(t *testing.T) {
 	}
 }
 
+// The backup matches its own cluster, but not twin, a second cluster with other random changes.
 func TestDrill_ComparesClusterValues(t *testing.T) {
 	f, twin := newFixture(t, 1, false), backuptest.Cluster(t, "shop")
 	f.cluster = backuptest.Cluster(t, "shop")

@@ -13,6 +13,8 @@ func (*MismatchError) Kind() fault.Kind { return fault.Corrupt }
 
 func (e *MismatchError) Error() string { return "the restored copy is wrong: " + e.Reason }
 
+// mismatchf returns a *MismatchError. In the formatted reason, "it" and "its" refer to the restored
+// copy.
 func mismatchf(format string, args ...any) error { return &MismatchError{fmt.Sprintf(format, args...)} }
 
 // NoSpaceError reports that the disk has too little free space for the restored copy.

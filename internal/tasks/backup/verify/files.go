@@ -30,15 +30,17 @@ type Options struct {
 	Progress func(bytes, totalBytes int64) // may be nil
 }
 
-// Expect lists what the writer knows it has stored. No other file refers to the newest files, so
-// this is the only way to detect their loss.
+// Expect lists what the backup task knows it has stored. No other file refers to the newest files,
+// so this is the only way to detect their loss.
 type Expect struct {
-	Backups      []string // names of manifests
+	Backups []string // names of manifests
+	// Timeline is the name of the timeline whose log the task is shipping.
 	Timeline     string
 	Tx           storage.TxID // the last transaction shipped to Timeline's log
 	ClusterIndex uint64       // index of the last cluster data shipped with that log
-	// LogSince is the time after which retention deletes no log. If it is zero, a log may begin
-	// anywhere.
+	// LogSince is the start of the period that must be restorable from the log: retention may have
+	// deleted the log of earlier transactions, but not of later ones. If it is zero, a log may
+	// begin anywhere.
 	LogSince time.Time
 }
 
@@ -141,6 +143,9 @@ func findingNames(findings []finding) map[string]bool {
 	return names
 }
 
+// readFiles reads the files after o.Cursor, in the order of their names, until o.BudgetBytes is
+// used up, and returns a finding for each one that does not match its hash. It skips the files in
+// alreadyFound, and updates the counters and the cursor in r.
 func (r *Report) readFiles(ctx context.Context, t objstore.Target, c *archive.Catalog, known []finding, o Options) ([]finding, error) {
 	all, skip := hashedObjects(c), findingNames(known)
 	for _, file := range all {
@@ -171,8 +176,10 @@ func (r *Report) readFiles(ctx context.Context, t objstore.Target, c *archive.Ca
 	return found, nil
 }
 
-// confirmFindings returns the findings that both listings show, and the findings for files that
-// failed to read and are still needed.
+// confirmFindings drops the findings that concurrent retention may have caused. first and second
+// are the findings of the two listings, and c is the second listing. The result has the findings
+// that both listings show, and those of readFindings whose file c still refers to or reports as
+// damaged.
 func confirmFindings(c *archive.Catalog, first, second, readFindings []finding) []finding {
 	inFirst, inSecond, needed := findingNames(first), findingNames(second), hashedObjects(c)
 	all := slices.DeleteFunc(second, func(f finding) bool { return !inFirst[f.Name] })
@@ -196,6 +203,8 @@ func (r *Report) addProblems(c *archive.Catalog, findings []finding) {
 	}
 }
 
+// addWarnings sets r.Warnings. A manifest or timeline file that needs another key or a newer format
+// is only a warning if some backup is readable. If none is, addWarnings returns that file's error.
 func (r *Report) addWarnings(c *archive.Catalog) error {
 	unreadable := map[archive.ID]bool{}
 	for _, u := range c.Unreadable {

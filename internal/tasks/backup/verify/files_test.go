@@ -16,7 +16,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore/targettest"
 )
 
-// newFullFixture returns a fixture whose target has every kind of file.
+// newFixtureWithAllFileKinds returns a fixture whose target has every kind of file. It has four
+// snapshots, of which 0 and 3 are full, and 1 and 2 are incremental. Each is followed by two log
+// files and one file of cluster data. It also has a full and an incremental logical backup.
 func newFullFixture(t *testing.T, encrypted bool) *fixture {
 	t.Helper()
 	f := newFixture(t, 1, encrypted)
@@ -43,7 +45,9 @@ func (f *fixture) verify() verify.Report {
 	return must(verify.Files(f.t.Context(), f.target, f.key, verify.Options{Expect: f.expect}))
 }
 
-// corrupt returns the bytes of a file after a random fault, or nil if the fault deletes it.
+// corrupt returns the bytes of a file after a random fault, or nil if the fault deletes it. The
+// other faults truncate the file, append a byte, zero up to 512 bytes, substitute the contents of a
+// file in names, or flip a bit.
 func (f *fixture) corrupt(b []byte, names []string) []byte {
 	switch at := f.rng.IntN(len(b)); f.rng.IntN(8) {
 	case 0, 1:
@@ -89,6 +93,12 @@ func TestFiles_DetectsEachFault(t *testing.T) {
 	}
 }
 
+// Each case names a file, and the restore points that are lost if that file is deleted, shortened
+// or altered. end(i) is the last transaction of snapshot i.
+//
+// The subtests reuse the fixture to check the cursor, and to check that neither a faulty download
+// nor concurrent retention is reported as damage. The last subtest deletes some of the expired
+// files during one call to the target; the later the call, the more files it deletes.
 func TestFiles_ReportsAffectedRestorePoints(t *testing.T) {
 	f := newFullFixture(t, false)
 	c := must(archive.List(t.Context(), f.target, nil))

@@ -43,7 +43,8 @@ func noError(t testing.TB, err error) {
 }
 
 // iterations returns the value of the environment variable if it is set. Otherwise it returns short
-// under -short, and normal in a full run.
+// under -short, and normal in a full run. Pass "" as variable for a count that cannot be
+// overridden.
 func iterations(variable string, short, normal int) int {
 	if n, err := strconv.Atoi(os.Getenv(variable)); err == nil {
 		return n
@@ -57,16 +58,18 @@ func iterations(variable string, short, normal int) int {
 // fixture is a database with a minimal backup writer of its own, so that a test can produce faulty
 // backups.
 type fixture struct {
-	t             testing.TB
-	rng           *mathrand.Rand
-	db            *database.DB
-	cluster       *cluster.Cluster // may be nil
-	target        *targettest.Memory
-	key           *archive.Key
-	temp          vfs.FS
-	timeline      archive.Timeline
-	hold          *storage.LogHold
-	mark          *clusterdata.Mark
+	t        testing.TB
+	rng      *mathrand.Rand
+	db       *database.DB
+	cluster  *cluster.Cluster // may be nil
+	target   *targettest.Memory
+	key      *archive.Key
+	temp     vfs.FS
+	timeline archive.Timeline
+	hold     *storage.LogHold
+	// clusterMark is where the last shipCluster left off, so that the next one writes a delta.
+	mark *clusterdata.Mark
+	// clusterIndex is the index of the last file that shipCluster wrote.
 	clusterIndex  uint64
 	lastManifests map[archive.Kind]*archive.Manifest
 	// expect describes the files written so far, for verify.Files.
@@ -112,6 +115,7 @@ func (f *fixture) beginBackup(kind archive.Kind, full bool) *archive.Manifest {
 	return m
 }
 
+// finishBackup stores the cluster data, if f has a cluster, and then the manifest.
 func (f *fixture) finishBackup(m *archive.Manifest) *archive.Manifest {
 	if m.Time = time.Now(); f.cluster != nil {
 		var b bytes.Buffer
@@ -143,6 +147,9 @@ func (f *fixture) takeSnapshot(full bool) *archive.Manifest {
 	return f.finishBackup(m)
 }
 
+// exportEnv stores the pages of env that were written after transaction since, in files of about 32
+// pages, so that even a small database has several. It then stores the tail: the journal records
+// that were committed during the export.
 func (f *fixture) exportEnv(m *archive.Manifest, env *storage.Env, since storage.TxID) *archive.Environment {
 	export := must(env.Export())
 	defer export.Close()
@@ -199,6 +206,8 @@ func (f *fixture) startLog() {
 	noError(f.t, f.timeline.Put(f.t.Context(), f.target, f.key, time.Time{}))
 }
 
+// shipLog stores the journal records since the last call, or since startLog, as one log file. It
+// returns a zero LogFile if there are none.
 func (f *fixture) shipLog() archive.LogFile {
 	w := archive.NewLogWriter(archive.Packing{Key: f.key})
 	var last storage.LogPoint
@@ -218,6 +227,8 @@ func (f *fixture) shipLog() archive.LogFile {
 	return file
 }
 
+// shipCluster stores a file of cluster data (compare-exchange values and identities) next to the
+// log. The first file has all the data, and later ones are deltas.
 func (f *fixture) shipCluster() {
 	var data bytes.Buffer
 	delta := f.mark != nil
@@ -247,6 +258,7 @@ func (f *fixture) drill(configure ...func(*verify.DrillOptions)) (verify.DrillRe
 	return r, err
 }
 
+// mustProve runs a drill, and fails the test unless the result is Proven.
 func (f *fixture) mustProve(configure ...func(*verify.DrillOptions)) verify.DrillResult {
 	f.t.Helper()
 	r, _ := f.drill(configure...)

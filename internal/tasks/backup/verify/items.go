@@ -19,8 +19,12 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// item is a piece of data in the running database that a logical backup must contain. The restored
-// copy has different rows and etags, so an item is looked up by name.
+// item is a piece of data in the running database that a logical backup must contain: a document, a
+// revision, a conflicting version, one counter, or the entries of one time series segment. The
+// restored copy has different rows and etags, so an item is looked up there by id and name.
+//
+// id is the document ID. from and to bound the entries of a time series segment. sum is the hash of
+// the item in the running database.
 type item struct {
 	rowID
 	id       string
@@ -58,6 +62,9 @@ func (d *drill) compareItems(ctx context.Context, backupEtag int64) error {
 	return err
 }
 
+// appendItems appends the items in one row of the running database; a counter group yields one item
+// per counter. It skips the counters and time series of a document that is deleted, is in conflict,
+// or was written after backupEtag.
 func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change, backupEtag int64) ([]item, error) {
 	it := item{rowID: rowID{c.Etag, c.Kind}}
 	if c.Kind != bundle.Counters && c.Kind != bundle.TimeSeries {
@@ -68,7 +75,8 @@ func appendItems(items []item, s *bundle.Store, tx storage.Tx, c *bundle.Change,
 	key, _, _ := bytes.Cut(c.Row.Field(0), []byte{0}) // both kinds of row begin with the document's ID
 	it.id = string(key)
 	// The counters and time series that a deleted document left behind are in no backup, and become
-	// visible again when the document is recreated.
+	// visible again when the document is recreated. So they can be compared only if the document
+	// exists, and has not been written since the backup.
 	doc, ok, err := s.Get(tx, it.id)
 	if _, inConflict := errors.AsType[*docstore.InConflictError](err); inConflict {
 		return items, nil
@@ -136,7 +144,8 @@ func (d *drill) seriesChanged(it *item, after int64) (changed bool, err error) {
 }
 
 // computeHash returns the hash of the item in the given store, or zero if the store does not have
-// it.
+// it. A revision has no unique name, so for a revision computeHash looks for one whose hash is
+// it.sum, and returns zero if there is none.
 func (it *item) computeHash(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, err error) {
 	switch it.kind {
 	case bundle.Counters:
@@ -196,11 +205,13 @@ func (it *item) hashEntries(s *bundle.Store, tx storage.Tx) (sum xxh3.Uint128, e
 	return sum, nil
 }
 
+// hashDocument hashes the parts of a document, revision or conflicting version that a logical
+// backup preserves.
 func hashDocument(kind bundle.Kind, d *docstore.Document) xxh3.Uint128 {
 	h := xxh3.New()
 	fmt.Fprintf(h, "%q %s %d ", strings.ToLower(d.ID), d.ChangeVector, d.LastModified.UnixNano())
-	// The loser of a conflict is stored under the winner's collection, but a restore stores it
-	// under the collection in its body.
+	// Skip the collection of a revision. The revision that lost a conflict is stored under the
+	// winner's collection, but a restore stores it under the collection that its own body names.
 	if kind != bundle.Revisions {
 		fmt.Fprintf(h, "%q ", strings.ToLower(d.Collection))
 	}
@@ -208,7 +219,7 @@ func hashDocument(kind bundle.Kind, d *docstore.Document) xxh3.Uint128 {
 		_, _ = h.Write(d.Data.Text()) // writing to a hash cannot fail
 	}
 	if kind != bundle.Conflicts { // skip the attachments of a conflicting version, which change without a new etag
-		list, _ := attachment.ParseList(d.Extensions.Attachments) // verifyContents reports an invalid list
+		list, _ := attachment.ParseList(d.Extensions.Attachments) // verifyAttachments reports an invalid list
 		slices.SortFunc(list, func(a, b attachment.Attachment) int { return strings.Compare(a.Name, b.Name) })
 		for _, a := range list {
 			fmt.Fprintf(h, "%q %q %d %s", a.Name, a.ContentType, a.Length, a.Hash)

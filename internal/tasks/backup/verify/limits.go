@@ -9,11 +9,14 @@ const (
 	// DrillBytesPerSecond is the default I/O rate limit of a drill.
 	DrillBytesPerSecond = 128 << 20
 
-	sampleFraction = 16      // a sample compares one out of every sampleFraction consecutive windows of etags
-	windowEtagsMax = 4096    // size of the largest window
+	// a sample divides the etags into ranges, called windows, and compares one window out of every
+	// sampleFraction
+	sampleFraction = 16
+	windowEtagsMax = 4096    // the most etags in one window
 	visitRowsMax   = 2048    // rows that visitChanges reads in one transaction: about a millisecond
 	visitBytesMax  = 8 << 20 // bytes of rows or decrypted pages at which visitChanges stops earlier
-	// attachment hashes remembered as verified; beyond this, some contents are read twice
+	// verifiedHashesMax limits the hashes of verified attachment contents that a drill remembers.
+	// At the limit the drill forgets them all, and may then read some contents twice.
 	verifiedHashesMax = 1 << 20
 	// reserveBytes, plus a tenth of the copy's size, must remain free after a drill has written its
 	// copy, because the database may be on the same disk.

@@ -57,12 +57,15 @@ type rowDigest struct {
 	rowID
 	sum      xxh3.Uint128
 	id       string          // lower-case document ID; set only for documents of the copy
-	counters *countrow.Group // compared separately from sum
+	counters *countrow.Group // the counters of a counter group, which sum omits; nil for other rows
 }
 
 // digestRow returns the digest of a row. The hash omits the three parts that the database changes
-// without a new etag: the flag that marks a document's expiration as tracked, the attachments of a
-// conflicting version, and the counters that move out of a group when it is split.
+// without a new etag:
+//   - a document's flag docrow.HasSchedule, which is in the first byte of the big-endian flags;
+//   - the flags field of a conflicting version, because it includes the list of attachments;
+//   - the counters of a group and the lowest name that it covers (countrow.FieldFirst), because
+//     some counters move out of a group when it is split. matches compares the counters separately.
 func digestRow(h *xxh3.Hasher, c *bundle.Change) rowDigest {
 	d := rowDigest{rowID: rowID{c.Etag, c.Kind}}
 	h.Reset()
@@ -91,7 +94,8 @@ func digestRow(h *xxh3.Hasher, c *bundle.Change) rowDigest {
 
 // matches reports whether d, a row of the running database, matches the row of the copy. A counter
 // group can be split without getting a new etag, so the live group may have only a contiguous part
-// of the copy's counters, and further replicas at the end of its list.
+// of the copy's counters. Its list of replica IDs may also continue beyond the end of the copy's
+// list.
 func (d rowDigest) matches(copied rowDigest) bool {
 	live, old := d.counters, copied.counters
 	if live == nil || old == nil {
@@ -103,7 +107,8 @@ func (d rowDigest) matches(copied rowDigest) bool {
 
 // compareRows compares the database with a restored snapshot that ends at backupEtag. For a sample,
 // it divides the etags into windows, and compares every sampleFraction-th window, starting at the
-// one that Round selects.
+// one that Round selects. The windows are sized so that a sample has about 16 of them, or more in a
+// large database.
 func (d *drill) compareRows(ctx context.Context, backupEtag int64) error {
 	if !d.Sampled {
 		return d.compareWindow(ctx, 0, backupEtag, backupEtag)
@@ -200,6 +205,8 @@ func (d *drill) checkUnmatched(unmatched map[rowID]rowDigest, backupEtag int64) 
 }
 
 // isWrittenAfter reports whether a document was, or may have been, written or deleted after etag.
+// It assumes so if the document is in conflict, or if it has left no trace and tombstones after
+// etag have been purged.
 func isWrittenAfter(s *bundle.Store, tx storage.Tx, id string, etag int64) (bool, error) {
 	for _, err := range s.Versions(tx, id) {
 		return true, err

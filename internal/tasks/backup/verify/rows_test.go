@@ -9,8 +9,12 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// The database sets HasSchedule without a new etag only on documents that an older version wrote,
-// so this test builds the rows by hand.
+// Each case compares a row that has the given flags with one that has none. The whole flags field
+// of a conflicting version is ignored, but only HasSchedule in a document, and nothing in a
+// revision.
+//
+// The database sets HasSchedule without a new etag only on documents that an older release of
+// Rookery wrote, so this test builds the rows by hand.
 func TestDigest_IgnoresOnlyFlagsThatChangeWithoutAnEtag(t *testing.T) {
 	digest := func(kind bundle.Kind, flags docrow.Flags) rowDigest {
 		var fields [docrow.DocumentFields][]byte

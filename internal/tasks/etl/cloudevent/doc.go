@@ -1,6 +1,6 @@
 // Package cloudevent converts the changes of an ETL batch to CloudEvents 1.0, for Kafka and
 // RabbitMQ.
 //
-// Start at Builder.Events (event.go). Events use binary content mode: the body is the object that
-// the script loaded, and the attributes are headers.
+// Start at Builder.Events (event.go). Events use the binary content mode of CloudEvents: the body
+// is the object that the script passed to loadTo, and the attributes are headers.
 package cloudevent

@@ -24,7 +24,8 @@ const (
 // ContentType is the content type of all bodies.
 const ContentType = "application/json"
 
-// Event is one message.
+// Event is one message. Target is its Kafka topic or RabbitMQ exchange; RoutingKey applies only to
+// RabbitMQ.
 type Event struct {
 	Change     int // index of the change in the batch
 	Target     string
@@ -37,10 +38,10 @@ type Event struct {
 // Builder builds the events of one transform.
 type Builder struct {
 	source string
-	// idSuffix distinguishes this transform's event IDs from those of the task's other transforms.
-	// It is empty for the first transform.
+	// idSuffix distinguishes this transform's event IDs from those of the task's other transforms,
+	// which derive theirs from the same change vectors. It is empty for the first transform.
 	idSuffix     string
-	deleteQueues []etldef.Queue // the queues that receive deletes
+	deleteQueues []etldef.Queue // the queues that have SendDeletes set, and that this transform can send to
 	noScript     bool           // there is no script, so a document goes to the queue named after its collection
 }
 
@@ -95,6 +96,8 @@ func (b *Builder) Events(batch *load.Batch, check func(*Event) error) ([]Event, 
 	return events, refused.Err(false)
 }
 
+// appendDeletes appends a delete event for each queue that may have received the document: all of
+// b.deleteQueues, or without a script only the one named after the document's collection.
 func (b *Builder) appendDeletes(events []Event, c *load.Change) []Event {
 	for _, q := range b.deleteQueues {
 		if b.noScript {

@@ -14,6 +14,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
+// Each expected event is written as its target, ID, partition key and type, the last without
+// "ravendb.etl.".
 func TestEvents_SetsIDsRoutesDeletesAndLimitsSize(t *testing.T) {
 	body, _ := jsondoc.Parse([]byte(`{}`))
 	batch := &load.Batch{Changes: []load.Change{

@@ -5,7 +5,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/queuesink/consume"
 )
 
-// Consumers returns the brokers from which the queue sinks of this build can read.
+// Consumers returns the drivers with which the queue sinks of this build can read from message
+// brokers.
 func Consumers() consume.Drivers {
 	all, b := consume.Drivers{}, any(includedDrivers{})
 	if provider, ok := b.(interface{ kafkaConsumer() consume.Driver }); ok {

@@ -2,9 +2,9 @@ package drivers
 
 import "github.com/rookerydb/rookery/internal/tasks/etl/load"
 
-// includedDrivers has one method for each included driver. Each method is in its own file, which a
-// build tag can exclude. All and Consumers find out with type assertions which methods exist. For
-// example:
+// includedDrivers has one method for each included driver. The methods for each system are in a
+// file of their own, so that a build tag can exclude them. All and Consumers find out with type
+// assertions which methods exist. For example:
 //
 //	func (includedDrivers) kafka() load.Driver { return kafka.NewDestination }
 type includedDrivers struct{}

@@ -38,9 +38,11 @@ func (d *destination) Load(ctx context.Context, batch load.Rendered, _ load.Chec
 	return nil
 }
 
-// send writes or deletes entries, in as few requests as their size allows. If the server rejects an
-// entry, send adds the reason to refused, under the index of the entry's change. refused may be nil
-// if all entries are deletes.
+// send writes or deletes entries, in as few requests as their size allows. The version type
+// external_gte makes the server reject a write only if it has a higher version than d.version.
+//
+// If the server rejects an entry for its content, send adds the reason to refused, with
+// entry.change as the key. refused may be nil if all entries are deletes.
 func (d *destination) send(ctx context.Context, idx index, entries []entry, refused map[int]error) error {
 	var body []byte
 	first := 0
@@ -63,6 +65,10 @@ func (d *destination) send(ctx context.Context, idx index, entries []entry, refu
 	return nil
 }
 
+// sendBulk sends one bulk request, whose body encodes entries. An item with status 400 is the fault
+// of its document, and is added to refused, unless the item is a delete or the index is closed. Any
+// other failed item fails the whole load. If the request is too large, sendBulk returns a
+// *load.RefusedError that names no change, so that the task bisects the batch.
 func (d *destination) sendBulk(ctx context.Context, idx index, body []byte, entries []entry, refused map[int]error) error {
 	var response struct {
 		Items []map[string]struct {
@@ -105,7 +111,7 @@ func (d *destination) deleteMatching(ctx context.Context, idx index, query objec
 		var refreshed struct {
 			Shards struct{ Failed int } `json:"_shards"`
 		}
-		// Refresh first, or the search could miss the previous batch.
+		// Refresh the index first, or the search could miss the entries of the previous batch.
 		if err := d.client.do(ctx, http.MethodPost, idx.path("/_refresh"), nil, &refreshed); err != nil {
 			return err
 		}

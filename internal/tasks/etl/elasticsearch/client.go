@@ -36,8 +36,9 @@ func invalidf(format string, args ...any) error {
 	return fault.Errorf(fault.Invalid, format, args...)
 }
 
-// serverError is the server's error for a request, or for one item of a bulk request. No other part
-// of a response is quoted, because the address may belong to another service.
+// serverError is the server's error for a request, or for one item of a bulk request. Errors quote
+// no other part of a response: the address in a connection string may belong to another service,
+// whose responses the task's user must not see.
 type serverError struct {
 	Status   int `json:"-"`
 	Type     string
@@ -124,8 +125,9 @@ func addCertificates(config *tls.Config, list []string) error {
 	return nil
 }
 
-// do makes an idempotent request, failing over between nodes, and decodes the response into result
-// unless that is nil. path must be escaped.
+// do makes an idempotent request, and decodes the response into result unless that is nil. If a
+// node does not respond properly, or responds with status 502 or above, do tries the next one. path
+// must be escaped.
 func (c *client) do(ctx context.Context, method, path string, body []byte, result any) (err error) {
 	for range c.nodes {
 		err = c.doOnNode(ctx, c.nodes[c.current], method, path, body, result)

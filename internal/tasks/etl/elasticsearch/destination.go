@@ -15,10 +15,13 @@ import (
 type destination struct {
 	options load.Options
 	client  *client
-	indexes map[string]index // the indexes that the script can name, by lower-case name
+	// indexes holds the indexes that the transform may write to, by lower-case name: those that its
+	// script names literally, and all declared ones if the script computes names. Without a script,
+	// each collection has an index of the same name.
+	indexes map[string]index
 
 	version int64 // external version of the last batch
-	// for each index prepared since Begin, the field that identifies a document's entries
+	// idFields caches the result of prepareIndex for each index that was prepared since Begin.
 	idFields map[string]string
 }
 
@@ -61,7 +64,8 @@ func (d *destination) fetchProduct(ctx context.Context) (string, error) {
 	}
 	switch err := d.client.do(ctx, http.MethodGet, "/", nil, &root); {
 	case httpStatus(err) == http.StatusForbidden:
-		// this request needs the privilege to monitor the cluster, which the task can do without
+		// this request needs the privilege to monitor the cluster, which the task does not
+		// otherwise need
 		return "Elasticsearch", nil
 	case err != nil:
 		return "", err

@@ -45,7 +45,7 @@ func orderChange(id string, targets ...string) load.Change {
 
 // startServer starts a fake server. responses maps the last element of a path, such as "/_bulk", to
 // a status and a body, separated by a space. Other paths get the version of the server. Every
-// request needs the API key of openDestination.
+// request needs the API key of openDestination; "aWQ6a2V5" is "id:key" in base64.
 func startServer(t *testing.T, responses map[string]string) string {
 	t.Helper()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -92,6 +92,8 @@ func TestRender_NamesEntriesSoThatRepeatsOverwrite(t *testing.T) {
 	}
 }
 
+// Each of 4,000 documents has three entries. The expected pairs are the numbers of document IDs and
+// of entry IDs in each query, neither of which may exceed 10,000 (hitsMax).
 func TestRender_KeepsEachSearchWithinTheServersLimit(t *testing.T) {
 	var b load.Batch
 	for i := range 4000 {
@@ -123,6 +125,9 @@ func TestNew_RejectsInvalidOptions(t *testing.T) {
 	}
 }
 
+// Each case maps the response to the bulk request to the expected outcome. The first of the two
+// servers responds with 503, so the client also has to fail over. The body of an unexpected
+// response must not appear in the error.
 func TestLoad_ClassifiesErrors(t *testing.T) {
 	bulkResponse := func(status int, kind string) string {
 		return fmt.Sprintf(`200 {"items":[{"index":{"status":201}},{"index":{"status":%d,"error":{"type":%q,"reason":"no"}}}]}`, status, kind)

@@ -12,7 +12,9 @@ import (
 
 const defaultIDProperty = "DocumentId"
 
-// index holds the definition's settings for one index.
+// index holds the definition's settings for one Elasticsearch index. idProperty is the property
+// that is added to each entry to hold the ID of its document. If insertOnly is set, the entries of
+// a document's earlier versions are never deleted.
 type index struct {
 	name       string
 	idProperty string
@@ -37,7 +39,8 @@ func (d *destination) newIndex(name string) (index, error) {
 	return idx, nil
 }
 
-// prepare creates an index if it is missing, and returns the keyword field that holds document IDs.
+// prepareIndex creates an index, or the mapping of its ID property, if it is missing. It returns
+// the keyword field that holds document IDs.
 func (d *destination) prepare(ctx context.Context, idx index) (string, error) {
 	if field, ok := d.idFields[idx.name]; ok {
 		return field, nil
@@ -61,7 +64,8 @@ func (d *destination) prepare(ctx context.Context, idx index) (string, error) {
 	return d.idFields[idx.name], nil
 }
 
-// findField returns the ID property or its subfield, whichever is a keyword. It returns "" if the
+// findIDField returns the field in which a document ID can be searched for exactly, which must have
+// the type keyword. That is the ID property itself or its subfield ".keyword". It returns "" if the
 // index does not have the property yet.
 func (d *destination) findField(ctx context.Context, idx index) (string, error) {
 	var response struct {

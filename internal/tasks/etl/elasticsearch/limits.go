@@ -4,14 +4,14 @@ import "time"
 
 const (
 	// requestBytes is the size at which a batch is split into several requests. Servers work best
-	// with a few megabytes, and reject more than 100.
+	// with a few megabytes, and by default reject more than 100 MB.
 	requestBytes = 8 << 20
 	// responseBytesMax limits how much of a response is read.
 	responseBytesMax = 64 << 20
 	// idBytesMax is the server's limit for the ID of an entry.
 	idBytesMax = 512
-	// hitsMax is the server's default limit for search results. It also limits the lists in a
-	// query, for which servers have a similar limit.
+	// hitsMax is the server's default limit for search results. This package also applies it to the
+	// lists of IDs in a query, for which servers have a similar limit.
 	hitsMax = 10_000
 	// reasonBytesMax limits the server's reason that an error quotes.
 	reasonBytesMax = 500

@@ -14,16 +14,19 @@ import (
 // rendered holds the operations of a batch, by index name.
 type rendered map[string]*indexOps
 
+// indexOps holds the entries that a batch writes to one index, and the documents whose outdated
+// entries it then deletes.
 type indexOps struct {
 	index
 	entries []entry
-	// IDs of the documents whose earlier entries must be deleted, by the index of their change
+	// replaced holds the IDs of the documents whose earlier entries must be deleted. The key is the
+	// position of the document's change in Batch.Changes.
 	replaced map[int]string
 }
 
 // entry is one item of a bulk request.
 type entry struct {
-	change int // index of its change in the batch
+	change int // position of its change in Batch.Changes
 	id     string
 	source []byte // nil for a delete
 }
@@ -52,8 +55,13 @@ func (r rendered) getOrAdd(idx index) *indexOps {
 	return r[idx.name]
 }
 
+// renderChange adds to r the entries of c, which is at position i in the batch. If c replaces
+// earlier versions, it marks the document as replaced in every index of the transform, including
+// any to which c writes nothing. Otherwise the IDs of the entries include the change vector, so
+// that they overwrite no other version.
 func (d *destination) renderChange(r rendered, i int, c *load.Change) error {
-	id, indexes := strings.ToLower(c.ID), d.indexes // document IDs are case-insensitive, but terms are not
+	// document IDs are case-insensitive, but a search in a keyword field is not
+	id, indexes := strings.ToLower(c.ID), d.indexes
 	if _, ok := indexes[strings.ToLower(c.Collection)]; !ok && d.options.Transform.Script == "" {
 		idx, err := d.newIndex(c.Collection)
 		if err != nil {
@@ -90,8 +98,10 @@ func (d *destination) renderChange(r rendered, i int, c *load.Change) error {
 }
 
 // entryID returns the ID of a document's nth entry in an index, counting from 0. The first entry
-// has the document's ID. The others end in "|", which no document ID does. If version is not empty,
-// the ID includes it, so that the entries of different versions coexist.
+// has the document's ID. The others are numbered from 2 and end in "|", which no document ID does:
+// orders/1|2|. If version is not empty, every ID includes its hash, so that the entries of
+// different versions coexist: orders/1|<hash>|1|. An ID that would be too long is replaced by its
+// hash.
 func entryID(document, version string, n int) string {
 	id := document
 	switch {
@@ -107,8 +117,10 @@ func entryID(document, version string, n int) string {
 	return id
 }
 
-// outdatedQueries returns queries for the entries that documents produced earlier but no longer
-// produce, skipping refused changes. A document is never split across queries.
+// outdatedQueries returns queries for the entries that the replaced documents produced earlier but
+// no longer produce. Each query matches the entries that have one of the documents' IDs in idField,
+// except for the entries of this batch. Refused changes are skipped, and keep their earlier
+// entries. A document is never split across queries.
 func (o *indexOps) outdatedQueries(field string, refused map[int]error) (queries []object) {
 	entryIDs := map[int][]string{}
 	for _, e := range o.entries {

@@ -35,6 +35,8 @@ func (d *Definition) checkTransforms() error {
 	return nil
 }
 
+// check checks one transform. property is its path in the definition, such as Transforms[0], for
+// errors.
 func (t *Transform) check(property string) error {
 	switch {
 	case len(t.Name) > NameBytesMax:
@@ -49,6 +51,7 @@ func (t *Transform) check(property string) error {
 	return checkNames(property+".Collections[%d]", t.Collections, CollectionsMax, func(c string) string { return c })
 }
 
+// checkTargets checks the tables, indexes and queues that d declares.
 func (d *Definition) checkTargets() error {
 	tableName := func(t Table) string { return t.TableName }
 	err := cmp.Or(

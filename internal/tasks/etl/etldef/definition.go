@@ -2,11 +2,14 @@ package etldef
 
 import "github.com/rookerydb/rookery/internal/tasks/connection"
 
-// Definition specifies what an ETL task sends, and where.
+// Definition specifies what an ETL task sends, and where. Its properties are those of RavenDB.
+// EtlType is the type of the connection string, and determines which of the groups of fields below
+// applies.
 type Definition struct {
-	Name                          string
-	EtlType                       connection.Type
-	ConnectionStringName          string
+	Name                 string
+	EtlType              connection.Type
+	ConnectionStringName string
+	// AllowEtlOnNonEncryptedChannel lets an encrypted database send over a connection without TLS.
 	AllowEtlOnNonEncryptedChannel bool
 	Transforms                    []Transform
 
@@ -14,15 +17,21 @@ type Definition struct {
 	LoadRequestTimeoutInSec *int
 
 	// For Sql ETL.
-	Tables              []Table `json:"SqlTables"`
-	QuoteTables         bool
+	Tables []Table `json:"SqlTables"`
+	// QuoteTables preserves the case of table and column names. If it is false, they are
+	// case-folded as the SQL server would fold unquoted names.
+	QuoteTables bool
+	// ParameterizeDeletes is accepted but ignored: deletes always have parameters.
 	ParameterizeDeletes bool
+	// ForceQueryRecompile adds OPTION (RECOMPILE) to deletes in SQL Server.
 	ForceQueryRecompile bool
 	CommandTimeout      *int // seconds
 
 	// For Olap ETL.
-	RunFrequency         string // a cron expression
-	Format               string
+	RunFrequency string // a cron expression
+	// Format is empty or "Parquet".
+	Format string
+	// CustomPartitionValue is available to scripts as $customPartitionValue.
 	CustomPartitionValue string
 	OlapTables           []Table
 
@@ -30,19 +39,23 @@ type Definition struct {
 	ElasticIndexes []Index
 
 	// For Queue ETL.
-	BrokerType                    connection.Broker
+	BrokerType connection.Broker
+	// SkipAutomaticQueueDeclaration keeps the task from creating topics, exchanges and queues.
 	SkipAutomaticQueueDeclaration bool
 	Queues                        []Queue
 }
 
-// Transform is a script, and the documents that it runs on. Each transform has its own position.
+// Transform is a script, and the documents that it runs on. Each transform has its own position in
+// the change feed.
 type Transform struct {
 	Name                string
 	Disabled            bool
 	Collections         []string
 	ApplyToAllDocuments bool
 	Script              string // if empty, documents are sent unchanged
-	DocumentIDPostfix   string `json:"DocumentIdPostfix,omitempty"`
+	// DocumentIDPostfix is appended to document IDs in Raven ETL, so that several sources can share
+	// a destination.
+	DocumentIDPostfix string `json:"DocumentIdPostfix,omitempty"`
 	// Revisions runs the script on each revision, instead of on the current version of each
 	// document.
 	Revisions bool `json:",omitempty"`
@@ -59,7 +72,8 @@ type Table struct {
 	Columns map[string]string `json:",omitempty"`
 }
 
-// Index is an Elasticsearch index.
+// Index is an Elasticsearch index. DocumentIDProperty is the property that holds the ID of the
+// source document, and InsertOnlyMode is as in Table.
 type Index struct {
 	IndexName          string
 	DocumentIDProperty string `json:"DocumentIdProperty"`

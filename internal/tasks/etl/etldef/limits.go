@@ -1,16 +1,18 @@
 package etldef
 
 const (
-	// TransformsMax limits the transforms of a task. Their positions share the task's progress in
-	// the cluster state, and each has its own connections.
+	// TransformsMax limits the transforms of a task. Their positions must all fit in the task's
+	// progress in the cluster state, and each transform has its own connections.
 	TransformsMax = 16
-	// CollectionsMax limits the collections of a transform, since each is a separate index to read.
+	// CollectionsMax limits the collections of a transform, since the changes of each collection
+	// are read separately and then merged.
 	CollectionsMax = 64
 	// TargetsMax bounds the tables, indexes and queues that a task declares.
 	TargetsMax = 256
-	// NameBytesMax bounds the name of a transform.
+	// TransformNameBytesMax bounds the name of a transform.
 	NameBytesMax = 128
-	// TargetBytesMax bounds the names of collections, tables, columns, indexes and queues.
+	// TargetNameBytesMax bounds the names of tables, indexes and queues, and also of columns and
+	// collections.
 	TargetBytesMax = 255
 	// timeoutSecondsMax limits the timeouts of a definition to one day.
 	timeoutSecondsMax = 24 * 60 * 60

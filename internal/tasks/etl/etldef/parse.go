@@ -36,7 +36,8 @@ func Types() []connection.Type {
 	return []connection.Type{connection.Raven, connection.SQL, connection.Olap, connection.ElasticSearch, connection.Queue}
 }
 
-// Parse parses a definition, and fills in defaults for omitted properties. EtlType may remain
+// Parse parses a definition, and fills in defaults for omitted properties: QuoteTables and
+// ParameterizeDeletes are true, and transforms are named "Script #1" and so on. EtlType may remain
 // empty. The error is an *Error.
 func Parse(text []byte) (Definition, error) {
 	d := Definition{QuoteTables: true, ParameterizeDeletes: true}
@@ -59,6 +60,8 @@ func Parse(text []byte) (Definition, error) {
 	return d, nil
 }
 
+// describeKind returns the JSON value that a field with the given reflect.Kind needs, as a phrase
+// for an error.
 func describeKind(kind string) string {
 	words := map[string]string{"string": "a string", "bool": "true or false", "int": "a whole number", "slice": "an array"}
 	return cmp.Or(words[kind], "an object")

@@ -37,6 +37,9 @@ func (d *destination) Check(ctx context.Context) load.Report {
 	return report
 }
 
+// topicProblem returns a sentence for load.Report.Missing if the topic does not exist or the
+// account may not write to it, and otherwise "". AuthorizedOperations has one bit for each
+// permitted operation.
 func (d *destination) topicProblem(t *kmsg.MetadataResponseTopic) string {
 	reportsOps := t.AuthorizedOperations > 0 // older brokers do not report authorized operations
 	switch err := kerr.ErrorForCode(t.ErrorCode); {

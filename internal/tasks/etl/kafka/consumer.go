@@ -20,11 +20,12 @@ type consumer struct {
 
 	reader *kgo.Client
 	topics map[string]*topic
-	// markers with the start offsets of partitions that had no stored offset; Receive returns them
-	// first
+	// markers has a consume.Message with Marker set for each partition that had no stored offset.
+	// Receive returns them before any records, so that the sink stores the offset at which the
+	// partition starts.
 	markers     []consume.Message
 	refreshedAt time.Time
-	warned      bool // a failed commit has been logged
+	warned      bool // the last commit to the consumer group failed, so further failures are not logged
 }
 
 // topic is the consumer's progress in one topic.
@@ -36,7 +37,7 @@ type topic struct {
 
 type partition struct {
 	next, end int64 // the first offset not yet returned, and the end offset known from the broker
-	committed int64 // the offset last committed to the group
+	committed int64 // the offset last committed to the consumer group; -1 before the first commit
 }
 
 // NewConsumer is the consume.Driver for Kafka.
@@ -57,13 +58,15 @@ func (c *consumer) readsCommitted() bool {
 	return c.parsedOptions["isolation.level"] != "read_uncommitted"
 }
 
-// Open connects, and starts reading each partition from its stored offset.
+// Open connects, and starts reading each partition from its stored offset. The client also returns
+// control records, which end transactions, so that the stored offsets move past them.
 func (c *consumer) Open(ctx context.Context, stored map[string]consume.Offsets) (err error) {
 	isolation := kgo.ReadUncommitted()
 	if c.readsCommitted() {
 		isolation = kgo.ReadCommitted()
 	}
-	// cap the next two requests at version 9: later versions identify topics only by ID
+	// Use at most version 9 of OffsetCommit and OffsetFetch: later versions identify topics only by
+	// ID, and this package uses names.
 	versions := kversion.Stable()
 	versions.SetMaxKeyVersion(kmsg.OffsetCommit.Int16(), 9)
 	versions.SetMaxKeyVersion(kmsg.OffsetFetch.Int16(), 9)
@@ -117,6 +120,7 @@ func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
 	return b, ctx.Err()
 }
 
+// backlog returns the number of known offsets that Receive has not returned yet.
 func (c *consumer) backlog() (n int64) {
 	for _, t := range c.topics {
 		for _, p := range t.partitions {
@@ -126,6 +130,8 @@ func (c *consumer) backlog() (n int64) {
 	return n
 }
 
+// newMessage converts a record; a control record becomes a marker. The message's ID is that of a
+// CloudEvent, in the headers or in the body, or else the header message-id.
 func newMessage(r *kgo.Record, logID string) consume.Message {
 	m := consume.Message{
 		Queue: r.Topic, Place: &consume.Position{Log: logID, Partition: r.Partition, Offset: r.Offset}, Marker: r.Attrs.IsControl(),

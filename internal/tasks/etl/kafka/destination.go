@@ -66,7 +66,8 @@ var codecs = map[string]kgo.CompressionCodec{
 }
 
 func (d *destination) producerOptions() []kgo.Opt {
-	var hasher kgo.PartitionerHasher // nil means murmur2, as in Java's producer
+	// nil means murmur2, as in Java's producer; librdkafka's consistent_random uses CRC-32
+	var hasher kgo.PartitionerHasher
 	if d.parsedOptions["partitioner"] == "consistent_random" {
 		hasher = func(key []byte, partitions int) int { return int(crc32.ChecksumIEEE(key) % uint32(partitions)) }
 	}
@@ -161,7 +162,8 @@ func (d *destination) produceInTransaction(ctx context.Context, events rendered)
 }
 
 // classifyFailures returns the error for failed records: a *load.RefusedError if documents are at
-// fault, and otherwise the first other error. changes maps each record to the index of its change.
+// fault, and otherwise the error of the first failed record. changes maps each record to the index
+// of its change in the batch.
 func (d *destination) classifyFailures(results kgo.ProduceResults, changes map[*kgo.Record]int) error {
 	refused := cloudevent.Refusals{}
 	var other error
@@ -185,9 +187,9 @@ func (d *destination) classifyFailures(results kgo.ProduceResults, changes map[*
 	return cmp.Or(refused.Err(false), other)
 }
 
-// isComputedTopic reports whether the script computed the name of a topic from a document. If such
-// a topic is missing, only that document is refused. If a missing topic is named literally in the
-// definition, the task waits for the topic to be created.
+// isComputedTopic reports whether the name of a topic comes from a document, because it is neither
+// a literal in the script nor one of the transform's collections. If such a topic is missing, only
+// that document is refused. If any other topic is missing, the task waits for it to be created.
 func (d *destination) isComputedTopic(topic string) bool {
 	return !slices.Contains(d.options.Targets, topic) && !slices.Contains(d.options.Transform.Collections, topic)
 }

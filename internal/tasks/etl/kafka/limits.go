@@ -21,13 +21,14 @@ const (
 
 	// requestTimeout limits a request to the brokers, including retries.
 	requestTimeout = 20 * time.Second
-	// transactionTimeoutDefault limits the duration of a batch. A crashed producer can block
-	// consumers for this long, unless the next owner aborts its transaction.
+	// transactionTimeoutDefault limits the transaction of a batch, unless the option
+	// transaction.timeout.ms is set. A crashed producer can block consumers for this long, unless
+	// the next owner aborts its transaction.
 	transactionTimeoutDefault = time.Minute
 	// abortTimeout limits the abort of a failed transaction. If it expires, the next producer
 	// aborts the transaction.
 	abortTimeout = 2 * time.Second
-	// commitTimeout limits how long a sink waits for the coordinator of its group.
+	// commitTimeout limits how long a sink waits to commit its offsets to the consumer group.
 	commitTimeout = 2 * time.Second
 	// refreshInterval is how often a consumer checks for new partitions, which also detects
 	// unreachable brokers.

@@ -76,9 +76,16 @@ func topicLogID(cluster *kmsg.MetadataResponse, t *kmsg.MetadataResponseTopic) s
 }
 
 // assign chooses the start offsets of partitions, and starts reading them. It takes the first of
-// these that applies: the offset that the sink has stored; for a topic that is new to the sink, the
-// offset of the configured consumer group, or the end if the sink skips the backlog; and the
-// beginning. A partition that is added to a topic later is therefore read from its beginning.
+// these that applies:
+//   - the offset that the sink has stored;
+//   - for a topic in newTopics whose Start is consume.Configured, the offset of the configured
+//     consumer group;
+//   - for a topic in newTopics, the end of the partition if the sink skips the backlog;
+//   - the beginning of the partition.
+//
+// A partition that is added to a topic later is therefore read from its beginning. For each offset
+// that was not stored, assign queues a marker at the preceding offset, so that the sink stores the
+// start.
 func (c *consumer) assign(
 	ctx context.Context, partitions []topicPartition, stored map[string]consume.Offsets, newTopics map[string]bool,
 ) error {
@@ -132,6 +139,8 @@ func (c *consumer) assign(
 	return nil
 }
 
+// skipsBacklog reports whether a topic without stored offsets is read from its end. If start is
+// consume.Configured, the option auto.offset.reset decides.
 func (c *consumer) skipsBacklog(start consume.Start) bool {
 	if start != consume.Configured {
 		return start == consume.Latest
@@ -201,8 +210,9 @@ func (c *consumer) groupOffsets(ctx context.Context, partitions []topicPartition
 
 func (c *consumer) group() string { return cmp.Or(c.parsedOptions["group.id"], c.options.Name) }
 
-// Acknowledge commits the current offsets to the consumer group. The sink does not depend on those
-// offsets, so a failed commit is only logged.
+// Acknowledge commits the current offsets to the consumer group, where Kafka's tools can see them.
+// The sink stores its own offsets with its documents, and does not depend on the group's, so a
+// failed commit is only logged.
 func (c *consumer) Acknowledge(ctx context.Context) error {
 	err := c.commit(ctx)
 	if err != nil && !c.warned && ctx.Err() == nil {

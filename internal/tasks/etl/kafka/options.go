@@ -10,8 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/cloudevent"
 )
 
-// optionSpec describes the valid values of one of the ConnectionOptions: one of a list, a number in
-// a range, or else any string.
+// optionSpec describes the valid values of one of the ConnectionOptions: one of values if that is
+// set, a number between from and to if to is set, or else any string.
 type optionSpec struct {
 	values   []string
 	from, to int
@@ -24,7 +24,8 @@ var (
 )
 
 // optionSpecs lists the supported options. A connection string serves both producers and consumers,
-// and each ignores the other's options.
+// and each ignores the other's options. An option such as acks or enable.auto.commit is accepted
+// only with the value that describes what this package always does.
 var optionSpecs = map[string]optionSpec{
 	"client.id":           {},
 	"security.protocol":   {values: []string{"plaintext", "ssl", "sasl_plaintext", "sasl_ssl"}},
@@ -95,7 +96,9 @@ func parseOptions(given map[string]string) (parsedOptions, error) {
 			return nil, cloudevent.Invalidf("ConnectionOptions: %s is set twice", name)
 		}
 		if spec.values != nil {
-			stripper := strings.NewReplacer("_", "", "-", "") // Confluent's clients write SaslSsl and ScramSha256
+			// Confluent's clients write SaslSsl and ScramSha256, so also match without separators.
+			// The "-" of "-1" is a sign, and must stay.
+			stripper := strings.NewReplacer("_", "", "-", "")
 			i := slices.IndexFunc(spec.values, func(w string) bool {
 				return strings.EqualFold(w, value) || w[0] != '-' && strings.EqualFold(stripper.Replace(w), value)
 			})

@@ -39,7 +39,7 @@ func newRecord(e *cloudevent.Event) *kgo.Record {
 	for _, h := range e.Headers(headerPrefix) {
 		r.Headers = append(r.Headers, kgo.RecordHeader{Key: h.Name, Value: []byte(h.Value)})
 	}
-	if !e.Delete { // a record without a value is a tombstone, which deletes the key from a compacted topic
+	if !e.Delete { // a delete gets no value, which makes it a tombstone that removes the key from a compacted topic
 		r.Value, r.Headers = e.Body, append(r.Headers, kgo.RecordHeader{Key: "content-type", Value: []byte(cloudevent.ContentType)})
 	}
 	return r

@@ -23,7 +23,8 @@ import (
 // settings is a validated connection string.
 type settings struct {
 	parsedOptions
-	node  connection.Node
+	node connection.Node
+	// seeds are the bootstrap servers, as host:port.
 	seeds []string
 	tls   *tls.Config    // nil for plain text
 	sasl  sasl.Mechanism // nil for no authentication
@@ -61,6 +62,9 @@ func parseSeeds(servers string) ([]string, error) {
 	return seeds, nil
 }
 
+// configureTLS sets s.tls if security.protocol is SSL or SASL_SSL, or if the protocol is not set
+// and useNodeCertificate implies TLS. Without TLS, it rejects certificates and a node that requires
+// TLS.
 func (s *settings) configureTLS(useNodeCertificate bool) error {
 	authority, certificate, key := s.parsedOptions["ssl.ca.pem"], s.parsedOptions["ssl.certificate.pem"], s.parsedOptions["ssl.key.pem"]
 	if protocol := s.parsedOptions["security.protocol"]; !strings.HasSuffix(protocol, "ssl") && (protocol != "" || !useNodeCertificate) {
@@ -134,7 +138,8 @@ func (s *settings) newClient(extra ...kgo.Opt) (*kgo.Client, error) {
 	return kgo.NewClient(append(all, extra...)...)
 }
 
-// dial opens every connection, including those to brokers that other brokers advertise.
+// dial opens every connection, so that the node's egress policy also applies to the addresses that
+// brokers advertise for each other.
 func (s *settings) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

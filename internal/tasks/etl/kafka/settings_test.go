@@ -27,6 +27,8 @@ func newOptions(servers string, options ...string) (o load.Options) {
 	return o
 }
 
+// In each case, want is a part of the error, or "<nil>" if the options are valid. No error may
+// quote the value hunter2, which stands for a secret.
 func TestNewDestination_ChecksTheConnectionString(t *testing.T) {
 	check := func(o load.Options, want string) {
 		t.Helper()
@@ -57,6 +59,8 @@ func TestNewDestination_ChecksTheConnectionString(t *testing.T) {
 	check(o, "not a valid topic name")
 }
 
+// In the second batch, the first message exceeds the limit of 1000 bytes once its headers are
+// added, and the last has an invalid topic.
 func TestRender_ProducesRecordsAndRefusesInvalidOnes(t *testing.T) {
 	o := newOptions("a", "message.max.bytes=1000")
 	o.Source, o.Targets, o.Transform.Script, o.Definition.Queues = "/s", []string{"t"}, "1", []etldef.Queue{{Name: "t", SendDeletes: true}}

@@ -7,8 +7,9 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Batch is a list of changes in change feed order. It contains each document once, unless the
-// changes are revisions. It does not refer to the memory of a snapshot.
+// Batch is a list of changes in change feed order. It has at most one change for each document, not
+// counting revisions and changes that have only Counters or Series. It does not refer to the memory
+// of a snapshot.
 type Batch struct {
 	Changes []Change
 }
@@ -26,15 +27,16 @@ type Change struct {
 	Replaces bool
 	Rows     []Row
 
-	// Counters and Series hold changes that occurred without a change to their document. Such a
-	// change replaces nothing, and applies to the document with the same ID. It includes that
-	// document as a row if the destination may lack it. A batch may have many such changes for one
-	// document, in addition to the document's own change.
+	// Counters and Series are set if a document's counters or time series changed without the
+	// document itself. Such a Change replaces nothing, and applies to the destination's document
+	// with the same ID. Its Rows has the document if the destination may lack it. A batch may have
+	// many such changes for one document, in addition to the document's own change.
 	Counters []Counter
 	Series   []Series
 }
 
-// Row is the output of one call to loadTo: a row, a document or a message.
+// Row is the output of one call to the script function loadTo: a table row, a document or a
+// message.
 type Row struct {
 	Target string      // a table, collection, index, folder, topic or exchange, as spelled in the script
 	Body   jsondoc.Doc // an object

@@ -16,9 +16,10 @@ import (
 type Destination interface {
 	// Check connects and tests everything that the task needs, without changing anything.
 	Check(ctx context.Context) Report
-	// Begin connects and, if the destination supports it, fences owners with a lower term. It
-	// returns ErrFenced if an owner with a higher term has already connected. After a failure it is
-	// called again with the same term.
+	// Begin connects. term is the owner's term, which is higher for each new owner of the task. If
+	// the destination supports it, Begin fences owners with a lower term, so that their loads fail
+	// from now on. It returns ErrFenced if an owner with a higher term has already connected. After
+	// a failure it is called again with the same term.
 	Begin(ctx context.Context, term uint64) (Resume, error)
 	// Render converts a batch to the form in which it will be sent. It needs no connection and has
 	// no side effects; a dry run stops after this step. Errors are *RefusedError, and ErrChanged if
@@ -33,8 +34,9 @@ type Destination interface {
 
 // Resume is the destination's state for a task, as returned by Begin.
 type Resume struct {
-	// Position is the position of the last batch that the destination accepted, if it stores
-	// positions. If it has lost batches, the task rewinds to this position.
+	// Position is the Checkpoint.Position of the last batch that the destination accepted, or empty
+	// if the destination stores no positions. If the destination has lost batches, the task rewinds
+	// to this position.
 	Position  string
 	Guarantee Guarantee
 	Note      string // for operators: why the guarantee is weaker than it could be, and how to fix that
@@ -45,13 +47,15 @@ type Guarantee string
 
 // The guarantees.
 const (
-	ExactlyOnce Guarantee = "ExactlyOnce" // the position is committed with the batch
+	// the position is committed with the batch, so a batch that took effect is not repeated
+	ExactlyOnce Guarantee = "ExactlyOnce"
 	Idempotent  Guarantee = "Idempotent"  // the batch is sent again, and results in the same state
 	AtLeastOnce Guarantee = "AtLeastOnce" // consumers see the batch twice, with the same IDs
 )
 
 // Checkpoint is the progress of a task once a batch is loaded.
 type Checkpoint struct {
+	// Term is the term that was passed to Begin.
 	Term     uint64
 	Number   uint64 // increases with each call to Load within a term, from 1
 	Position string // opaque text of at most 64 KiB

@@ -24,7 +24,8 @@ type RefusedError struct {
 	// Loaded is set if the destination has accepted all other changes, so that they need not be
 	// sent again.
 	Loaded bool
-	Err    error
+	// Err is the reason for the batch as a whole, or for the first refused change.
+	Err error
 }
 
 func (e *RefusedError) Kind() fault.Kind { return fault.Invalid }

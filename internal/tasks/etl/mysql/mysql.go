@@ -15,6 +15,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
 )
 
+// createPositionTable creates the table in which each transform stores its owner's term and its
+// position.
 const createPosition = "CREATE TABLE " + sql.PositionTable + " (task varchar(128) CHARACTER SET ascii COLLATE ascii_bin PRIMARY KEY, " +
 	"term bigint NOT NULL, batch bigint NOT NULL, position mediumtext CHARACTER SET utf8mb4 NOT NULL) ENGINE = InnoDB"
 
@@ -71,7 +73,8 @@ func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address
 	config.Net, config.Addr, config.DialFunc = "tcp", address.String(), session.DialContext
 	config.User, config.Passwd, config.DBName = s.User, s.Password, s.Database
 	config.TLS, config.AllowFallbackToPlaintext = s.TLSConfig(address.Host), s.TLS == sql.Prefer
-	// A MaxAllowedPacket of 0 means the server's setting.
+	// ClientFoundRows makes an UPDATE count the rows that it matched rather than those it changed,
+	// as sql.Session requires. A MaxAllowedPacket of 0 means the server's setting.
 	config.ClientFoundRows, config.MaxAllowedPacket, config.Logger = true, 0, &driver.NopLogger{}
 	connector, err := driver.NewConnector(config)
 	if err != nil {
@@ -87,7 +90,9 @@ func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address
 	}
 	for _, row := range rows {
 		packet, _ := strconv.Atoi(row[0])
-		session.ValueBytesMax = packet - 1024 // The server closes the connection if a packet is larger.
+		// The server closes the connection if a packet is too large. The 1024 bytes are a margin
+		// for the rest of the packet.
+		session.ValueBytesMax = packet - 1024
 	}
 	return session, nil
 }
@@ -140,6 +145,8 @@ func hasIDIndex(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) 
 	return len(rows) > 0, err
 }
 
+// nonTransactionalEngine returns the name of t's storage engine if it cannot roll back, as MyISAM
+// cannot, and otherwise "".
 func nonTransactionalEngine(ctx context.Context, s sql.Session, t *sql.Table) (string, error) {
 	condition, args := tableCondition(t)
 	rows, err := s.Query(ctx,
@@ -159,7 +166,8 @@ func errorNumber(err error) uint16 {
 }
 
 // classifyError classifies err by its SQLSTATE, or by its error number where the SQLSTATE is not
-// specific enough.
+// specific enough. The numbers 1044, 1142 and 1143 deny access to a database, a table and a column.
+// The SQLSTATE classes 22 and 23 are data exceptions and constraint violations.
 func classifyError(err error) sql.Cause {
 	e, ok := errors.AsType[*driver.MySQLError](err)
 	if !ok {

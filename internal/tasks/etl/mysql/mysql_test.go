@@ -15,6 +15,8 @@ func TestRender_MatchesGolden(t *testing.T) {
 	sqltest.WantGolden(t, New, sqltest.Options(baseConnectionString), *update)
 }
 
+// In each case, want is the hosts, database, user, password and TLS mode, or else a part of the
+// error.
 func TestSyntax_ParsesConnectionStrings(t *testing.T) {
 	check := func(text, want string) {
 		t.Helper()

@@ -5,6 +5,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
 )
 
+// protocol is the key that selects the transport. In MySQL's .NET providers, the values "socket"
+// and "sockets" mean TCP, not a Unix socket.
 const protocol sql.Key = "Protocol"
 
 // syntax describes the connection strings of MySqlConnector and Connector/NET.

@@ -99,7 +99,9 @@ func isExactDouble(v jsondoc.Value) bool {
 	return len(digits)-bytes.Count(digits, []byte(".")) <= 17
 }
 
-// column infers the narrowest type that holds all values of a batch without loss.
+// column is a column that holds a field of the script's rows. If isDeclared is set, the task's
+// definition fixes its kind. Otherwise its kind is the narrowest type that holds all values of a
+// batch without loss.
 type column struct {
 	name     string
 	kind     kind
@@ -107,8 +109,12 @@ type column struct {
 	inexact  bool // a double would round one of the column's numbers
 }
 
-// observe widens the column's type to hold a value of kind k. A declared type is never widened:
-// observe returns an error if the value does not fit it.
+// observe widens the column's type to hold a value of kind k; isExact is the value's isExactDouble.
+// Integers mixed with doubles give a double, anything mixed with an attachment gives binary, and
+// any other mixture gives a string. A double that would round one of the numbers also becomes a
+// string.
+//
+// A declared type is never widened: observe returns an error if the value does not fit it.
 func (c *column) observe(k kind, isExact bool) error {
 	isNumber := func(k kind) bool { return k == kindInt64 || k == kindDouble }
 	if c.declared {

@@ -12,14 +12,14 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// probeFileName is the file that Check writes to test a target. Parquet readers skip names that
-// start with an underscore.
+// probeFileName is the file that Check writes to test a storage location. Parquet readers skip
+// names that start with an underscore.
 const probeFileName = "_rookery-check"
 
 type destination struct {
 	options load.Options
 	tables  map[string]tableOptions // the tables of the definition, by lower-case name
-	targets []objstore.Target       // opened by Begin
+	targets []objstore.Target       // the storage locations, each of which gets every file; opened by Begin
 }
 
 // New is the load.Driver for Parquet files.
@@ -78,6 +78,8 @@ func (d *destination) Begin(ctx context.Context, _ uint64) (load.Resume, error) 
 	return load.Resume{Guarantee: load.AtLeastOnce}, nil
 }
 
+// Check writes and removes a small file in each storage location. Failing to remove it is only a
+// note, because the task never deletes files.
 func (d *destination) Check(ctx context.Context) load.Report {
 	report := load.Report{Guarantee: load.AtLeastOnce}
 	noRetry := d.options.Files

@@ -15,6 +15,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
+// fileNameBytes is the length of the names that newFile generates, without their folder.
 const fileNameBytes = len("20060102T150405Z-0123456789abcdef01234567.parquet")
 
 // file holds the rows of one partition of a table.
@@ -29,6 +30,8 @@ type file struct {
 // files is a rendered batch.
 type files []*file
 
+// newFile encodes rows as a file in folder. Its name is the modification time of the first row's
+// document, and a hash of the file's content.
 func newFile(folder, idColumn string, columns []column, rows []row) (*file, error) {
 	f := &file{idColumn: idColumn, columns: columns, rows: rows}
 	var out bytes.Buffer
@@ -40,6 +43,9 @@ func newFile(folder, idColumn string, columns []column, rows []row) (*file, erro
 	return f, nil
 }
 
+// write encodes the file. Parquet marks nulls with definition levels: a value in an optional column
+// has level 1, and a null has level 0. The ID and time columns are required, and so always have
+// level 0.
 func (f *file) write(out io.Writer) error {
 	group := pq.Group{f.idColumn: pq.String(), secondsColumn: pq.Int(64), timeColumn: kindTimestamp.schemaNode()}
 	for _, c := range f.columns {
@@ -110,6 +116,8 @@ func (batch files) Steps() []load.Step {
 	return steps
 }
 
+// previewRow returns the values of a row as JSON, for a dry run. It describes an attachment instead
+// of reading it.
 func (f *file) previewRow(r row) []json.RawMessage {
 	quoted := func(s string) json.RawMessage { return jsondoc.AppendString(nil, s) }
 	instant := func(t time.Time) json.RawMessage {

@@ -1,8 +1,8 @@
 package parquet
 
 const (
-	// columnsMax limits the columns of a file. Every row has a value in every column, so objects
-	// that are used as dictionaries would take quadratic space.
+	// columnsMax limits the columns of a file. Every row has a value or a null in every column, so
+	// if each row brought new property names, the file would grow quadratically.
 	columnsMax = 1024
 	// blobBytesMax limits the size of an attachment in a row, because files are built in memory.
 	blobBytesMax = 64 << 20

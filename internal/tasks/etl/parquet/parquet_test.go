@@ -62,8 +62,8 @@ func renderAndLoad(t *testing.T, d load.Destination, b *load.Batch) {
 	}
 }
 
-// readColumn returns the type and the values of a column in the files under dir, keyed by
-// directory.
+// readColumn returns a column of the files under dir, keyed by directory. Each result is the
+// column's Parquet type followed by its values, separated by spaces.
 func readColumn(dir, name string) map[string]string {
 	found := map[string]string{}
 	_ = fs.WalkDir(os.DirFS(dir), ".", func(path string, e fs.DirEntry, _ error) error {
@@ -88,6 +88,9 @@ func readColumn(dir, name string) map[string]string {
 	return found
 }
 
+// Each case maps the JSON values of a column, one for each row, to the result of readColumn.
+// 9007199254740993 is 2^53 + 1, which a double cannot hold. A column that has only nulls is
+// omitted.
 func TestColumns_WidenWithoutLoss(t *testing.T) {
 	for values, want := range map[string]string{
 		`1 null -9223372036854775808`:    "INT(64,true) 1 <null> -9223372036854775808",
@@ -133,6 +136,8 @@ func TestDeclaredColumns_KeepTypeAndRejectMismatches(t *testing.T) {
 	}
 }
 
+// The value "../../x" must be escaped. The deletion of orders/kept has Replaces unset, as when a
+// script ignores a delete, and so is not recorded.
 func TestPartitions_StayInTheirFolder(t *testing.T) {
 	d, dir := openDestination(t)
 	b := salesBatch(`{}`, `{}`, `{}`, `{}`)

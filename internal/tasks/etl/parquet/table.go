@@ -24,7 +24,8 @@ const (
 // cannot be stored with the table's rows, because the partition of a deleted document is unknown.
 const deletesFolder = "_deleted"
 
-// tableOptions holds the settings of one table from the task definition.
+// tableOptions holds the settings of one table from the task definition. declared has the kinds of
+// the columns that the definition declares, by name.
 type tableOptions struct {
 	idColumn string
 	declared map[string]kind
@@ -53,6 +54,8 @@ type table struct {
 	partitions map[string][]row // by folder
 }
 
+// row is an output row of the script, with the change that produced it. A row that records a
+// deleted document has no Body.
 type row struct {
 	change *load.Change
 	*load.Row
@@ -107,7 +110,7 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	return all, nil
 }
 
-// candidateTables returns the tables that may contain rows of the document c.
+// candidateTables returns the tables that may contain earlier rows of the document that c changes.
 func (d *destination) candidateTables(c *load.Change) []string {
 	names := slices.Clone(d.options.Targets)
 	switch {
@@ -122,6 +125,8 @@ func (d *destination) candidateTables(c *load.Change) []string {
 	return slices.Compact(names)
 }
 
+// newTable returns an empty table with the options of the named table. hasScriptColumns is false
+// for a table of deleted documents, which has only the ID and time columns.
 func (d *destination) newTable(name string, hasBody bool) *table {
 	t := &table{tableOptions: d.tables[strings.ToLower(name)], columns: map[string]*column{}, partitions: map[string][]row{}}
 	t.idColumn = cmp.Or(t.idColumn, defaultIDColumn)
@@ -139,6 +144,9 @@ func (t *table) isReserved(name string) bool {
 	return name == t.idColumn || name == secondsColumn || name == timeColumn
 }
 
+// add adds r to its partition below folder, and widens the columns to hold its values. It returns
+// an error if r cannot be written. An empty partition value is written as
+// __HIVE_DEFAULT_PARTITION__, Hive's name for a missing value.
 func (t *table) add(folder string, r row) error {
 	if strings.EqualFold(r.Target, deletesFolder) {
 		return fmt.Errorf("a table cannot be called %s: that folder has the deleted documents", deletesFolder)
@@ -164,6 +172,8 @@ func (t *table) add(folder string, r row) error {
 	return nil
 }
 
+// observeField creates or widens the column for one field of r, whose JSON value has the kind k. A
+// null creates no column, unless the field holds an attachment.
 func (t *table) observe(name string, r row, k kind, isExact bool) error {
 	if blob, ok := r.Blobs[name]; ok {
 		if k = kindBinary; blob.Size > blobBytesMax {

@@ -12,7 +12,8 @@ import (
 )
 
 // BenchmarkCopy measures the node's work for a batch: rendering the changes and encoding them for
-// COPY.
+// COPY, which is the last of the rendered statements. columns describes the ID, and then Company,
+// At, Freight and Lines.
 func BenchmarkCopy(b *testing.B) {
 	line := `{"Product":"products/1234-A","PricePerUnit":12.50,"Quantity":12}`
 	row := `Orders {"Company":"companies/12-A","At":"1997-01-02T00:00:00.0000000","Freight":12.34,"Lines":[` + strings.Repeat(line+",", 13) + line + `]}`

@@ -58,7 +58,8 @@ func (r errorHidingReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// copyEncoder writes rows in the text format of COPY.
+// copyEncoder writes rows in the text format of COPY. buf holds the output that has not been
+// written to w yet, and scratch holds one value before it is escaped.
 type copyEncoder struct {
 	w            io.Writer
 	buf, scratch []byte
@@ -82,6 +83,7 @@ func (e *copyEncoder) encodeRows(s *sql.Statement, columns []sql.Column) error {
 	return e.flush(1)
 }
 
+// flush writes e.buf to e.w if it has at least minBytes.
 func (e *copyEncoder) flush(minBytes int) error {
 	if len(e.buf) < minBytes {
 		return nil
@@ -97,6 +99,8 @@ func (e *copyEncoder) Write(b []byte) (int, error) {
 	return len(b), e.flush(chunkBytes)
 }
 
+// appendValue appends the value of one column. COPY writes NULL as \N, and a bytea as \x and hex
+// digits, with the backslash escaped. row is the index of the row, for errors.
 func (e *copyEncoder) appendValue(row int, c sql.Column, v sql.Value) (err error) {
 	switch {
 	case v.Blob != nil:
@@ -177,6 +181,7 @@ func appendStringArray(dst []byte, texts []string) []byte {
 	return append(dst, '}')
 }
 
+// appendElement appends text as a quoted element of an array literal.
 func appendElement[T string | []byte](dst []byte, text T) []byte {
 	dst = append(dst, '"')
 	for i := range len(text) {

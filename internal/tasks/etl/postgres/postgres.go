@@ -12,6 +12,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
 )
 
+// createPositionTable creates the table in which each transform stores its owner's term and its
+// position.
 const createPosition = "CREATE TABLE " + sql.PositionTable +
 	" (task varchar(128) PRIMARY KEY, term bigint NOT NULL, batch bigint NOT NULL, position text NOT NULL)"
 
@@ -22,6 +24,8 @@ const createPosition = "CREATE TABLE " + sql.PositionTable +
 //     planner would scan all of it for each delete.
 //   - jit is off because of the previous setting: if no index can be used, the planner rates the
 //     scan as so costly that it would compile the statement.
+//   - idle_in_transaction_session_timeout ends the transaction of an owner that has stalled while
+//     holding the lock on its position row.
 //   - synchronous_commit must not be off, because an unflushed commit could be lost after the
 //     cluster has recorded its position.
 const beginTransaction = `BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL enable_seqscan = off; SET LOCAL jit = off; SET LOCAL idle_in_transaction_session_timeout = '60s';
@@ -37,7 +41,7 @@ func New(o load.Options) (load.Destination, error) {
 		Quotes: `""`, CaseSensitive: true, NoNUL: true,
 		Placeholder: func(n int) string { return "$" + strconv.Itoa(n) },
 		Delete: func(t *sql.Table, ids []string) (string, []any) {
-			// The array takes the column's type, such as citext.
+			// The server gives the array parameter the type of the column, even one such as citext.
 			return fmt.Sprintf("DELETE FROM %s WHERE %s = ANY($1)", t.Quoted, t.QuotedID), []any{ids}
 		},
 		IDsMax: 16384,
@@ -65,6 +69,10 @@ var columnKinds = map[string]sql.Kind{
 	"timestamp": sql.Timestamp, "bytea": sql.Binary,
 }
 
+// readColumns returns the columns of t, or none if the table does not exist or the account may not
+// see it. For each column, the query returns its name, its type (the base type of a domain), the
+// type's category ("A" for arrays), and the type modifier. For a timestamp the modifier is the
+// number of fractional digits, or -1 for the default of 6.
 func readColumns(ctx context.Context, s sql.Session, t *sql.Table) (all []sql.Column, _ error) {
 	rows, err := s.Query(ctx, `SELECT a.attname, coalesce(b.typname, t.typname), t.typcategory, a.atttypmod
 FROM pg_catalog.pg_attribute a JOIN pg_catalog.pg_type t ON t.oid = a.atttypid LEFT JOIN pg_catalog.pg_type b ON b.oid = t.typbasetype

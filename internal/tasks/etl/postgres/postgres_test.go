@@ -18,6 +18,9 @@ func TestRender_MatchesGolden(t *testing.T) {
 	sqltest.WantGolden(t, New, sqltest.Options(baseConnectionString), *update)
 }
 
+// checkAndResetOptions renders one change with the given rows, each a table and a body, and expects
+// the statements or the error to start with want. It then restores o to sqltest.Options, so an
+// assignment to o applies only to the next case.
 func TestRender_ResolvesTablesAndRejectsBadRows(t *testing.T) {
 	var o load.Options
 	checkAndResetOptions := func(want string, rows ...string) {
@@ -56,6 +59,8 @@ func TestRender_ResolvesTablesAndRejectsBadRows(t *testing.T) {
 	}
 }
 
+// In each case, want is the hosts, database, user, password and TLS mode, or else a part of the
+// error. No error may quote the word "secret".
 func TestSyntax_ParsesConnectionStrings(t *testing.T) {
 	requireTLS := false
 	check := func(text, want string) {

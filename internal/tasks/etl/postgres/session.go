@@ -16,7 +16,7 @@ import (
 
 // baseConfig sets every option, so that none comes from the node's environment. pgconn accepts only
 // a configuration that it has parsed itself, and fills in missing options from PG* variables and
-// files.
+// files. The host, user and so on are placeholders, which connect overwrites.
 const baseConfig = `host=host port=5432 user=user password=password dbname=database connect_timeout=0 target_session_attrs=any require_auth=''
 sslmode=disable sslrootcert='' sslcert='' sslkey='' sslcertmode=disable sslnegotiation=postgres channel_binding=prefer min_protocol_version=3.0 max_protocol_version=3.0`
 
@@ -29,6 +29,9 @@ const (
 
 type session struct{ conn *pgconn.PgConn }
 
+// connect opens a session with the server at address. With SSL Mode Prefer, it falls back to a
+// connection without TLS. If the connection string lists several hosts, it accepts only a server
+// that allows writes, so that the caller moves on from a standby.
 func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
 	config, err := pgconn.ParseConfig(baseConfig)
 	if err != nil {
@@ -83,6 +86,8 @@ func (s session) Close() {
 	_ = s.conn.Close(ctx) // the socket is closed in any case
 }
 
+// Exec runs a statement, and returns the number of rows that it matched. Without args, it always
+// returns 0.
 func (s session) Exec(ctx context.Context, text string, args ...any) (int64, error) {
 	if len(args) == 0 {
 		return 0, addErrorDetail(s.conn.Exec(ctx, text).Close()) // text may contain several statements

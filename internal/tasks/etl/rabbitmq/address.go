@@ -22,8 +22,10 @@ type address struct {
 	heartbeat time.Duration
 }
 
-// parseAddress parses and validates a connection string. Its errors quote no part of the URL except
-// parameter names, because an unescaped password can end up anywhere in it.
+// parseAddress parses and validates a connection string. It accepts the parameters
+// server_name_indication, connection_timeout and channel_max as amqp.ParseURI has read them. Its
+// errors quote no part of the URL except parameter names, because an unescaped password can end up
+// anywhere in it.
 func parseAddress(settings *connection.RabbitMQSettings, node connection.Node) (*address, error) {
 	if settings == nil {
 		settings = &connection.RabbitMQSettings{}
@@ -61,6 +63,8 @@ func parseAddress(settings *connection.RabbitMQSettings, node connection.Node) (
 	return a, nil
 }
 
+// checkNameLength returns an error if name is too long for AMQP. kind says what the name is for,
+// such as "queue".
 func checkName(kind, name string) error {
 	if len(name) > nameBytesMax {
 		return cloudevent.Invalidf("the %s %.40q… has %d bytes, and RabbitMQ takes %d", kind, name, len(name), nameBytesMax)

@@ -18,6 +18,8 @@ func newDestination(url string, requireTLS bool) (load.Destination, error) {
 	return rabbitmq.NewDestination(o)
 }
 
+// In each case, want is a part of the error, or "<nil>" if the URL is valid. No error may quote the
+// password, hunter2.
 func TestNewDestination_ValidatesURL(t *testing.T) {
 	check := func(url string, requireTLS bool, want string) {
 		t.Helper()
@@ -35,6 +37,9 @@ func TestNewDestination_ValidatesURL(t *testing.T) {
 	check("amqp://mq/?auth_mechanism=external", false, "must be plain")
 }
 
+// Names and message IDs may have 255 bytes. The event's ID is the change vector, which is longer
+// here. The second batch has a valid message for the default exchange, one without a queue name,
+// one with a long exchange, and one with a long routing key.
 func TestRender_EnforcesAMQPLimits(t *testing.T) {
 	d, _ := newDestination("amqp://mq/", false)
 	body, _ := jsondoc.Parse([]byte(`{}`))

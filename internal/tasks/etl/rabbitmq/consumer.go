@@ -29,16 +29,19 @@ type consumer struct {
 	channels            []*amqp.Channel // one for each subscription
 	activeSubscriptions int             // subscriptions whose end Receive has not seen yet
 	failure             error           // non-nil while draining
-	events              chan queueEvent
-	stop                chan struct{}
-	forwarders          sync.WaitGroup
+	// events carries the deliveries of all queues to Receive. One goroutine in forwarders feeds it
+	// for each subscription, until stop is closed.
+	events     chan queueEvent
+	stop       chan struct{}
+	forwarders sync.WaitGroup
 
 	// lastUnacked has, for each queue, the last delivery that Receive returned and that is not yet
 	// acknowledged.
 	lastUnacked map[string]amqp.Delivery
 	hadBacklog  bool
-	backlog     int64
-	countedAt   time.Time
+	// backlog is the number of messages that were waiting in the queues at countedAt.
+	backlog   int64
+	countedAt time.Time
 }
 
 var _ consume.Redeliverer = (*consumer)(nil)
@@ -51,7 +54,7 @@ type queueEvent struct {
 	queue    string
 	delivery amqp.Delivery
 	err      error
-	closed   bool // set with err if the channel is closed, so that its messages can no longer be acknowledged
+	closed   bool // set with err if the AMQP channel is closed, so that its messages can no longer be acknowledged
 }
 
 // NewConsumer is the consume.Driver for RabbitMQ.
@@ -68,7 +71,9 @@ func NewConsumer(o consume.Options) (consume.Consumer, error) {
 	return &consumer{address: a, options: o}, nil
 }
 
-// Open connects, checks that all queues exist, and then subscribes to them.
+// Open connects, checks that all queues exist, and then subscribes to them. If a subscription fails
+// after another has succeeded, Open starts draining and returns nil; Receive reports the failure
+// later.
 func (c *consumer) Open(ctx context.Context, _ map[string]consume.Offsets) (err error) {
 	if c.session, err = c.connect(ctx, c.options.Name); err != nil {
 		return err
@@ -109,6 +114,8 @@ func (c *consumer) queueError(queue string, err error) error {
 	return fmt.Errorf("read queue %q: %w", queue, err)
 }
 
+// subscribe starts consuming a queue on a new AMQP channel, with explicit acknowledgments, and
+// starts the goroutine that forwards its deliveries to c.events.
 func (c *consumer) subscribe(queue string) error {
 	ch, err := c.session.conn.Channel()
 	if err != nil {
@@ -138,7 +145,7 @@ func (c *consumer) subscribe(queue string) error {
 			}
 			select {
 			case c.events <- event:
-			case <-c.stop: // Discard the remaining deliveries until the library closes their channel.
+			case <-c.stop: // Discard the remaining deliveries until the library closes the Go channel deliveries.
 			}
 		}
 	})
@@ -172,7 +179,9 @@ func (c *consumer) Receive(ctx context.Context) (consume.Batch, error) {
 	}
 }
 
-// collect waits for one batch, which may be empty.
+// collect waits for one batch, which may be empty. The batch ends batchLinger after its first
+// message, or when it is full. While draining, collect returns c.failure once no messages remain,
+// or once the connection has closed, since they could then not be acknowledged.
 func (c *consumer) collect(ctx context.Context) (b consume.Batch, err error) {
 	timer := time.NewTimer(countInterval)
 	defer timer.Stop()
@@ -218,7 +227,7 @@ func (c *consumer) endSubscription(ctx context.Context, last *queueEvent, b *con
 }
 
 // countMessages returns the number of messages waiting in each queue, and updates the backlog. It
-// consumes no messages.
+// uses passive declarations, which create no queue and consume no messages.
 func (c *consumer) countMessages(ctx context.Context) (waiting map[string]int, err error) {
 	c.backlog, c.countedAt = 0, time.Now()
 	waiting = map[string]int{}
@@ -237,6 +246,8 @@ func (c *consumer) countMessages(ctx context.Context) (waiting map[string]int, e
 	return waiting, err
 }
 
+// newMessage converts a delivery. It copies some AMQP properties to the headers. The message's ID
+// is that of a CloudEvent, in the headers or in the body, or else the AMQP message ID.
 func newMessage(queue string, d *amqp.Delivery) consume.Message {
 	m := consume.Message{
 		Queue: queue, ID: d.MessageId, Key: d.RoutingKey, Headers: headerStrings(d.Headers), Time: d.Timestamp, Body: d.Body,

@@ -11,8 +11,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// route identifies the object that must exist at the broker for a message: an exchange or, for the
-// default exchange, a queue.
+// route identifies the object that must exist at the broker for a message. Only one field is set:
+// exchange, or queue for a message to the default exchange, which has the empty name and always
+// exists.
 type route struct{ exchange, queue string }
 
 func eventRoute(e *cloudevent.Event) route {
@@ -40,8 +41,8 @@ func (s *session) checkExists(r route) error {
 	})
 }
 
-// declare creates a durable queue, or a durable fanout exchange bound to a queue of the same name.
-// Existing queues and exchanges are left unchanged.
+// declare creates r if it is missing: a durable queue, or a durable fanout exchange bound to a
+// queue of the same name. Existing queues and exchanges are left unchanged.
 func (s *session) declare(r route) error {
 	if err := s.checkExists(r); !hasReplyCode(err, amqp.NotFound) {
 		return err
@@ -67,9 +68,11 @@ func (s *session) declare(r route) error {
 	})
 }
 
-// declareAll ensures that the routes of all events exist before the first event is sent. If a route
-// that the task definition names is unavailable, the whole batch fails and the task waits for the
-// route. If the name came from a document, only that document is refused.
+// declareAll ensures that the routes of all events exist before the first event is sent. With
+// SkipAutomaticQueueDeclaration it only checks them. If an exchange that the script names
+// literally, or that is named after one of the transform's collections, is unavailable, the whole
+// batch fails, and the task waits for the exchange. Any other name may have come from a document,
+// so only that document is refused.
 func (d *destination) declareAll(ctx context.Context, events rendered) error {
 	if len(d.declared) > declaredMax {
 		clear(d.declared)

@@ -20,11 +20,14 @@ type destination struct {
 	options load.Options
 	builder *cloudevent.Builder
 
-	session  *session // nil before Begin and after a failure
-	channel  *amqp.Channel
-	returned chan amqp.Return // has capacity unconfirmedMax, because the library must never block on it
+	session *session // nil before Begin and after a failure
+	channel *amqp.Channel
+	// returned receives the messages that the broker sends back because they reached no queue. It
+	// has capacity unconfirmedMax, because the library must never block on it.
+	returned chan amqp.Return
+	// closed receives the reason why the broker closed channel.
 	closed   chan *amqp.Error
-	declared map[route]error // result of declaring each route; nil if it exists
+	declared map[route]error // result of declaring each route; the error is nil if the route exists
 }
 
 // NewDestination is the load.Driver for RabbitMQ.
@@ -104,7 +107,7 @@ func (d *destination) publish(events rendered) (err error) {
 	confirms := make([]*amqp.DeferredConfirmation, len(events))
 	for i := range events {
 		e := &events[i]
-		const mandatory = true // the broker returns a message that reaches no queue
+		const mandatory = true // makes the broker send back a message that reaches no queue
 		if confirms[i], err = d.channel.PublishWithDeferredConfirm(e.Target, e.RoutingKey, mandatory, false, newPublishing(e)); err != nil {
 			return closeReason(d.closed, err)
 		}
@@ -120,8 +123,9 @@ func (d *destination) publish(events rendered) (err error) {
 	return err
 }
 
-// collectReturned adds the events that reached no queue to unroutable. The broker returns such a
-// message before it confirms it, so once publish has returned, all of them are in d.returned.
+// collectReturned adds the events that reached no queue to unroutable. The broker sends such a
+// message back before it confirms it, so when publish has finished, all of them are in d.returned.
+// A message is matched to its event by exchange, routing key and ID.
 func (d *destination) collectReturned(events rendered, unroutable cloudevent.Refusals) {
 	if len(d.returned) == 0 {
 		return
@@ -142,7 +146,9 @@ func (d *destination) collectReturned(events rendered, unroutable cloudevent.Ref
 var sizeLimitPattern = regexp.MustCompile(`message size \d+ is larger than (?:configured )?max size (\d+)`)
 
 // convertError classifies a publishing error: the broker is busy, it refused some of the events, or
-// publishing failed for another reason.
+// publishing failed for another reason. The broker refuses a message with PRECONDITION_FAILED,
+// without saying which one. If the error has its size limit, convertError finds the events that
+// exceed it; otherwise the task has to bisect the batch.
 func (d *destination) convertError(err error, events rendered) error {
 	switch {
 	case errors.Is(err, errRejected):

@@ -13,9 +13,10 @@ const (
 	// broker reports its own limit when a message exceeds it.
 	messageBytesMax = 128 << 20
 	// unconfirmedMax limits the messages that await a confirm, and therefore also the messages that
-	// the broker can return.
+	// the broker can send back as unroutable at one time.
 	unconfirmedMax = 1024
-	// declaredMax limits the cache of exchanges and queues that a destination knows to exist.
+	// declaredMax limits the exchanges and queues for which a destination remembers the result of
+	// declaring them.
 	declaredMax = 4096
 	// prefetchMax limits the unacknowledged messages that a sink holds from each queue. It lets the
 	// next batch arrive while one batch is being stored.

@@ -15,13 +15,15 @@ import (
 	"github.com/rookerydb/rookery/internal/base/timespan"
 )
 
-// session is one connection to the broker.
+// session is one connection to the broker. conn is the AMQP connection, and socket the TCP
+// connection below it, which is closed to interrupt a call.
 type session struct {
 	socket net.Conn
 	conn   *amqp.Connection
 }
 
-// connect opens a connection and logs in. name is the connection name that operators see.
+// connect opens a connection and logs in. name is the connection name that operators see. The URL's
+// connection_timeout replaces requestTimeout, up to the length of confirmTimeout.
 func (a *address) connect(ctx context.Context, name string) (*session, error) {
 	config := amqp.Config{
 		SASL: []amqp.Authentication{a.PlainAuth()}, Vhost: a.Vhost, Heartbeat: a.heartbeat, ChannelMax: a.ChannelMax,

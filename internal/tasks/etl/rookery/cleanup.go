@@ -16,8 +16,8 @@ import (
 // would resend all its content and leave a tombstone and a revision. So the task looks up the
 // metadata of the documents that may be affected, and deletes only what is stale.
 
-// existingDocument describes what the destination stores under an ID. The map keys are lower-case
-// names.
+// existingDocument describes what the destination stores under an ID. The zero value means that it
+// has no such document. The map keys are lower-case names.
 type existingDocument struct {
 	exists      bool
 	collection  string
@@ -32,10 +32,11 @@ type attachmentInfo struct{ hash, contentType string }
 // the state of a document is unknown.
 type existingDocuments map[string]*existingDocument
 
+// fold returns the lower-case form by which IDs and names are compared.
 func fold(name string) string { return string(docstore.Folded(name)) }
 
-// lookUpExisting looks up the documents on which the commands may depend. It returns nil if there
-// are none, so that the commands are correct as they are.
+// lookUpExisting looks up the documents on which the commands may depend. It returns nil if no
+// document needs a lookup; the commands are then correct as they are.
 //
 // It always looks up c.requiredLookups. It adds c.optionalLookups if lookUpAll is set, if they are
 // few, or if the destination's statistics show any attachments, counters or time series.
@@ -69,8 +70,9 @@ func (d *destination) lookUpExisting(ctx context.Context, c *commands, lookUpAll
 	return existing, nil
 }
 
-// lookUp adds the documents with the given IDs to existing. A document that is in conflict stays
-// unknown; writing it resolves the conflict.
+// lookUp adds the documents with the given IDs to existing. One document that is in conflict fails
+// the whole request, so lookUp then bisects the IDs. That document stays unknown; writing it
+// resolves the conflict.
 func (d *destination) lookUp(ctx context.Context, ids []string, existing existingDocuments) error {
 	body := []byte(`{"Ids":[`)
 	for _, id := range ids {
@@ -125,6 +127,7 @@ func parseMetadata(metadata jsondoc.Value) *existingDocument {
 	return doc
 }
 
+// setFolded stores v under the lower-case name, and creates the map if it is nil.
 func setFolded[V any](names *map[string]V, name string, v V) {
 	if *names == nil {
 		*names = map[string]V{}

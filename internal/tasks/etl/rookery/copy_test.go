@@ -49,14 +49,16 @@ func (td *testDatabase) put(id, collection, properties string) {
 	td.runCommands(fmt.Sprintf(`{"Type":"PUT","Id":%q,"Document":{%s,"@metadata":{"@collection":%q}}}`, id, properties, collection))
 }
 
+// changeCounter increments a counter by 2 if operation is "Increment", or deletes it if operation
+// is "Delete".
 func (td *testDatabase) changeCounter(id, operation, name string) {
 	td.t.Helper()
 	td.runCommands(fmt.Sprintf(`{"Type":"Counters","Id":%q,"Counters":{"DocumentId":%[1]q,"Operations":[{"Type":%q,"CounterName":%q,"Delta":2}]}}`,
 		id, operation, name))
 }
 
-// changeSeries applies an operation to the entry on the given day of January 2030. The value of the
-// entry is the day.
+// changeSeries applies an operation, "Appends", "Increments" or "Deletes", to the entry on the
+// given day of January 2030. The value of the entry is the day.
 func (td *testDatabase) changeSeries(id, name, operation string, day int) {
 	td.t.Helper()
 	at := fmt.Sprintf(`"2030-01-%02dT00:00:00Z"`, day)
@@ -64,6 +66,9 @@ func (td *testDatabase) changeSeries(id, name, operation string, day int) {
 		id, name, operation, at, day))
 }
 
+// testCopiesExtensions checks that a transform without a script keeps the destination equal to the
+// source while attachments, counters and time series change, and when a document moves to another
+// collection.
 func testCopiesExtensions(to *testDatabase) {
 	t := to.t
 	from := newTestDatabase(t, to.node, 1)
@@ -104,6 +109,9 @@ func testCopiesExtensions(to *testDatabase) {
 	copyAndCompare(1)
 }
 
+// testScriptSelectsExtensions checks that a script chooses which counters and time series entries
+// follow the document, and which are added to a derived document. "b25l" is the attachment's
+// content, "one", in base64.
 func testScriptSelectsExtensions(to *testDatabase) {
 	t := to.t
 	from := newTestDatabase(t, to.node, 1)
@@ -117,8 +125,9 @@ func testScriptSelectsExtensions(to *testDatabase) {
 		function loadTimeSeriesOfOrdersBehavior(id, name) { return {from: new Date('2030-01-02T00:00:00Z')} }`))
 	from.put("o", "Orders", `"open":false`)
 	from.mustRequest(201, "PUT", "/attachments?id=o&name=a", "one")
-	// On day 1 the changes arrive before their document, on day 2 without it. Neither may reach the
-	// destination, because the script filters the document out.
+	// On day 1 the counters and the series are new, which rewrites their document, so the feed has
+	// their changes before the document's. On day 2 the feed has only their changes. Neither may
+	// reach the destination, because the script filters the document out.
 	for day := 1; day <= 2; day++ {
 		from.changeCounter("o", "Increment", "likes")
 		from.changeCounter("o", "Increment", "secret")

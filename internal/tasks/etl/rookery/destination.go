@@ -24,7 +24,8 @@ type destination struct {
 	positionVector string   // change vector of the position document on node
 }
 
-// New is the load.Driver for Rookery and RavenDB databases.
+// New is the load.Driver for Rookery and RavenDB databases. It rejects a DocumentIDPostfix that
+// would make even a short ID invalid.
 func New(o load.Options) (load.Destination, error) {
 	settings := o.Connection.RavenSettings
 	if settings.Database == "" || len(settings.URLs) == 0 {
@@ -46,8 +47,8 @@ func New(o load.Options) (load.Destination, error) {
 // Close closes the HTTP client.
 func (d *destination) Close() { d.client.Close() }
 
-// Begin discovers the nodes of the database, and claims the position for term on the first node
-// that responds. It returns load.ErrFenced if a later term has claimed it.
+// Begin discovers the nodes of the database, and writes term into the position document on the
+// first node that responds (see claim). It returns load.ErrFenced if the document has a later term.
 func (d *destination) Begin(ctx context.Context, term uint64) (load.Resume, error) {
 	d.node = ""
 	if err := d.discover(ctx); err != nil {
@@ -81,7 +82,8 @@ func (d *destination) guarantee() (_ load.Guarantee, note string) {
 }
 
 // Check verifies that the database exists, that the credentials may write to it, and that the
-// transform would not read its own output.
+// transform would not read its own output. It tests the permission with a batch that has no
+// commands.
 func (d *destination) Check(ctx context.Context) (report load.Report) {
 	err := d.discover(ctx)
 	refused, isRefused := errors.AsType[*remote.RefusedError](err)
@@ -129,7 +131,9 @@ func (d *destination) serverVersion(ctx context.Context, node string) string {
 }
 
 // checkNoLoop returns an error if the destination is the source database itself and the transform
-// would read the documents that it writes.
+// would read the documents that it writes. That is possible only if the transform writes to a
+// collection that it reads (mayKeepIDs). If the two databases also have the same name, checkNoLoop
+// compares the source replica's ID with that of each destination node.
 func (d *destination) checkNoLoop(ctx context.Context) error {
 	if d.options.SourceID == "" || !d.ids.mayKeepIDs() ||
 		!strings.HasPrefix(strings.ToLower(d.options.Source), strings.ToLower("/databases/"+d.options.Connection.Database+"/")) {

@@ -25,6 +25,13 @@ func TestDestination_OnRealNode(t *testing.T) {
 	}
 }
 
+// testRepeatIsIdempotent checks that a batch that is sent twice has the effect of one, and that a
+// change deletes only the earlier output of its own document: o/10 has o/1 as an ID prefix, and
+// must survive the changes to o/1.
+//
+// Every ID gets the postfix "/eu". A row for Orders, the source collection, otherwise keeps the
+// document's ID, and the rows for Lines get derived IDs such as o/1/eu/lines/1. If a change does
+// not replace earlier output, a derived ID also ends with "-" and a hash of the change vector.
 func testRepeatIsIdempotent(db *testDatabase) {
 	t := db.t
 	options := db.newOptions("script", "Orders", "Lines")
@@ -54,6 +61,9 @@ func testRepeatIsIdempotent(db *testDatabase) {
 	}
 }
 
+// testFencesOldOwner checks that the owner in term 1 can neither load nor begin again once the
+// owner in term 2 has begun. It then deletes the position document, "@etl/task": the current
+// owner's next batch must fail without being mistaken for fencing, and succeed after another Begin.
 func testFencesOldOwner(db *testDatabase) {
 	t := db.t
 	old, next := db.newOwner(db.newOptions("", "Orders"), 1), db.newOwner(db.newOptions("", "Orders"), 2)
@@ -77,6 +87,13 @@ func testFencesOldOwner(db *testDatabase) {
 	must(t, next.send("three"))
 }
 
+// testRefusesInvalidChanges sends batches that must fail as a whole, so that neither their
+// documents nor their position, "moved", are stored.
+//
+// wantRefused sends a valid change followed by an invalid one, and expects a *load.RefusedError
+// whose text contains want. The error must never blame the valid change; if wantChangeIdentified is
+// set, it must name the invalid one. The ID of 510 bytes exceeds the limit only with the 8 bytes of
+// its derived suffix, "/lines/1".
 func testRefusesInvalidChanges(db *testDatabase) {
 	t := db.t
 	o := db.newOwner(db.newOptions("script", "Orders", "Lines"), 1)
@@ -106,6 +123,9 @@ func testRefusesInvalidChanges(db *testDatabase) {
 	}
 }
 
+// testLostAndErrorResponses lets a proxy drop the response to a batch that was committed, and then
+// respond with the statuses 429 and 400 itself. The first URL of the connection string has no
+// server behind its path, so the destination has to try the second.
 func testLostAndErrorResponses(db *testDatabase) {
 	t := db.t
 	p, options := db.startProxy(), db.newOptions("", "Orders")
@@ -192,6 +212,8 @@ func testCheckReportsProblems(s *testDatabase) {
 	}
 }
 
+// The destination sends its batches to the first node of the database's topology. The test stops
+// that node: the next batch must fail, and succeed on another node after Begin is called again.
 func TestDestination_FailsOverToAnotherNode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts three nodes")

@@ -1,10 +1,15 @@
 // Package rookery is the ETL destination for another Rookery or RavenDB database. It uses only
 // routes that the official clients use.
 //
-// Start at destination.Load (load.go). A batch is one bulk_docs request, whose first command writes
-// the position document on condition that it still has the expected change vector (position.go).
-// render.go and extensions.go build the commands, cleanup.go queries the destination for stale data
-// that the commands must delete, and nodes.go finds a node to connect to.
+// Start at destination.Load (load.go). A batch is one request to the route bulk_docs, whose
+// commands run in one transaction. The first command writes the position document, which holds the
+// transform's progress and its owner's term in the destination database (position.go). That command
+// fails unless the document still has the expected change vector, so a former owner's batch has no
+// effect.
+//
+// render.go and extensions.go build the other commands, and id_scheme.go chooses the IDs of the
+// documents. cleanup.go looks up what the destination already has, so that the commands can delete
+// what the source no longer has. nodes.go finds a node to connect to.
 // docs/adr/0097-etl-sources-and-scripts.md explains the design.
 //
 // While a batch with attachments is being sent, one goroutine writes the request body.

@@ -15,18 +15,24 @@ import (
 
 const collectionMismatch = "DocumentCollectionMismatchException"
 
-// hasErrorType reports whether the type of e is one of names. Like the official clients, it
-// compares only the last segment of the type name.
+// hasErrorType reports whether the exception type in an error response is one of names. Like the
+// official clients, it compares only the last segment of the type name.
+//
+// A *remote.RefusedError is any error response of the destination. A *load.RefusedError is
+// narrower: it blames the documents of the batch.
 func hasErrorType(e *remote.RefusedError, names ...string) bool {
 	return slices.Contains(names, e.Type[strings.LastIndexByte(e.Type, '.')+1:])
 }
 
-// isServerError reports whether err is an error response with one of the given types.
+// hasRemoteErrorType reports whether err is an error response with one of the given types.
 func isServerError(err error, names ...string) bool {
 	refused, ok := errors.AsType[*remote.RefusedError](err)
 	return ok && hasErrorType(refused, names...)
 }
 
+// wrapIfBusy wraps e in a *load.BusyError if its status is 429 or 503, unless the reason is a
+// missing or disabled database, which smaller batches would not help. retryAfter is the Retry-After
+// header, in seconds.
 func wrapIfBusy(e *remote.RefusedError, retryAfter string) error {
 	if e.Status != http.StatusTooManyRequests && e.Status != http.StatusServiceUnavailable ||
 		hasErrorType(e, "DatabaseDoesNotExistException", "DatabaseDisabledException") {
@@ -47,9 +53,9 @@ func isContentError(e *remote.RefusedError) bool {
 
 var entryNumberPattern = regexp.MustCompile(`^entry (\d+) of Commands: `)
 
-// refusedError converts e to a *load.RefusedError. It identifies the change if the server's message
-// has the number of its command. The first command of the request writes the position, and is not
-// in c.list.
+// toLoadRefusal converts e to a *load.RefusedError. It identifies the change if the server's
+// message has the index of the failed command. Command 0 of the request writes the position and is
+// not in c.list, so command n is c.list[n-1].
 func (c *commands) refusedError(e *remote.RefusedError) error {
 	refused := &load.RefusedError{Err: e}
 	if m := entryNumberPattern.FindStringSubmatch(e.Message); m != nil {

@@ -53,7 +53,9 @@ func missingNames[V, T any](names map[string]V, list []T, nameOf func(*T) string
 	return slices.Sorted(maps.Keys(remaining))
 }
 
-// putAttachments writes commands for the attachments that the destination does not already have.
+// putAttachments writes commands for the attachments that the destination does not already have. If
+// existing is nil, the destination's state is unknown, and all are sent. Otherwise putAttachments
+// updates existing.
 func (r *renderer) putAttachments(id, collection string, attachments []load.Attachment, existing *existingDocument) {
 	for _, a := range attachments {
 		if existing != nil {
@@ -69,8 +71,9 @@ func (r *renderer) putAttachments(id, collection string, attachments []load.Atta
 	}
 }
 
-// putCountersAndSeries writes the commands for counters and time series. A series that the
-// destination lacks is sent whole.
+// putCountersAndSeries writes the commands for counters and time series, and updates existing
+// unless it is nil. If existing shows that the destination lacks a series, the series is sent whole
+// (load.Series.Missed).
 func (r *renderer) putCountersAndSeries(
 	id, collection string, counters []load.Counter, series []load.Series, existing *existingDocument,
 ) error {
@@ -93,6 +96,8 @@ func (r *renderer) putCountersAndSeries(
 	return nil
 }
 
+// writeCounters writes one command that sets or deletes the given counters, and updates existing
+// unless it is nil. In an operation of the type Put, Delta is the counter's new value.
 func (r *renderer) writeCounters(id, collection string, counters []load.Counter, existing *existingDocument) {
 	if len(counters) == 0 {
 		return

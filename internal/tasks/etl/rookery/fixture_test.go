@@ -57,7 +57,9 @@ func (td *testDatabase) runCommands(list string) {
 	td.mustRequest(201, "POST", "/bulk_docs", `{"Commands":[`+list+`]}`)
 }
 
-// newOptions returns the options for a transform that reads Orders and loads into td.
+// newOptions returns the options for a transform that reads Orders and loads into td. The script is
+// never run, so any text will do: the destination only checks whether the transform has a script.
+// targets are the collections that the script would name.
 func (td *testDatabase) newOptions(script string, targets ...string) load.Options {
 	pair, err := td.node.Admin.PEM()
 	must(td.t, err)
@@ -70,7 +72,8 @@ func (td *testDatabase) newOptions(script string, targets ...string) load.Option
 	}
 }
 
-// owner is a destination used by the task's owner in one term.
+// owner plays the node that owns an ETL task during one term: it has its own destination, and
+// numbers the batches that it sends.
 type owner struct {
 	load.Destination
 	t          testing.TB
@@ -92,6 +95,8 @@ func (o *owner) begin() load.Resume {
 	return resume
 }
 
+// send renders the changes as one batch, and loads it with the next batch number and the given
+// position.
 func (o *owner) send(position string, changes ...load.Change) error {
 	rendered, err := o.Render(&load.Batch{Changes: changes})
 	if err != nil {
@@ -101,7 +106,9 @@ func (o *owner) send(position string, changes ...load.Change) error {
 	return o.Load(o.t.Context(), rendered, o.checkpoint)
 }
 
-// orderChange returns a change with one row for each target.
+// orderChange returns a change to the document id in Orders that replaces the document's earlier
+// output. The change has one row with the JSON body for each target. body also serves as the change
+// vector, so that different bodies count as different versions.
 func orderChange(id, body string, targets ...string) load.Change {
 	doc, _ := jsondoc.Parse([]byte(body))
 	c := load.Change{ID: id, Collection: "Orders", ChangeVector: body, Replaces: true}
@@ -121,6 +128,9 @@ func (td *testDatabase) wantContents(want ...string) {
 	}
 }
 
+// contents returns one line for each document, sorted, in the form that wantContents describes. It
+// omits the position documents, which are in the collection @etl. A document without a collection
+// has "-" in its place.
 func (td *testDatabase) contents() string {
 	td.t.Helper()
 	var all struct{ Results []map[string]json.RawMessage }
@@ -187,6 +197,8 @@ func (td *testDatabase) startProxy() *proxy {
 	return p
 }
 
+// interceptNext makes intercept handle the next bulk_docs request. intercept may call forward to
+// pass the request on to the node, with the writer that is to receive the node's response.
 func (p *proxy) interceptNext(intercept func(w http.ResponseWriter, forward func(w http.ResponseWriter))) {
 	p.next.Store(&intercept)
 }

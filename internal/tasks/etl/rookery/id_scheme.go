@@ -15,15 +15,19 @@ import (
 const noCollection = docrow.EmptyCollection
 
 // idScheme describes the IDs that a transform can produce. A document that is loaded to its own
-// collection keeps its ID. Documents in other collections get IDs derived from it.
+// collection keeps its ID. Documents in other collections get IDs derived from it: the second
+// document that orders/1 loads to Lines is orders/1/lines/2.
 type idScheme struct {
 	keepsAll        bool     // the script computes its targets or is empty, so IDs may be kept in any collection
 	keptCollections []string // otherwise, the collections in which IDs may be kept
-	// derivedInfixes has, for each collection, the text between the source ID and the number of a
-	// derived document, such as "/lines/".
+	// derivedInfixes has, for each collection that can get derived documents, the text between the
+	// source ID and the number of such a document, such as "/lines/".
 	derivedInfixes []string
 }
 
+// newIDScheme returns the scheme of a transform. A target of its script can keep IDs if the
+// transform also reads that collection, and can get derived IDs if the transform reads any other
+// collection.
 func newIDScheme(o *load.Options) idScheme {
 	scheme := idScheme{keepsAll: o.AnyTarget}
 	for _, target := range o.Targets {
@@ -64,7 +68,8 @@ func derivedID(id string, c *load.Change, collection string, number int) string 
 	return id + "-" + hex.EncodeToString(version[:8])
 }
 
-// idProblem returns the reason why a document cannot be stored under id, or "" if it can.
+// idProblem returns the reason why a document cannot be stored under id, as a phrase that follows
+// "the ID", or "" if it can be stored.
 func idProblem(id string) string {
 	switch {
 	case len(id) > idBytesMax:

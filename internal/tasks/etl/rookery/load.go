@@ -59,7 +59,9 @@ func (d *destination) tryLoad(ctx context.Context, c *commands, checkpoint load.
 // postBatch sends a batch, and records the new change vector of the position document.
 func (d *destination) postBatch(ctx context.Context, node string, prefix []byte, c *commands) error {
 	address := d.url(node, "/bulk_docs")
-	if len(d.nodes) > 1 { // Wait for replicas, so that the node that takes over has the batch.
+	// Wait for the destination's replicas, so that the batch is already there if the task has to
+	// switch to another node.
+	if len(d.nodes) > 1 {
 		address += "?numberOfReplicasToWaitFor=majority&throwOnTimeoutInWaitForReplicas=false&waitForReplicasTimeout=" +
 			waitForReplicasTimeout
 	}
@@ -78,6 +80,8 @@ func (d *destination) postBatch(ctx context.Context, node string, prefix []byte,
 	return cmp.Or(multipartRequest.wait(), err)
 }
 
+// sendBatchRequest sends a bulk_docs request, and sets d.positionVector from the result of its
+// first command.
 func (d *destination) sendBatchRequest(req *http.Request, contentType string) error {
 	resp, err := d.send(req, contentType)
 	if err != nil {

@@ -19,6 +19,8 @@ type multipartBody struct {
 	done        chan error
 }
 
+// startMultipartBody starts the goroutine that writes the body. The caller must call wait when the
+// request has ended.
 func startMultipartBody(commands io.Reader, contents []load.Attachment) *multipartBody {
 	reader, writer := io.Pipe()
 	buffered := bufio.NewWriterSize(writer, 64<<10)

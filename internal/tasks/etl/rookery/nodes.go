@@ -38,9 +38,9 @@ func (d *destination) discover(ctx context.Context) error {
 	return errors.Join(failures...)
 }
 
-// fetchTopology returns the nodes of the database, members first. Every owner of a task uses the
-// first node that responds, so that all owners read and write the same copy of the position. If
-// address uses HTTPS, nodes that do not are omitted.
+// fetchTopology returns the URLs of the database's nodes: first the members of its group, then the
+// others. Every owner of a task uses the first node that responds, so that all owners read and
+// write the same copy of the position. If address uses HTTPS, nodes that do not are omitted.
 func (d *destination) fetchTopology(ctx context.Context, address string) (nodes []string, err error) {
 	var response struct {
 		Nodes []struct{ URL, ServerRole string }
@@ -69,8 +69,9 @@ func (d *destination) fetchTopology(ctx context.Context, address string) (nodes 
 	return nodes, nil
 }
 
-// chooseSingleNode chooses the address for a database with one node. It prefers address, which
-// returned the topology, provided that the database is hosted there.
+// chooseSingleNode chooses the address if the topology has only one node, or no usable one. It
+// prefers address, which returned the topology, provided that the database is hosted there or nodes
+// is empty.
 func (d *destination) chooseSingleNode(ctx context.Context, address string, nodes []string) []string {
 	if len(nodes) == 0 || nodes[0] == address {
 		return []string{address}
@@ -106,6 +107,8 @@ func (d *destination) requestJSON(ctx context.Context, method, address string, b
 	return err
 }
 
+// fetch makes a request, and returns the body of the response. Unlike requestJSON, it sets no
+// timeout of its own.
 func (d *destination) fetch(ctx context.Context, method, address string, body []byte) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(body))
 	if err != nil {

@@ -15,8 +15,9 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/remote"
 )
 
-// position is the document in which the destination stores the progress of a transform. Its format
-// is documented in docs/format/position.md.
+// positionDocument is the document in which the destination stores the progress of a transform.
+// Term, Batch and Position are the Term, Number and Position of the last load.Checkpoint; Source
+// and Transform are only for human readers. The format is documented in docs/format/position.md.
 type position struct {
 	Source    string
 	Transform string
@@ -46,7 +47,8 @@ func (d *destination) readPosition(ctx context.Context, node string) (position, 
 }
 
 // batchPrefix returns the start of a request body, up to and including the command that writes the
-// position. That command fails unless the document has the expected change vector; nil matches any.
+// position. That command fails unless the document has the expected change vector. An empty change
+// vector requires that the document does not exist, and nil matches any.
 func (d *destination) batchPrefix(checkpoint load.Checkpoint, expected *string) []byte {
 	p := position{Source: d.options.Source, Transform: d.options.Transform.Name, Term: checkpoint.Term, Batch: checkpoint.Number, Position: checkpoint.Position}
 	p.Metadata.Collection = docstore.EtlCollection
@@ -87,8 +89,9 @@ func (d *destination) claim(ctx context.Context, node string, term uint64) (stor
 	return stored, err
 }
 
-// conflictError returns the error for a position that did not have the expected change vector:
-// load.ErrFenced if a later term has claimed it.
+// conflictError returns the error for a position document that did not have the expected change
+// vector. It is load.ErrFenced if a later term has claimed the document, and otherwise wraps
+// conflict.
 func (d *destination) conflictError(ctx context.Context, term uint64, conflict error) error {
 	if stored, err := d.readPosition(ctx, d.node); err == nil && stored.Term > term {
 		return load.ErrFenced

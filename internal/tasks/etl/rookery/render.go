@@ -26,7 +26,8 @@ type commands struct {
 }
 
 // command locates one command in commands.text. start is its offset there, and change is the index
-// of its change in the batch.
+// of its change in the batch. kind is its Type, such as PUT, and target its collection; a dry run
+// shows both.
 type command struct {
 	kind, target string
 	start        int
@@ -67,6 +68,8 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	return c, nil
 }
 
+// render builds the commands of b, given what is known of the destination's documents; existing may
+// be nil. It sizes its buffer by allowing 96 bytes for the rest of each command.
 func (d *destination) render(b *load.Batch, existing existingDocuments) (*commands, error) {
 	size := 0
 	for i := range b.Changes {
@@ -94,6 +97,11 @@ func (d *destination) render(b *load.Batch, existing existingDocuments) (*comman
 	return r.commands, nil
 }
 
+// renderChange writes the commands for one change. If the change replaces earlier versions, it
+// first deletes all documents that were derived from the source document. It then writes each row,
+// under the source's ID if the row stays in its collection, and otherwise under a derived ID, which
+// is treated as not existing yet. If a replacing change has no row for the source's ID, that
+// document is deleted. Changes to counters and time series come last.
 func (r *renderer) add(c *load.Change) error {
 	id := c.ID + r.dest.options.Transform.DocumentIDPostfix
 	if c.Replaces {
@@ -148,6 +156,7 @@ func (r *renderer) beginCommand(kind, target, id string) {
 	r.text = jsondoc.AppendString(append(append(append(r.text, `,{"Type":"`...), kind...), `","Id":`...), id)
 }
 
+// delete writes the command that deletes a document, and updates existing unless it is nil.
 func (r *renderer) delete(id, collection string, existing *existingDocument) {
 	r.beginCommand("DELETE", collection, id)
 	if r.text = append(r.text, '}'); existing != nil {
@@ -155,7 +164,7 @@ func (r *renderer) delete(id, collection string, existing *existingDocument) {
 	}
 }
 
-// deleteSourceID deletes the document that has the source's ID. It leaves a document in a
+// deleteUnderSourceID deletes the document that has the source's ID. It leaves a document in a
 // collection that the transform does not write, because that document belongs to another writer.
 func (r *renderer) deleteSourceID(id string, c *load.Change) {
 	r.requiredLookups = append(r.requiredLookups, id)
@@ -168,7 +177,9 @@ func (r *renderer) deleteSourceID(id string, c *load.Change) {
 	}
 }
 
-// putSourceID writes the document that keeps the source's ID.
+// putUnderSourceID writes the document that keeps the source's ID. It first deletes an existing
+// document of another collection, and, if c replaces earlier versions, any stale attachments,
+// counters and time series.
 func (r *renderer) putSourceID(id string, c *load.Change, row *load.Row) error {
 	if len(row.Attachments)+len(row.Series) > 0 {
 		r.requiredLookups = append(r.requiredLookups, id)
@@ -185,6 +196,8 @@ func (r *renderer) putSourceID(id string, c *load.Change, row *load.Row) error {
 	return r.put(id, c.Collection, row, existing)
 }
 
+// put writes the commands for a document and its attachments, counters and time series, and updates
+// existing unless it is nil.
 func (r *renderer) put(id, collection string, row *load.Row, existing *existingDocument) error {
 	if problem := idProblem(id); problem != "" {
 		return &load.RefusedError{Err: fmt.Errorf("the ID %s at the destination %s", strconv.Quote(id[:min(len(id), 100)]), problem)}
@@ -203,7 +216,8 @@ var serverMetadata = []string{
 	`"@collection"`, `"@id"`, `"@change-vector"`, `"@last-modified"`, `"@flags"`, `"@attachments"`, `"@counters"`, `"@timeseries"`,
 }
 
-// appendDocument appends body to dst, with the given collection in its metadata.
+// appendDocument appends body to dst. In the metadata, it omits the properties in serverMetadata,
+// and sets the given collection.
 func appendDocument(dst []byte, body jsondoc.Doc, collection string) []byte {
 	text := body.Text()
 	metadata, ok := body.Root().Field("@metadata")

@@ -7,8 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// WriteBlob writes the content of an attachment for column c to w. If c is not binary, it returns a
-// *RowError with the index row.
+// WriteBlob writes the content of an attachment, which is the value of column c, to w. If c does
+// not have a binary type, it returns a *RowError for rowIndex, the row's index in Statement.Rows.
 func (c Column) WriteBlob(w io.Writer, row int, blob *load.Attachment) error {
 	if c.Kind != Binary {
 		return &RowError{row, fmt.Errorf("column %q cannot take the attachment %q: it needs a binary type", c.Name, blob.Name)}

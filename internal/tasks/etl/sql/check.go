@@ -14,7 +14,8 @@ import (
 // running a statement that matches no row, because only the server knows the combined effect of
 // roles and policies.
 func (d *destination) Check(ctx context.Context) load.Report {
-	// Check a copy of the destination, which has its own session.
+	// Work on a copy of the destination with its own session, so that the session of d is not
+	// disturbed.
 	c := checker{destination: &destination{dialect: d.dialect, catalog: d.catalog, keepCase: d.keepCase, settings: d.settings}}
 	defer c.Close()
 	if err := c.run(ctx); err != nil && c.report.Reachable {
@@ -26,11 +27,14 @@ func (d *destination) Check(ctx context.Context) load.Report {
 	return c.report
 }
 
+// checker holds the state of one call to Check.
 type checker struct {
 	*destination
+	// account is the name of the connected account, in the form that a GRANT statement needs.
 	account string
 	report  load.Report
-	notes   []string
+	// notes collects the sentences that become report.Note.
+	notes []string
 }
 
 func (c *checker) run(ctx context.Context) error {
@@ -76,6 +80,9 @@ func (c *checker) checkPositionTable(ctx context.Context) (bool, error) {
 	})
 }
 
+// checkTable adds to the report whatever the task lacks for t: the table itself, its ID column, or
+// privileges. It adds a note if deletes would scan the table. It returns an error only if the check
+// itself fails.
 func (c *checker) checkTable(ctx context.Context, t *Table) error {
 	_, err := c.describeTable(ctx, t)
 	if missing, ok := errors.AsType[*missingError](err); ok {
@@ -126,6 +133,8 @@ func (c *checker) checkPrivileges(ctx context.Context, t *Table, privileges []pr
 var errRollBack = errors.New("tried")
 
 // isAllowed reports whether the account may run statement. It runs the statement and rolls it back.
+// A failure that the dialect classifies as BadRow counts as allowed, because only Denied means a
+// missing privilege. A failure classified as Unavailable is returned as an error.
 func (c *checker) isAllowed(ctx context.Context, statement string) (bool, error) {
 	err := c.transact(ctx, func() error {
 		_, err := c.session.Exec(ctx, statement)

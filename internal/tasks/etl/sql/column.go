@@ -32,6 +32,10 @@ const (
 )
 
 // Append appends v, which must not be null, in a text form that the server parses for this column.
+// A string is appended without quotes, and is reformatted only for a Date or Timestamp column. For
+// an Integer or Decimal column, a boolean becomes 1 or 0, and a number loses its exponent. Every
+// other value is appended as JSON. Append fails for a number with a fraction in an Integer column,
+// and for an exponent that would expand to too many digits.
 func (c Column) Append(dst []byte, v jsondoc.Value) ([]byte, error) {
 	switch kind := v.Kind(); {
 	case kind == jsondoc.String && (c.Kind == Date || c.Kind == Timestamp):
@@ -50,9 +54,11 @@ func (c Column) Append(dst []byte, v jsondoc.Value) ([]byte, error) {
 	return v.AppendJSON(dst), nil
 }
 
-// appendDate converts a date in the format of documents to a form that all servers parse. The
-// servers would otherwise drop the offset of a time, or reject it. Other strings are passed through
-// for the server to validate.
+// appendDate converts a date that timestamp.Parse accepts to a form that all servers parse. The
+// servers would otherwise drop the zone offset of a time, or reject it. A Date column gets the date
+// as it is written. A Timestamp column gets the time in UTC, without a zone, and with c.Digits
+// fractional digits, but at most the seven that timestamp.Append writes. Other strings are passed
+// through for the server to validate.
 func (c Column) appendDate(dst []byte, text string) []byte {
 	at, err := timestamp.Parse(text)
 	switch {

@@ -8,6 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/sql"
 )
 
+// Each case is a column, a JSON value and the expected text, or "refused" if Append must fail. The
+// buffer starts with ">" to check that Append keeps the buffer's content.
 func TestColumn_FormatsValuesForItsType(t *testing.T) {
 	check := func(c sql.Column, value, want string) {
 		t.Helper()

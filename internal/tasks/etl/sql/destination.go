@@ -9,17 +9,21 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
+// destination is the load.Destination for a relational database.
 type destination struct {
 	dialect  *Dialect
 	catalog  *catalog
 	keepCase bool // keep the case of property names when they are used as column names
+	// task is load.Options.Task, the key of this transform's row in PositionTable.
 	task     string
 	settings *Settings
 
 	// Render, which may run concurrently with Load, does not use the following fields.
 	session          Session // nil if not connected
 	hasPositionTable bool    // Begin has found or created PositionTable
-	position         string  // the position that PositionTable is expected to have
+	// position is the position that this destination last read from or committed to PositionTable.
+	// reconnectIfDropped compares it with the stored one.
+	position string
 }
 
 // New returns a destination for the server that settings describe. It does not connect.
@@ -88,6 +92,8 @@ type timeoutSession struct {
 	timeout time.Duration // 0 means no timeout
 }
 
+// withTimeout calls run with the session's timeout. If the timeout expires, it returns a
+// *load.BusyError, which makes the task send smaller batches.
 func (t timeoutSession) withTimeout(ctx context.Context, run func(context.Context) error) error {
 	if t.timeout == 0 {
 		return run(ctx)

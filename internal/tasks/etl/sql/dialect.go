@@ -15,20 +15,23 @@ type Dialect struct {
 	// Delete returns the statement that deletes the rows of at most IDsMax documents.
 	Delete func(t *Table, ids []string) (text string, args []any)
 	IDsMax int
-	// Insert returns the statement that inserts the rows of s. Unless RowsMax is 0, the rows are
-	// within RowsMax, ParametersMax and StatementBytesMax.
+	// Insert returns the statement that inserts the rows of s. Render splits the rows of a batch so
+	// that a statement stays within RowsMax, ParametersMax and StatementBytesMax. If RowsMax is 0,
+	// none of the three limits applies.
 	Insert                 func(s *Statement) string
 	RowsMax, ParametersMax int
 
+	// Begin, Commit and Rollback are the statements that start and end a transaction.
 	Begin, Commit, Rollback string
-	// CreatePosition creates PositionTable. TryCreatePosition fails whenever CreatePosition would,
-	// but has no effect after a rollback.
+	// CreatePosition is the statement that creates PositionTable. TryCreatePosition is a statement
+	// that fails whenever CreatePosition would, but has no effect after a rollback; Check uses it.
 	CreatePosition, TryCreatePosition string
-	// AddPosition inserts the task's row with term 0, unless the row exists. Its only parameter is
-	// the task.
+	// AddPosition is the statement that inserts the task's row into PositionTable with term 0,
+	// unless the row exists. Its only parameter is the row's key, load.Options.Task.
 	AddPosition string
-	// Evict, which is optional, terminates the transaction that has locked the row of a task
-	// (parameter 1), if the row's term is at most a given term (parameter 2).
+	// Evict, which may be empty, is a statement that terminates the transaction that has locked a
+	// task's row in PositionTable. Parameter 1 is the row's key, and parameter 2 is a term: the
+	// statement has no effect if the row's term is higher.
 	Evict string
 	// NoRows is a suffix that makes a SELECT of constants return no rows.
 	NoRows string
@@ -47,7 +50,9 @@ type Dialect struct {
 	// NonTransactionalEngine, which is optional, returns the name of the table's storage engine if
 	// that engine cannot roll back.
 	NonTransactionalEngine func(ctx context.Context, s Session, t *Table) (engine string, err error)
-	ClassifyError          func(err error) Cause
+	// ClassifyError returns the cause of an error from a Session. It returns Unavailable for every
+	// error that it does not recognize, including errors that do not come from the server.
+	ClassifyError func(err error) Cause
 }
 
 // Session is one connection to a server. Its methods return soon after their context ends.

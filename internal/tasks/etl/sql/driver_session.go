@@ -16,6 +16,7 @@ import (
 // DriverSession is a Session on top of a database/sql driver. Its Insert expects statements built
 // by Statement.InsertValues.
 type DriverSession struct {
+	// Policy decides which addresses the session may connect to.
 	Policy egress.Policy
 	// ValueBytesMax is the server's limit for the size of one parameter, or 0 if there is none.
 	// ValueLimitHint explains to the user how to raise it.
@@ -159,7 +160,9 @@ func (s *DriverSession) argument(row int, c Column, v Value) (_ any, err error) 
 		}
 	case c.Kind == Binary:
 		return text, nil
-	case c.Kind == Integer: // Given a string, a MySQL BIT column would store its bytes.
+	case c.Kind == Integer:
+		// Send a Go integer: given a string, a MySQL BIT column would store the bytes of the
+		// string.
 		if n, err := strconv.ParseInt(string(text), 10, 64); err == nil {
 			return n, nil
 		}

@@ -9,7 +9,7 @@ const (
 	// RowBytesMax limits the size of a row, including its attachments. Rows for MySQL and SQL
 	// Server are held in memory, and PostgreSQL reads each COPY line whole.
 	RowBytesMax = 256 << 20
-	// nameBytesMax limits the length of a column name.
+	// nameBytesMax limits the length of the name of a column, a table or a schema.
 	nameBytesMax = 255
 	// exponentMax limits the exponent of a number that is expanded to plain digits.
 	exponentMax = 400

@@ -67,8 +67,10 @@ func (d *destination) reconnectIfDropped(ctx context.Context) error {
 	return err
 }
 
-// convertError returns a *load.RefusedError if err was caused by the content of documents. s is the
-// statement that failed, or nil if the position update or the commit failed.
+// convertError prepares the error of a batch's transaction for the task. s is the statement that
+// failed, or nil if the failure was outside the batch's statements. A *bookkeepingError and
+// load.ErrFenced are returned unchanged. Any other error gets the name of the failed operation, and
+// becomes a *load.RefusedError if the content of documents caused it.
 func (d *destination) convertError(err error, s *Statement) error {
 	if _, isBookkeeping := errors.AsType[*bookkeepingError](err); isBookkeeping || err == nil || errors.Is(err, load.ErrFenced) {
 		return err
@@ -90,7 +92,8 @@ func (d *destination) convertError(err error, s *Statement) error {
 	return err
 }
 
-// tableSchema holds the columns of a table.
+// tableSchema holds the columns of a table, indexed by Dialect.columnKey, and their names for "did
+// you mean" suggestions.
 type tableSchema struct {
 	byKey map[string]Column
 	names []string
@@ -101,6 +104,8 @@ type missingError struct{ message string }
 
 func (e *missingError) Error() string { return e.message }
 
+// describeTable queries the server for the columns of t. It returns a *missingError if the table or
+// its ID column does not exist.
 func (d *destination) describeTable(ctx context.Context, t *Table) (*tableSchema, error) {
 	columns, err := d.dialect.Columns(ctx, d.session, t)
 	if err != nil {
@@ -121,6 +126,8 @@ func (d *destination) describeTable(ctx context.Context, t *Table) (*tableSchema
 	return schema, nil
 }
 
+// caseHint returns advice to append to the error for a table or column that was not found, if
+// QuoteTables has kept the name from being folded to lower case. Otherwise it returns "".
 func (d *destination) caseHint(name string) string {
 	if !d.keepCase || d.dialect.fold(name) == name {
 		return ""
@@ -128,9 +135,10 @@ func (d *destination) caseHint(name string) string {
 	return " (if its name is in lower case, set QuoteTables to false)"
 }
 
-// resolveColumns returns the columns of each insert statement. It refuses all documents that use a
-// column which their table lacks. It queries the schema for every batch, because tables can be
-// altered at any time.
+// resolveColumns returns, for each of statements, the server's description of the columns that it
+// inserts into; the element for a delete is nil. It refuses all documents that use a column which
+// their table lacks. It queries the schema for every batch, because tables can be altered at any
+// time.
 func (d *destination) resolveColumns(ctx context.Context, statements []*Statement) (_ [][]Column, err error) {
 	all, schemas := make([][]Column, len(statements)), map[*Table]*tableSchema{}
 	var refused refusals
@@ -152,6 +160,7 @@ func (d *destination) resolveColumns(ctx context.Context, statements []*Statemen
 	return all, refused.asError()
 }
 
+// statementColumns looks up each of s.Columns in table, and fails at the first one that is missing.
 func (d *destination) statementColumns(s *Statement, table *tableSchema) ([]Column, error) {
 	columns := make([]Column, len(s.Columns))
 	for i, name := range s.Columns {

@@ -11,9 +11,11 @@ import (
 
 // Table is a table that a task declares.
 type Table struct {
-	Declared   string   // the name as written in the definition
-	Parts      []string // parts of the name as the server stores them; the last is the table name
-	IDColumn   string   // name of the ID column as the server stores it
+	Declared string   // the name as written in the definition
+	Parts    []string // parts of the name as the server stores them; the last is the table name
+	IDColumn string   // name of the ID column as the server stores it
+	// InsertOnly means that rows are never deleted, so the rows of a document's earlier versions
+	// remain.
 	InsertOnly bool
 
 	Quoted, QuotedID string // quoted table and ID column names, for use in statements
@@ -51,7 +53,8 @@ func isValidName(name string) bool {
 	return name != "" && len(name) <= nameBytesMax && utf8.ValidString(name) && !strings.ContainsFunc(name, unicode.IsControl)
 }
 
-// splitName parses a qualified name such as sales.Orders or "my.schema"."Orders".
+// splitName parses a qualified name such as sales.Orders or "my.schema"."Orders". A part without
+// quotes is folded (see fold) unless keepCase is set.
 func (d *Dialect) splitName(name string, keepCase bool) (parts []string, ok bool) {
 	for rest := name; ; {
 		var part string
@@ -108,15 +111,22 @@ func (d *Dialect) parseTable(t etldef.Table, keepCase bool) (*Table, error) {
 
 // catalog holds the tables of a task. It is immutable.
 type catalog struct {
+	// declared has all tables of the task's definition, in its order.
 	declared []*Table
-	byTarget map[string]*Table // by lower-case name; nil for a name that is ambiguous between schemas
-	used     []*Table          // the tables that this transform uses, in the order of the definition
+	// byTarget maps the names by which a script can refer to a table, in lower case, to that table.
+	// Each table is listed under its name as declared, and under its name without the schema. The
+	// entry is nil for a name without a schema that several tables share.
+	byTarget map[string]*Table
+	used     []*Table // the tables that this transform uses, in the order of the definition
 }
 
+// newCatalog parses the tables of the definition, and determines which of them the transform uses:
+// the tables that its script names, or all tables if the script computes names.
 func newCatalog(d *Dialect, o *load.Options) (*catalog, error) {
 	c := &catalog{byTarget: map[string]*Table{}}
 	for _, declared := range o.Definition.Tables {
-		// keep the rows of every revision
+		// A transform that reads revisions keeps the rows of every revision, so its tables are
+		// insert-only.
 		declared.InsertOnlyMode = declared.InsertOnlyMode || o.Transform.Revisions
 		t, err := d.parseTable(declared, o.Definition.QuoteTables)
 		if err != nil {

@@ -12,9 +12,11 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// PositionTable is the table in which the destination stores progress. It has one row for each
-// transform, with the columns task, term, batch and position. Every transaction that writes data
-// holds the lock on that row, which serializes the owners of a task.
+// PositionTable is the table in which the destination stores progress. Each transform of a task has
+// one row, which this package calls the task's row. The column task is the key (load.Options.Task),
+// term is the term of the owner that last claimed the row, batch is the number of that owner's last
+// batch, and position is the position in the change feed after the last batch. Every transaction
+// that writes data holds the lock on that row, which serializes the owners of a task.
 const PositionTable = "rookery_position"
 
 // evictAfter is how long a new owner waits for the previous owner to finish its batch.
@@ -80,7 +82,8 @@ func (d *destination) ensurePositionTable(ctx context.Context) (bool, error) {
 }
 
 // claimOrEvict is like claim, but does not wait forever for an owner that has stalled in a batch.
-// If the dialect supports it, it terminates that owner's transaction after evictAfter.
+// If the dialect supports it, it terminates that owner's transaction after evictAfter. It
+// reconnects first, because interrupting the first claim closes the session.
 func (d *destination) claimOrEvict(ctx context.Context, term uint64) (string, error) {
 	if d.dialect.Evict == "" {
 		return d.claim(ctx, term)
@@ -93,7 +96,8 @@ func (d *destination) claimOrEvict(ctx context.Context, term uint64) (string, er
 	if err := d.connect(ctx); err != nil {
 		return "", err
 	}
-	// If the account lacks the privilege, the claim below just waits.
+	// The error is ignored: if the account may not terminate the other transaction, the claim below
+	// waits for it.
 	_, _ = d.session.Exec(ctx, d.dialect.Evict, d.task, int64(term))
 	return d.claim(ctx, term)
 }
@@ -129,8 +133,10 @@ func (d *destination) readPositionColumn(ctx context.Context, column string) (st
 	return rows[0][0], err
 }
 
-// savePosition updates the task's row. It is the first statement of each batch, and returns
-// load.ErrFenced if a later term has claimed the row.
+// savePosition stores the checkpoint in the task's row, provided that the row still has the
+// checkpoint's term and a lower batch number. It is the first statement of each batch. It returns
+// load.ErrFenced if a later term has claimed the row, and a *bookkeepingError for any other
+// failure. It does nothing if there is no PositionTable.
 func (d *destination) savePosition(ctx context.Context, checkpoint load.Checkpoint) error {
 	if !d.hasPositionTable {
 		return nil
@@ -160,8 +166,12 @@ type bookkeepingError struct{ error }
 
 func (e *bookkeepingError) Unwrap() error { return e.error }
 
-// guarantee returns the delivery guarantee, which depends on what a repeated batch does to the
-// tables. The note explains how to strengthen it.
+// guarantee returns the delivery guarantee, and a note that explains how to strengthen it.
+//
+// The guarantee is ExactlyOnce if the rows of a batch are committed atomically with the position,
+// which needs PositionTable and tables that can roll back. Otherwise a batch may be written twice.
+// That is harmless (Idempotent) if the repeated batch first deletes the rows of its documents, and
+// leaves duplicates (AtLeastOnce) if an affected table is insert-only.
 func (d *destination) guarantee(ctx context.Context, hasPositionTable bool) (_ load.Guarantee, note string, _ error) {
 	var notes []string
 	var unprotected []*Table // tables in which the rows of a batch may remain although the batch is sent again

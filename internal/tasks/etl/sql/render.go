@@ -57,6 +57,7 @@ func (d *destination) Render(b *load.Batch) (load.Rendered, error) {
 	return statements, nil
 }
 
+// renderer distributes the rows of one batch over insert statements.
 type renderer struct {
 	dest   *destination
 	tables map[*Table]*tableInserts
@@ -77,11 +78,14 @@ type tableInserts struct {
 // openInsert is the statement that further rows of the same shape are added to.
 type openInsert struct {
 	*Statement
+	// bytes is the total size of the statement's rows, including their attachments and document
+	// IDs.
 	bytes int64
 }
 
-// add adds a row to an insert statement. If ordered is true, the row is inserted after all earlier
-// rows of its table.
+// add adds a row to an insert statement. Rows are normally grouped by shape, which can reorder
+// them. If ordered is true, as it is for the rows of revisions, the row is inserted after all
+// earlier rows of its table.
 func (r *renderer) add(row Row, ordered bool) (err error) {
 	if r.table == nil || r.target != row.row.Target {
 		if r.table, err = r.dest.catalog.find(row.row.Target); err != nil {
@@ -111,6 +115,7 @@ func (r *renderer) add(row Row, ordered bool) (err error) {
 	return nil
 }
 
+// isFull reports whether one more row of rowBytes would take insert over a limit of the dialect.
 func (r *renderer) isFull(insert *openInsert, rowBytes int64) bool {
 	d, rows := r.dest.dialect, len(insert.Rows)+1
 	return d.RowsMax > 0 && (rows > d.RowsMax || rows*len(insert.Columns) > d.ParametersMax || insert.bytes+rowBytes > StatementBytesMax)
@@ -121,8 +126,9 @@ var (
 	errSurrogate = errors.New("the text has half of a surrogate pair, which is not valid Unicode: check where the script cuts it, or use .toWellFormed()")
 )
 
-// validateRow records the shape of a row and returns its size. It returns an error for a row that
-// no table could store.
+// validateRow sets r.shape to the shape of row, and returns the row's size in bytes, including its
+// attachments. It returns an error for a row that no table could store. The ID column, which the
+// statement adds, counts toward ColumnsMax.
 func (r *renderer) validateRow(row *load.Row) (int64, error) {
 	body, size := row.Body.Root(), int64(len(row.Body.Text()))
 	for _, blob := range row.Blobs {
@@ -155,7 +161,9 @@ func (r *renderer) validateRow(row *load.Row) (int64, error) {
 	return size, nil
 }
 
-// newInsert returns an empty insert statement for rows with the same properties as body.
+// newInsert returns an empty insert statement into r.table for rows with the same properties as
+// body. The first column is the ID column, which always gets the document's ID, so a property with
+// that name is ignored. @metadata is ignored too.
 func (r *renderer) newInsert(body jsondoc.Value) (*Statement, error) {
 	d, t := r.dest.dialect, r.table
 	s := &Statement{Table: t, Columns: []string{t.IDColumn}}

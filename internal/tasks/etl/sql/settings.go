@@ -27,7 +27,8 @@ type Settings struct {
 	ConnectTimeout, CommandTimeout time.Duration // a CommandTimeout of 0 means no timeout
 	TLS                            TLSMode
 	ServerName                     string // name in the server's certificate, if it differs from the host
-	roots                          *x509.CertPool
+	// roots holds the trusted certificate authorities. If it is nil, the system's are used.
+	roots *x509.CertPool
 
 	Values map[Key]string // the values of all keys, including provider-specific ones
 }
@@ -47,10 +48,12 @@ func (a Address) String() string {
 }
 
 // Key identifies a setting of a connection string, which may have several spellings. Its value is
-// the name that error messages use.
+// the name that error messages use. Ignored, File, IntegratedLogin and Unsupported are exceptions:
+// each represents a whole class of settings that are treated alike.
 type Key string
 
-// The keys that all providers share.
+// The keys that all providers share. A provider is a kind of database server, together with the
+// syntax of its connection strings.
 const (
 	Host            Key = "Host"
 	Port            Key = "Port"
@@ -63,12 +66,14 @@ const (
 	SSLMode         Key = "SSL Mode"
 	RootCertificate Key = "Root Certificate"
 
-	Ignored         Key = "ignored"     // tunes a feature that tasks do not use, such as pooling
-	File            Key = "file"        // refers to a file on the node; rejected
-	IntegratedLogin Key = "own login"   // rejected unless its value is false
+	Ignored Key = "ignored" // tunes a feature that tasks do not use, such as pooling
+	File    Key = "file"    // refers to a file on the node; rejected
+	// logs in as the node's operating system account; rejected unless its value is false
+	IntegratedLogin Key = "own login"
 	Unsupported     Key = "unsupported" // rejected unless its value is false
 )
 
+// commonKeys has the spellings that all providers accept, in the format of Syntax.Keys.
 var commonKeys = map[Key]string{
 	Host: "host server datasource address addr networkaddress", Port: "port", Database: "database db dbname initialcatalog",
 	User: "username userid user uid", Password: "password pwd psw", Application: "applicationname app appname",
@@ -80,11 +85,13 @@ var commonKeys = map[Key]string{
 
 // Syntax describes the connection strings of a provider.
 type Syntax struct {
+	// Example is a valid connection string, for use in error messages.
 	Example string
 	Schemes []string // URL schemes
 	// Keys has the spellings of each key in addition to the common spellings, separated by spaces
 	// and normalized like connection.Pair.Name.
 	Keys map[Key]string
+	// Port is the default port.
 	Port uint16
 	// NeedsDatabase means that accounts have no default database.
 	NeedsDatabase bool
@@ -135,6 +142,8 @@ func (syn *Syntax) Parse(o load.Options) (*Settings, error) {
 var ErrNeedsTLS = connection.Invalidf("ConnectionString turns TLS off, but the database is encrypted: turn it " +
 	"on, or set AllowEtlOnNonEncryptedChannel for the task")
 
+// parsePairs splits a connection string into keys and values. The string is either a list such as
+// "Host=db;User=etl", or a URL such as "postgres://etl:password@db1,db2/dw?sslmode=require".
 func (syn *Syntax) parsePairs(text string) ([]connection.Pair, error) {
 	scheme, rest, isURL := strings.Cut(text, "://")
 	if !isURL || strings.ContainsAny(scheme, "=;") {
@@ -170,6 +179,8 @@ func (syn *Syntax) parsePairs(text string) ([]connection.Pair, error) {
 	return pairs, nil
 }
 
+// resolveKeys returns the value of each Key that pairs set; a later pair overrides an earlier one.
+// It rejects unknown keys, and settings that a task cannot use.
 func (syn *Syntax) resolveKeys(pairs []connection.Pair) (map[Key]string, error) {
 	keysByName, values := map[string]Key{}, map[Key]string{}
 	for _, keys := range []map[Key]string{commonKeys, syn.Keys} {
@@ -217,8 +228,9 @@ func IsFalse(value string) bool {
 	return slices.Contains([]string{"", "false", "no", "0"}, strings.ToLower(value))
 }
 
-// Choose looks up the value of key in choices, ignoring case, "-" and "_". The entry "" is the
-// default. advice lists the valid values for the error message.
+// Choose returns the entry of choices for the value that s has for key. It ignores case,
+// whitespace, "-" and "_" in the value. The entry "" is the default. advice lists the valid values
+// for the error message.
 func Choose[T any](s *Settings, key Key, advice string, choices map[string]T) (T, error) {
 	choice, ok := choices[connection.Pair{Key: s.Values[key]}.Name()]
 	if !ok {
@@ -236,13 +248,17 @@ func (s *Settings) parseTimeouts() error {
 			return connection.Invalidf("%s must be a number of seconds, 65535 at most", key)
 		case key == CommandTimeout:
 			s.CommandTimeout = time.Duration(seconds) * time.Second
-		case seconds > 0: // 0, which means no timeout to other clients, keeps the default; the task retries anyway
+		case seconds > 0:
+			// Other clients take a connect timeout of 0 to mean "wait forever". Here 0 keeps the
+			// default, because the task retries anyway.
 			s.ConnectTimeout = time.Duration(seconds) * time.Second
 		}
 	}
 	return nil
 }
 
+// parseRootCertificate replaces s.roots with the PEM certificates that the connection string
+// contains, if any. The value "system" leaves s.roots unchanged.
 func (s *Settings) parseRootCertificate() error {
 	if s.Values[RootCertificate] == "" || s.Values[RootCertificate] == "system" {
 		return nil

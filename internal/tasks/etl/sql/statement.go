@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// Statement deletes rows from a table, or inserts rows that all have the same columns.
+// Statement deletes rows from a table, or inserts rows that all have the same columns. It is a
+// delete if Rows is nil.
 type Statement struct {
 	Table *Table
 	Text  string
@@ -22,10 +23,11 @@ type Statement struct {
 	propertyIndexes []int  // for each of Columns[1:], the index of its property in the body of a row
 }
 
-// Row is a row to insert, with the document that produced it.
+// Row is a row to insert. ID is the ID of the document that produced it, and becomes the value of
+// the ID column.
 type Row struct {
 	ID string
-	// change is the index of the row's change in the batch.
+	// changeIndex is the index of the row's change in the batch.
 	change int
 	row    *load.Row
 }
@@ -51,7 +53,7 @@ func (s *Statement) Value(row, column int) Value {
 // IsNull reports whether the value is written as NULL.
 func (v Value) IsNull() bool { return v.Blob == nil && v.Value.IsNull() }
 
-// Into returns the quoted table name followed by the column list.
+// Into returns the target of an INSERT or COPY: the quoted table name followed by the column list.
 func (s *Statement) Into() string { return s.Table.Quoted + " (" + s.quotedColumns + ")" }
 
 // InsertValues returns a multi-row INSERT. Nulls are written as literals: a parameter would need a

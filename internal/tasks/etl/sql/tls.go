@@ -19,6 +19,8 @@ const (
 )
 
 // TLSConfig returns the TLS configuration for connecting to host, or nil if TLS is disabled.
+// Package tls cannot verify a certificate chain without also verifying the host name, so for
+// VerifyCA the built-in check is turned off, and VerifyConnection verifies the chain.
 func (s *Settings) TLSConfig(host string) *tls.Config {
 	if s.TLS == Disable {
 		return nil

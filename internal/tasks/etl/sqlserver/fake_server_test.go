@@ -19,8 +19,10 @@ type reply struct {
 
 var le = binary.LittleEndian
 
-// serve implements enough of TDS 7.4 ([MS-TDS]) for a login without TLS, SQL batches, and calls of
-// sp_executesql. It runs no SQL: it passes each statement, with its parameters, to respond.
+// serve implements enough of TDS 7.4 ([MS-TDS], the protocol of SQL Server) for a login without
+// TLS, SQL batches, and calls of sp_executesql. It runs no SQL: it passes each statement to
+// respond, and sends the reply as one packet of type 4 (tabular result). A statement with
+// parameters is passed as "statement <- value value ...".
 func serve(conn net.Conn, respond func(statement string) reply) {
 	defer conn.Close()
 	for {
@@ -40,7 +42,7 @@ func serve(conn net.Conn, respond func(statement string) reply) {
 		switch header[0] {
 		case 18: // PRELOGIN: version 16.0, no encryption
 			out = []byte{0, 0, 11, 0, 6, 1, 0, 17, 0, 1, 255, 16, 0, 0, 0, 0, 0, 2}
-		case 16: // LOGIN7
+		case 16: // LOGIN7: accept any login with a LOGINACK token (0xad), followed by an empty reply
 			out = reply{}.appendTo([]byte{0xad, 12, 0, 1, 0x74, 0, 0, 4, 1, 'x', 0, 16, 0, 0, 0})
 		case 1: // SQL batch; skip its headers
 			out = respond(decodeUTF16(message[le.Uint32(message):])).appendTo(nil)
@@ -54,9 +56,11 @@ func serve(conn net.Conn, respond func(statement string) reply) {
 	}
 }
 
-// decodeParameters decodes the parameters of an RPC as text. The first value is the statement;
-// later strings are quoted, and binary values are in hex. The TDS types are 0x26 (integer) and 0xe7
-// (nvarchar); a size of 0xffff means that the value comes in chunks.
+// decodeParameters decodes the parameters of a call of sp_executesql as text. The first value is
+// the statement, the second declares the types of its parameters, and the others are those
+// parameters. Strings after the first are quoted, and binary values are in hex. The TDS types are
+// 0x26 (integer) and 0xe7 (nvarchar); any other type is read as binary. A size of 0xffff means that
+// the value comes in chunks, after its total length in 8 bytes.
 func decodeParameters(b []byte) (values []string) {
 	take := func(n int) []byte {
 		taken := b[:n]
@@ -96,7 +100,8 @@ func decodeParameters(b []byte) (values []string) {
 }
 
 // appendTo appends the reply as TDS tokens: 0x81 (column metadata), 0xd1 (row), 0xaa (error) and
-// 0xfd (done).
+// 0xfd (done). An error has state 1, severity 16, the message "no" and line number 1, and sets the
+// status of the done token to 0x02.
 func (r reply) appendTo(out []byte) []byte {
 	if len(r.rows) > 0 {
 		out = le.AppendUint16(append(out, 0x81), uint16(len(r.rows[0])))

@@ -19,8 +19,9 @@ import (
 const createPosition = "CREATE TABLE " + sql.PositionTable + " (task nvarchar(128) COLLATE Latin1_General_BIN2 NOT NULL PRIMARY KEY, " +
 	"term bigint NOT NULL, batch bigint NOT NULL, position nvarchar(max) NOT NULL)"
 
-// sessionSetup makes the server report row counts, which fencing needs, reject values that it would
-// otherwise truncate, and roll back at the first error.
+// sessionSetup makes the server report row counts, reject values that it would otherwise truncate,
+// and roll back at the first error. Row counts are needed because an owner learns that it has been
+// fenced when its update of the position matches no row.
 const sessionSetup = "SET NOCOUNT OFF; SET ANSI_WARNINGS ON; SET XACT_ABORT ON; SET IMPLICIT_TRANSACTIONS OFF; SET TEXTSIZE 2147483647"
 
 func placeholder(n int) string { return "@p" + strconv.Itoa(n) }
@@ -65,8 +66,9 @@ func deleteRows(t *sql.Table, ids []string, recompile bool) (string, []any) {
 	return text, args
 }
 
-// dialer dials through the session. It has a HostName method, because the driver then leaves name
-// resolution to the dialer, and so to the egress policy.
+// dialer opens the driver's sockets through the session, which applies the egress policy. The
+// driver does not resolve host names itself if its dialer has a HostName method, so that method
+// ensures that the policy resolves them.
 type dialer struct {
 	*sql.DriverSession
 	host string
@@ -74,6 +76,8 @@ type dialer struct {
 
 func (d dialer) HostName() string { return d.host }
 
+// connect opens a session with the server at address. A DialTimeout of -1 turns off the driver's
+// own timeout, so that only ctx limits the attempt.
 func connect(ctx context.Context, policy egress.Policy, s *sql.Settings, address sql.Address) (sql.Session, error) {
 	config := msdsn.Config{
 		Host: address.Host, Port: uint64(address.Port), Instance: address.Instance, Protocols: []string{"tcp"},
@@ -128,7 +132,9 @@ func hasIDIndex(ctx context.Context, s sql.Session, t *sql.Table) (bool, error) 
 	return len(rows) > 0, err
 }
 
-// Error numbers, as listed in sys.messages.
+// Error numbers, as listed in sys.messages. deniedErrors report a missing permission on an object
+// (229), on a column (230), to create a table (262) and on a schema (2760). badRowErrors are caused
+// by the values in a row.
 var (
 	deniedErrors = []int32{229, 230, 262, 2760}
 	badRowErrors = []int32{
@@ -145,6 +151,9 @@ var (
 // firstUserError is the first error number for THROW and RAISERROR.
 const firstUserError = 50000
 
+// classifyError implements sql.Dialect.ClassifyError. The server may report several errors for one
+// statement, and the first one that is recognized decides. An error that a trigger raises itself
+// (see firstUserError) counts as a rejection of the row.
 func classifyError(err error) sql.Cause {
 	e, ok := errors.AsType[mssql.Error](err)
 	if !ok {

@@ -27,7 +27,10 @@ func TestRender_MatchesGolden(t *testing.T) {
 	sqltest.WantGolden(t, New, sqltest.Options(baseConnectionString), *update)
 }
 
-// The three cases exceed the limits on rows, parameters and bytes of a statement, in that order.
+// Each case is a row, the number of its copies in the batch, and the expected number of INSERT
+// statements. The three cases exceed the limits on rows, parameters and bytes of a statement, in
+// that order. "(@p" occurs once in each inserted row and once in each DELETE, so its count shows
+// that no row was lost.
 func TestRender_RespectsServerLimits(t *testing.T) {
 	check := func(row string, count, want int) {
 		t.Helper()
@@ -76,6 +79,12 @@ type fakeServer struct {
 	received []string
 }
 
+// newFakeServer returns a fake server and a destination that connects to it through an in-memory
+// pipe. extraSettings is appended to the connection string, and the task has only the table Orders.
+//
+// The initial replies describe the columns of any table, a task row with the position "stored" and
+// term 8, and the server's version and account. Any other statement affects one row and returns no
+// rows.
 func newFakeServer(t *testing.T, extraSettings string) (*fakeServer, load.Destination) {
 	t.Helper()
 	s := &fakeServer{replies: map[string]reply{
@@ -127,6 +136,13 @@ func (s *fakeServer) setReply(prefix string, r reply) (seen []string) {
 	return seen
 }
 
+// The comparison skips the first two statements of Load, which test the connection and read the
+// table's columns.
+//
+// The server errors that blame a row are 2628 (string too long), 515 (null not allowed) and 50000
+// (raised by a trigger). 1205 (deadlock), 208 (no such table) and 229 (permission denied) do not.
+// Finally, the update of the position matches no row, and the fake server reports term 8 to this
+// owner of term 7.
 func TestLoad_SendsStatementsAndClassifiesErrors(t *testing.T) {
 	s, d := newFakeServer(t, "Encrypt=False")
 	if resume, err := d.Begin(t.Context(), 7); err != nil || resume != (load.Resume{Position: "stored", Guarantee: load.ExactlyOnce}) {

@@ -19,7 +19,7 @@ const (
 	strict = "strict" // value of Encrypt: use TLS from the first byte
 )
 
-// syntax describes the connection strings of SqlClient.
+// syntax describes the connection strings of SqlClient, the .NET client library for SQL Server.
 var syntax = sql.Syntax{
 	Example: "Server=db.example.com,1433;Database=dw;User ID=etl;Password=...",
 	Schemes: []string{"sqlserver", "mssql"},
@@ -40,6 +40,7 @@ var syntax = sql.Syntax{
 	},
 }
 
+// parseHosts sets s.Hosts to the server, followed by its failover partner if there is one.
 func parseHosts(s *sql.Settings) error {
 	for _, key := range []sql.Key{sql.Host, failoverPartner} {
 		if s.Values[key] == "" {
@@ -54,7 +55,9 @@ func parseHosts(s *sql.Settings) error {
 	return nil
 }
 
-// parseDataSource parses [tcp:]host[\instance][,port].
+// parseDataSource parses [tcp:]host[\instance][,port]. portSetting, the value of the connection
+// string's Port key, applies if text has no port. The instance name is used only if neither gives a
+// port.
 func parseDataSource(text, port string) (sql.Address, error) {
 	switch protocol, rest, _ := strings.Cut(text, ":"); strings.ToLower(protocol) {
 	case "tcp":
@@ -74,10 +77,15 @@ func parseDataSource(text, port string) (sql.Address, error) {
 	return a, err
 }
 
+// parseTLS sets s.TLS and s.ServerName as SqlClient would interpret the settings: Encrypt=True
+// verifies the server's certificate unless TrustServerCertificate is set, and Encrypt=Strict always
+// verifies it. parseTLS also converts the value of Encrypt to lower case, so that connect can
+// compare it with the constant strict.
 func parseTLS(s *sql.Settings, o *load.Options) (err error) {
 	defaultMode := sql.VerifyFull
 	if strings.EqualFold(o.Connection.FactoryName, "System.Data.SqlClient") && !o.RequireTLS {
-		defaultMode = sql.Prefer // the default of that provider
+		// Unlike its successor, Microsoft.Data.SqlClient, this library does not encrypt by default.
+		defaultMode = sql.Prefer
 	}
 	s.TLS, err = sql.Choose(s, encrypt, "True, False or Strict", map[string]sql.TLSMode{
 		"": defaultMode, "true": sql.VerifyFull, "yes": sql.VerifyFull, "mandatory": sql.VerifyFull, strict: sql.VerifyFull,

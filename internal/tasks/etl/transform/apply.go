@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// Result is the output of a transform for one row. It does not share memory with the transaction.
+// Result is the output of a transform for one feed row. It does not share memory with the
+// transaction.
 type Result struct {
 	Change load.Change
 	Output []string // lines written by console.log and output
@@ -24,7 +25,7 @@ type Result struct {
 	Bytes  int      // approximate number of bytes to send, including attachments
 }
 
-// run holds the state for transforming one row.
+// run holds the state for transforming one feed row.
 type run struct {
 	transformer *Transformer
 	ctx         context.Context //nolint:containedctx // a run is one call of Apply
@@ -36,13 +37,16 @@ type run struct {
 	inBehavior       bool     // a behavior function is running
 	computedTargets  []string // targets whose names the script computed; numbered after Transformer.targets
 	loadedExtensions []loadedExtension
-	bodyBytes        int
-	loadedEntries    int // number of time series entries that the script has loaded
+	// bodyBytes is the total size of the JSON bodies of the output rows.
+	bodyBytes     int
+	loadedEntries int // number of time series entries that the script has loaded
 
 	scratch
 }
 
-// scratch holds the buffers that are reused from one run to the next.
+// scratch holds the buffers that are reused from one run to the next. The body of an output row is
+// assembled in text and parsed into parsed, before it is copied into the row. Apply does not keep
+// buffers that have grown unusually large.
 type scratch struct {
 	parser jsondoc.Parser
 	parsed []byte
@@ -84,9 +88,10 @@ func (t *Transformer) Apply(ctx context.Context, db *database.DB, tx storage.Tx,
 	return out, err
 }
 
-// ApplyDocument is like Apply for a document that is not stored. text is JSON with the ID and the
-// collection in @metadata. If they are missing, the document gets a made-up ID and the transform's
-// first collection. The document is skipped if the transform does not read its collection.
+// ApplyDocument is like Apply for a document that is not stored or, if deleted is set, for its
+// deletion. text is JSON with the ID and the collection in @metadata. If they are missing, the
+// document gets a made-up ID and the transform's first collection. Its change vector is always made
+// up. The document is skipped if the transform does not read its collection.
 func (t *Transformer) ApplyDocument(ctx context.Context, db *database.DB, tx storage.Tx, text []byte, deleted bool) (Result, error) {
 	doc, err := jsondoc.Parse(text)
 	if err != nil {
@@ -128,6 +133,8 @@ func toStoredForm(doc jsondoc.Doc, collection string) (_ jsondoc.Doc, err error)
 	return jsondoc.Set(doc, []string{docrow.MetadataName, docrow.CollectionName}, jsondoc.AppendString(nil, collection))
 }
 
+// applyDelete builds the change for a deleted document: a change without rows that replaces the
+// document's earlier output. If that output is to be kept, there is nothing to send.
 func (r *run) applyDelete() (err error) {
 	if r.transformer.sendsDeletes() {
 		r.out.Change.Replaces, err = r.wantsDelete()
@@ -136,6 +143,8 @@ func (r *run) applyDelete() (err error) {
 	return err
 }
 
+// applyDocument builds the change for a version of a document. A change without rows is still sent
+// if it has to delete the document's earlier output.
 func (r *run) applyDocument() (err error) {
 	change := &r.out.Change
 	// Queue and OLAP destinations only append, so a new version replaces nothing there.
@@ -154,7 +163,7 @@ func (r *run) applyDocument() (err error) {
 	return err
 }
 
-// buildRows fills r.rows from the document.
+// buildRows fills r.outputRows from the document.
 func (r *run) buildRows() error {
 	if r.transformer.program == nil {
 		return r.addRow(r.row.Collection, r.row.Data)
@@ -166,7 +175,8 @@ func (r *run) buildRows() error {
 	return err
 }
 
-// runScript runs the program on the document, and returns the program's return value.
+// runScript runs the program on the document, and returns the program's return value. Math.random
+// is seeded from the feed row, so that a repeated run on the same row gives the same output.
 func (r *run) runScript(in script.Input) ([]byte, error) {
 	in.Document, in.ID, in.Host, in.Limits, in.Background = r.row.Data, r.row.ID, r, scriptLimits, true
 	in.UndefinedAsNull, in.PreserveNumberText, in.Seed = r.transformer.undefinedIsNull(), true, uint64(r.row.LastModified.UnixNano())^uint64(r.row.Etag)

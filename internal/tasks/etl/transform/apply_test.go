@@ -10,6 +10,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/etldef"
 )
 
+// Each case runs a script on Orders/1. The expected result is either a change in the notation of
+// describe (see fixture_test.go), or the type and text of an error.
 func TestApply_BuildsRowsAndReportsScriptErrors(t *testing.T) {
 	s := newSourceDB(t)
 	s.put("companies/1", "Companies", `"Name":"Acme"`)
@@ -51,6 +53,11 @@ func TestApply_BuildsRowsAndReportsScriptErrors(t *testing.T) {
 	}
 }
 
+// The function for Orders keeps the earlier output of the document "kept", both when it is written
+// and when it is deleted. Quotes fall to the function for all collections, which deletes output
+// only when the document is deleted. The Kafka task sends no deletes, and first reads when all
+// documents are gone, so it sends nothing. A task for all documents skips the system collection
+// @etl.
 func TestApply_SendsDeletesAsBehaviorsSelect(t *testing.T) {
 	s := newSourceDB(t)
 	twoCollections := etldef.Transform{Collections: []string{"Orders", "Quotes", "orders"}, Script: `loadToOrders({});

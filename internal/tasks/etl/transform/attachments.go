@@ -11,7 +11,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// attachments returns the attachments of the row.
+// attachments returns the attachments of the document that is being transformed.
 func (r *run) attachments() (all []load.Attachment, err error) {
 	if r.row.Extensions.Attachments == nil {
 		return nil, nil
@@ -25,7 +25,8 @@ func (r *run) attachments() (all []load.Attachment, err error) {
 	return all, err
 }
 
-// attachment returns the row's attachment with the given name, or nil if there is none.
+// attachment returns the document's attachment with the given name, ignoring case, or nil if there
+// is none.
 func (r *run) attachment(name string) (*load.Attachment, error) {
 	all, err := r.attachments()
 	for i := range all {
@@ -36,6 +37,8 @@ func (r *run) attachment(name string) (*load.Attachment, error) {
 	return nil, err
 }
 
+// openContent opens the content of an attachment. It runs when the batch is sent, by which time the
+// attachment may have been replaced or deleted; it then returns load.ErrChanged.
 func openContent(db *database.DB, hash blob.Hash) (io.ReadCloser, error) {
 	c, err := db.OpenContent(hash)
 	if _, isMissing := errors.AsType[*blob.MissingError](err); isMissing {

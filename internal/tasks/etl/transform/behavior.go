@@ -21,6 +21,8 @@ const (
 	seriesBehavior  = "loadTimeSeries"
 )
 
+// behaviorNamePattern matches names such as deleteDocumentsBehavior and
+// loadCountersOfOrdersBehavior. It captures the kind and the optional collection.
 var behaviorNamePattern = regexp.MustCompile(`^(` + deleteBehavior + `|` + counterBehavior + `|` + seriesBehavior + `)(?:Of(.+))?Behavior$`)
 
 // behavior is a behavior function of the script. It is identified by its index in
@@ -30,6 +32,12 @@ type behavior struct {
 	collection string // empty for all collections
 }
 
+// resolveBehaviors validates the script's behavior functions, and records them in t.behaviors and
+// info.behaviors, in the same order.
+//
+// It also rejects two mistakes that would otherwise be silently ignored. One is a misspelled
+// behavior function: its name ends in "Behavior" but does not match the pattern, and occurs nowhere
+// else in the script. The other is a correct name that is not declared as a top-level function.
 func (t *Transformer) resolveBehaviors(info *scriptInfo) error {
 	for _, function := range info.functions {
 		m := behaviorNamePattern.FindStringSubmatch(function.Text)
@@ -56,6 +64,7 @@ func (t *Transformer) resolveBehaviors(info *scriptInfo) error {
 	return nil
 }
 
+// checkBehavior returns an error if this task would never call the behavior function b.
 func (t *Transformer) checkBehavior(function javascript.Token, b behavior) error {
 	isCollection := func(name string) bool { return strings.EqualFold(name, b.collection) }
 	switch {
@@ -97,9 +106,11 @@ func (t *Transformer) hasBehavior(kind string) bool {
 
 var trueDoc, _ = jsondoc.Parse([]byte("true"))
 
-// callBehavior calls a behavior function. The arguments are the document ID, the collection if the
-// function is for all collections, and lastArg, which is JSON. If the script has no such function,
-// callBehavior returns JSON true if defaultResult is set, and null otherwise.
+// callBehavior calls the behavior function of a kind for the document's collection. The arguments
+// are the document ID, the collection if the function is for all collections, and lastArg, which is
+// JSON. It runs the program with {"f": index of the function, "a": arguments}, which the prologue
+// (see wrap.go) turns into the call. If the script has no such function, callBehavior returns JSON
+// true if defaultResult is set, and null otherwise.
 func (r *run) callBehavior(kind string, lastArg []byte, defaultResult bool) (jsondoc.Value, error) {
 	index := r.transformer.findBehavior(kind, r.row.Collection)
 	if index < 0 && defaultResult {
@@ -140,13 +151,17 @@ func (r *run) wantsDelete() (bool, error) {
 	return isTruthy(result), err
 }
 
+// wantsCounter reports whether the document's counter with the given name is to be sent. Without a
+// script, all counters are sent; with a script, only the counters that a behavior function selects.
 func (r *run) wantsCounter(name string) (bool, error) {
 	result, err := r.callBehavior(counterBehavior, jsondoc.AppendString(nil, name), r.transformer.program == nil)
 	return isTruthy(result), err
 }
 
-// wantedSeriesRange returns the time range of a series to send. ok is false if the series is not
-// sent.
+// wantedSeriesRange returns the time range to send of the document's series with the given name. ok
+// is false if the series is not sent. Without a script, all series are sent whole. With a script, a
+// behavior function must select the series, by returning either true or an object with the dates
+// "from" and "to".
 func (r *run) wantedSeriesRange(name string) (wanted timeRange, ok bool, err error) {
 	result, err := r.callBehavior(seriesBehavior, jsondoc.AppendString(nil, name), r.transformer.program == nil)
 	if err != nil || !isTruthy(result) {

@@ -17,7 +17,11 @@ import (
 )
 
 var (
-	addFunctions  = []string{"addAttachment", "addCounter", "addTimeSeries"}
+	// addFunctions are the methods of the value that loadTo returns, which add an extension to its
+	// row.
+	addFunctions = []string{"addAttachment", "addCounter", "addTimeSeries"}
+	// readFunctions are the functions that read the extensions of the document that is being
+	// transformed.
 	readFunctions = []string{
 		"getAttachments", "hasAttachment", "loadAttachment", "getCounters", "hasCounter", "loadCounter", "getTimeSeries",
 		"hasTimeSeries", "loadTimeSeries",
@@ -53,6 +57,12 @@ func didYouMean(word string, candidates ...string) string {
 }
 
 // checkFunctions rejects calls to functions that do not exist or are not available to this task.
+//
+// The first loop rejects the names in typeFunctions that belong to another type of ETL. Normally
+// only a call counts as a use, and only if the script does not define the name itself. There are
+// two exceptions. $customPartitionValue is a variable, so any mention counts. The addFunctions are
+// methods, whose calls info.calls does not record, so any mention counts unless the script may
+// define the name. The second loop checks all other calls.
 func (t *Transformer) checkFunctions(info *scriptInfo) error {
 	for _, name := range slices.Sorted(maps.Keys(typeFunctions)) {
 		isCalled := slices.ContainsFunc(info.calls, func(c javascript.Token) bool { return c.Text == name }) ||

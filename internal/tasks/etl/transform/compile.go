@@ -13,8 +13,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/feed"
 )
 
-// allPositionsBytes is the space that the positions of all transforms of a task may use together.
-// The rest of the task's progress record is for the status of each transform.
+// allPositionsBytes is the space that the encoded change feed positions of all transforms of a task
+// may use together. The rest of the task's progress record is for the status of each transform.
 const allPositionsBytes = 40 << 10
 
 // Transformer is a compiled transform.
@@ -23,13 +23,18 @@ type Transformer struct {
 	def       etldef.Definition
 	transform etldef.Transform
 
-	program    *script.Program // nil if there is no script and documents are sent unchanged
-	fastPath   []fastLoad      // the script's statements, if they can run without the engine
-	rewritten  script.RewrittenSource
-	targets    []string
+	program  *script.Program // nil if there is no script and documents are sent unchanged
+	fastPath []fastLoad      // the script's statements, if they can run without the engine
+	// rewritten is the script with the optional chains that wrap has inserted. It maps the
+	// positions in errors back to the original text.
+	rewritten script.RewrittenSource
+	// targets lists the targets that are known before the script runs.
+	targets []string
+	// anyTarget is set if there may be other targets: the script computes names, or there is no
+	// script and the transform reads all collections.
 	anyTarget  bool
 	behaviors  []behavior
-	hasMarkers bool // rows may contain marker objects; see marker
+	hasMarkers bool // output rows may contain marker objects (see the variable marker)
 
 	runs sync.Pool // pool of *run
 }
@@ -88,6 +93,7 @@ func (t *Transformer) prepareWithoutScript() error {
 	return nil
 }
 
+// isRaven reports whether the destination is a document database: Rookery or RavenDB.
 func (t *Transformer) isRaven() bool { return t.def.EtlType == connection.Raven }
 
 func (t *Transformer) listsCollection(collection string) bool {
@@ -100,7 +106,8 @@ func (t *Transformer) sendsDeletes() bool {
 	case connection.Queue:
 		return slices.ContainsFunc(t.def.Queues, func(q etldef.Queue) bool { return q.SendDeletes })
 	default:
-		// Other destinations keep the rows of revisions as a history, even of deleted documents.
+		// If the transform reads revisions, every destination but a document database keeps their
+		// rows as a history, even after the document is deleted.
 		return t.isRaven() || !t.transform.Revisions
 	}
 }

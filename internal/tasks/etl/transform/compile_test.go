@@ -42,7 +42,8 @@ func TestCompile_RejectsInvalidScripts(t *testing.T) {
 }
 
 // Each expected string lists the targets that the script names, followed by whether the script may
-// compute other targets at run time.
+// compute other targets at run time. In the RabbitMQ case, "[]" is a list with one empty name,
+// which means the default exchange.
 func TestCompile_FindsTargets(t *testing.T) {
 	wantTargets := func(def etldef.Definition, source, want string) {
 		t.Helper()

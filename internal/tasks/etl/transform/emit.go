@@ -13,7 +13,7 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// functions.js passes these numbers to Emit to set properties of the previous row. All other
+// functions.js passes these numbers to Emit to set a property of the last output row. All other
 // numbers identify targets.
 const (
 	emitPartitions = -1
@@ -24,8 +24,9 @@ const (
 // nullPartition is the partition value that readers of Hive-style directories interpret as null.
 const nullPartition = "__HIVE_DEFAULT_PARTITION__"
 
-// Emit receives the output of loadTo. number is either the index of a target, in which case text is
-// a new row, or one of the emit constants.
+// Emit receives the output of loadTo. If number is the index of a target, text is the JSON body of
+// a new row. If number is one of the constants above, text is the JSON value of that property of
+// the last row.
 func (r *run) Emit(number int, text []byte) (err error) {
 	if r.inBehavior {
 		return errorf("a behavior function cannot call loadTo")
@@ -56,7 +57,8 @@ func (r *run) Emit(number int, text []byte) (err error) {
 	return errorf("$emit() is not for scripts")
 }
 
-// addRow adds a row with a copy of body.
+// addRow adds an output row with a copy of body, in which markers and metadata are treated as
+// rewriteBody describes. It enforces the limits on the output for one document.
 func (r *run) addRow(target string, body jsondoc.Doc) (err error) {
 	if kind := body.Root().Kind(); kind != jsondoc.Object {
 		return errorf("loadTo() takes an object, not %s", withArticle(kind))
@@ -87,7 +89,9 @@ func (r *run) addRow(target string, body jsondoc.Doc) (err error) {
 	return nil
 }
 
-// sourceIDRow returns the row that keeps the ID of the source document, or nil.
+// sourceIDRow returns the output row whose target is the source document's own collection, or nil.
+// A document database stores that row under the source document's ID, and all other rows under
+// derived IDs.
 func (r *run) sourceIDRow() *load.Row {
 	for i := range r.rows {
 		if strings.EqualFold(r.rows[i].Target, r.row.Collection) {
@@ -120,6 +124,8 @@ func scalarString(v jsondoc.Value) (text string, ok bool) {
 	}
 }
 
+// setPartitions sets row.Partitions from levels, a JSON array with one [name, value] pair for each
+// level of the folder hierarchy.
 func setPartitions(row *load.Row, levels jsondoc.Value) error {
 	for level := range levels.Items() {
 		if level.Len() != 2 {
@@ -136,6 +142,8 @@ func setPartitions(row *load.Row, levels jsondoc.Value) error {
 	return nil
 }
 
+// attributeNames lists the message attributes that a script can set. setAttributes relies on the
+// order: the string attributes come first, in the order of its variable fields, and Time is last.
 var attributeNames = []string{"Id", "Type", "Source", "PartitionKey", "DataSchema", "Subject", "Time"}
 
 func setAttributes(a *load.Attributes, attributes jsondoc.Value) (err error) {

@@ -15,9 +15,10 @@ import (
 // entryBytes is the approximate JSON size of a time series entry or a counter.
 const entryBytes = 64
 
-// addExtensions adds attachments, counters and time series to the row that keeps the document's ID:
-// all of them if there is no script, and otherwise only the counters and time series that a
-// behavior function selects.
+// addExtensions adds attachments, counters and time series to the output row that keeps the
+// document's ID: all of them if there is no script, and otherwise only the counters and time series
+// that a behavior function selects. A revision gets no counters or time series. addExtensions then
+// adds the size of the extensions of all output rows to r.out.Bytes.
 func (r *run) addExtensions() (err error) {
 	if row := r.sourceIDRow(); row != nil && r.row.Extensions.Flags() != 0 {
 		if r.transformer.program == nil {
@@ -65,8 +66,8 @@ func (r *run) addCounters(row *load.Row) error {
 }
 
 // addSeries adds the wanted series without their entries, which the feed delivers as separate
-// changes. A destination that lacks a series can fetch them through Series.Missed. The exception is
-// a row that was read again, for a retry or a dry run: its series are sent whole.
+// changes. A destination that lacks a series can fetch the entries through Series.Missed. The
+// exception is a feed row that was read again, for a retry or a dry run: its series are sent whole.
 func (r *run) addSeries(row *load.Row) error {
 	for record, err := range r.db.Store().SeriesRecords(r.tx, r.row.ID) {
 		if err != nil {
@@ -92,7 +93,11 @@ func (r *run) addSeries(row *load.Row) error {
 }
 
 // applyExtensionChange builds the change for counters or a time series that changed independently
-// of their document.
+// of their document. Such a change applies to the document with the same ID at the destination, so
+// nothing is sent if the script never loads to the document's own collection.
+//
+// If the document's own feed row is still to come, the destination may lack the document, so the
+// change includes it. If the script filters the document out, nothing is sent.
 func (r *run) applyExtensionChange() error {
 	change, part := &r.out.Change, r.row.ExtensionChange
 	r.out.Skip = true
@@ -129,6 +134,10 @@ func (r *run) applyExtensionChange() error {
 	return nil
 }
 
+// addChangedSeries adds to the change the current entries of the changed time series, in the part
+// of the changed range that is wanted. If entries may have been deleted, the destination is to
+// clear that part first. The feed has the name of the series in lower case, so the original
+// spelling is looked up.
 func (r *run) addChangedSeries() error {
 	part, store := r.row.ExtensionChange, r.db.Store()
 	s := load.Series{Name: part.Series}
@@ -169,9 +178,9 @@ func backfillFunc(db *database.DB, id, name string, wanted timeRange, etag int64
 
 func (r timeRange) toRange() load.Range { return load.Range{From: r.from.Time(), To: r.to.Time()} }
 
-// counter returns the row's counter with the given name, or nil if there is none. For a revision it
-// returns the value stored in the revision, whose metadata has an object of values instead of an
-// array of names.
+// counter returns the document's counter with the given name, or nil if there is none. For a
+// revision it returns the value stored in the revision, whose metadata has an object of values
+// instead of an array of names.
 func (r *run) counter(name string) (*load.Counter, error) {
 	if stored := r.row.Extensions.Counters; len(stored) == 0 {
 		return nil, nil
@@ -191,8 +200,8 @@ func (r *run) counter(name string) (*load.Counter, error) {
 	return &load.Counter{Name: c.Name, Value: c.Total}, nil
 }
 
-// series returns the entries within bounds of the row's time series with the given name, or nil if
-// there is no such series.
+// series returns the entries within bounds of the document's time series with the given name, or
+// nil if there is no such series.
 func (r *run) series(name string, bounds timeRange) (*load.Series, error) {
 	_, record, ok, err := r.db.Store().Series(r.tx, r.row.ID, name)
 	if err != nil || !ok {
@@ -206,8 +215,9 @@ func (r *run) series(name string, bounds timeRange) (*load.Series, error) {
 	return s, err
 }
 
-// readEntries reads the entries of a series within bounds. For an incremental series it returns the
-// sums.
+// readEntries reads the entries of a series within bounds. For an incremental series it returns one
+// entry for each timestamp, with the sum of its increments. It fails if there are more than
+// entriesMax entries.
 func readEntries(tx storage.Tx, store *bundle.Store, id, name string, bounds timeRange) (entries []load.Entry, err error) {
 	view, _, ok, err := store.StoredSeries(tx, id, name)
 	if err != nil || !ok || bounds.from > bounds.to {

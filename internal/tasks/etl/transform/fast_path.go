@@ -19,12 +19,14 @@ type fastLoad struct {
 	columns []fastColumn // nil if the statement loads the whole document
 }
 
+// fastColumn is one property of the object literal in a loadTo statement.
 type fastColumn struct {
 	name []byte   // JSON-encoded, including the colon
-	path []string // property path from this; nil for the document ID
+	path []string // ["a", "b"] for this.a.b; nil for id(this)
 }
 
-// inheritedProperties are the properties that every JavaScript object has.
+// inheritedProperties are the properties that every JavaScript object has. A script that names one
+// needs the engine, because the document's JSON does not contain them.
 var inheritedProperties = strings.Fields("constructor toString toLocaleString valueOf hasOwnProperty isPrototypeOf propertyIsEnumerable __proto__")
 
 // tokenStream holds the tokens of a script that have not been parsed yet.
@@ -65,6 +67,9 @@ func parseFastPath(source string) (loads []fastLoad) {
 	return loads
 }
 
+// parseLoad parses loadToName(value) or loadTo('Name', value). The value must be the keyword
+// "this", or a non-empty object literal without duplicate names whose properties parseColumn
+// accepts.
 func (ts *tokenStream) parseLoad() (statement fastLoad, ok bool) {
 	name, _ := ts.acceptText(javascript.Name)
 	if statement.target, ok = strings.CutPrefix(name, loadPrefix); !ok || !ts.accept("(") {
@@ -91,6 +96,8 @@ func (ts *tokenStream) parseLoad() (statement fastLoad, ok bool) {
 	return statement, len(statement.columns) > 0 && ts.accept("}", ")")
 }
 
+// parseColumn parses a property of the form name: id(this) or name: this.a.b, with a path of any
+// length. The name may be quoted.
 func (ts *tokenStream) parseColumn() (c fastColumn, ok bool) {
 	name, ok := ts.acceptText(javascript.Name)
 	if !ok {
@@ -111,8 +118,9 @@ func (ts *tokenStream) parseColumn() (c fastColumn, ok bool) {
 	return c, ok && len(c.path) > 0
 }
 
-// runFastPath fills r.rows without the engine. It returns false, and adds no rows, if the engine
-// has to run instead. That includes errors, because only the engine can report their position.
+// runFastPath fills r.outputRows without the engine. It returns false, and adds no rows, if the
+// engine has to run instead. That includes errors, because only the engine can report their
+// position.
 func (r *run) runFastPath() bool {
 	for i := range r.transformer.fastPath {
 		statement := &r.transformer.fastPath[i]
@@ -129,15 +137,16 @@ func (r *run) runFastPath() bool {
 	return true
 }
 
-// project builds an object with the given columns. The result points into scratch memory.
+// project builds an object with the given columns. The result points into scratch memory. ok is
+// false if the engine has to evaluate the columns.
 func (r *run) project(columns []fastColumn) (_ jsondoc.Doc, ok bool) {
 	text, root := append(r.text[:0], '{'), r.row.Data.Root()
 	for i := range columns {
 		c := &columns[i]
 		v, exists := root, true
 		for _, name := range c.path {
-			// Leave other kinds of values to the engine: they have built-in properties, such as
-			// length.
+			// Only the engine can read a property of a value that is neither an object nor null:
+			// such values have built-in properties, such as length.
 			if kind := v.Kind(); kind != jsondoc.Object && kind != jsondoc.Null {
 				return nil, false
 			}

@@ -97,8 +97,9 @@ func (s sourceDB) newTask(def etldef.Definition, t etldef.Transform) *testTask {
 	return &testTask{Transformer: compiled, db: s, cursor: cursor}
 }
 
-// wantChanges transforms the rows since the previous call, and compares the results to lines, one
-// for each change.
+// wantChanges transforms the feed rows since the previous call, and compares the results to lines.
+// There is one line for each change, as describe formats it, or for each error, with its type and
+// text. Results with nothing to send have no line.
 func (tt *testTask) wantChanges(lines ...string) {
 	t := tt.db.t
 	t.Helper()
@@ -120,8 +121,16 @@ func (tt *testTask) wantChanges(lines ...string) {
 	}
 }
 
-// describe formats a change. The prefix is "-" for a delete, "=" for a change that replaces earlier
-// rows, and "+" otherwise.
+// describe formats a change as a prefix, the document ID, and Target{body} for each row. The prefix
+// is "-" for a delete, "=" for a change that replaces earlier rows, and "+" otherwise. A row is
+// followed by whichever of these it has:
+//   - "blob property=attachment" for each blob
+//   - its column types, its partitions and its routing key
+//   - its message attributes, as "ID|Type|PartitionKey|year"
+//   - "file name:size" for each attachment
+//   - its counters and time series, as describeExtensions formats them
+//
+// The counters and time series of the change itself come last.
 func describe(c *load.Change) string {
 	text := map[[2]bool]string{{true, true}: "-", {false, true}: "=", {false, false}: "+"}[[2]bool{c.Deleted, c.Replaces}] + c.ID
 	for _, row := range c.Rows {
@@ -145,6 +154,9 @@ func describe(c *load.Change) string {
 	return text + describeExtensions(c.Counters, c.Series)
 }
 
+// describeExtensions formats a counter as "name=value", or as "no name" if it is deleted. It
+// formats a series as "name([values][values]...)", with "cleared" before the entries if the series
+// has deleted ranges.
 func describeExtensions(counters []load.Counter, series []load.Series) (text string) {
 	for _, c := range counters {
 		text += " " + map[bool]string{false: fmt.Sprintf("%s=%d", c.Name, c.Value), true: "no " + c.Name}[c.Deleted]

@@ -46,7 +46,8 @@ var nullDoc, _ = jsondoc.Parse([]byte("null"))
 // nullValue returns JSON null together with err, which may be nil.
 func nullValue(err error) (script.Value, error) { return script.Value{Doc: nullDoc}, err }
 
-// Call runs a host function for the script.
+// Call runs a host function for the script. Only functions.js calls "target", which returns the
+// number of a computed target, and "lastRow", which returns the index of the last output row.
 func (r *run) Call(_ context.Context, name string, args []script.Value) (script.Value, error) {
 	c := hostCall{name, args}
 	switch name {
@@ -105,8 +106,10 @@ func (r *run) computedTarget(name string) (script.Value, error) {
 	return numberValue(int64(len(r.transformer.targets) + i))
 }
 
-// callDocumentFunction implements the functions that take any document ID. For the document being
-// transformed they use the version in the row, except load, which always reads the database.
+// callDocumentFunction implements the functions that take any document ID: load(),
+// noTracking.load(), getMetadata(), lastModified() and counter(). For the document that is being
+// transformed, getMetadata() and lastModified() use the version in the feed row, which may be a
+// revision. The load functions always read the database.
 func (r *run) callDocumentFunction(c hostCall) (_ script.Value, err error) {
 	id, store := c.arg(0).Str(), r.db.Store()
 	doc, ok, isLoad := r.row.Document, !r.row.Deleted, strings.HasSuffix(c.name, "load")
@@ -140,7 +143,11 @@ func metadataValue(doc *docstore.Document) (script.Value, error) {
 }
 
 // callExtensionFunction implements the functions that take the name of an attachment, a counter or
-// a time series. hasTimeSeries reads an empty time range, because it needs no entries.
+// a time series. hasTimeSeries() reads an empty time range, because it needs no entries.
+//
+// loadAttachment() returns a marker object (see loadedExtension). So do loadCounter() and
+// loadTimeSeries() if the destination is a document database, where the script may pass the result
+// to addCounter() or addTimeSeries(). For other destinations they return the plain value.
 func (r *run) callExtensionFunction(c hostCall) (script.Value, error) {
 	name, err := c.stringArg(0)
 	if err != nil {
@@ -176,7 +183,9 @@ func (r *run) callExtensionFunction(c hostCall) (script.Value, error) {
 }
 
 // callAddFunction implements addAttachment, addCounter and addTimeSeries. The arguments are the
-// index of the row, an optional new name, and the loaded extension or null.
+// index of the output row, an optional new name, and the marker of the loaded extension; null adds
+// nothing. If the change replaces earlier output, the first series that is added under a name also
+// deletes all entries that the destination has for it.
 func (r *run) callAddFunction(c hostCall) (err error) {
 	i, ok := c.arg(0).Int64()
 	if !ok || i < 0 || i >= int64(len(r.rows)) || len(c.args) < 2 || len(c.args) > 3 {

@@ -12,9 +12,10 @@ const (
 	// because no write waits for the script.
 	stepsMax = 1_000_000
 	timeMax  = 10 * time.Second
-	// callsMax limits the calls that read the database, such as load.
+	// hostCallsMax limits the calls of host functions in one run, such as load(). The rows that
+	// loadTo emits count toward rowsMax instead.
 	callsMax = 16 << 10
-	// rowsMax and rowBytesMax limit the output for one document: the number of loadTo calls, and
+	// rowsMax and outputBytesMax limit the output for one document: the number of loadTo calls, and
 	// the total size of their JSON.
 	rowsMax     = 64 << 10
 	rowBytesMax = 64 << 20

@@ -13,9 +13,13 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/etl/load"
 )
 
-// loadedExtension is the result of loadAttachment, loadCounter or loadTimeSeries. Exactly one field
-// is set. The script holds a marker object, whose marker property is an index into
-// run.loadedExtensions.
+// loadedExtension is the result of loadAttachment, loadCounter or loadTimeSeries. One field is set,
+// or none if the extension does not exist. The script never gets the extension itself, but a marker
+// object {<marker>: i}, where <marker> is the property name in the variable marker, and i is an
+// index into run.loadedExtensions.
+//
+// varchar() and nvarchar() return a second kind of marker object: {<marker>: "varchar", Value:
+// value, Size: size}.
 type loadedExtension struct {
 	attachment *load.Attachment
 	counter    *load.Counter
@@ -115,6 +119,9 @@ func (r *run) appendResolved(dst []byte, v jsondoc.Value) (_ []byte, err error) 
 	return append(dst, raw[len(raw)-1]), nil
 }
 
+// appendMarker appends the JSON that the marker object v represents: an attachment's content in
+// base64, a counter's value, the entries of a time series, or the value that was passed to
+// varchar() or nvarchar().
 func (r *run) appendMarker(dst []byte, v jsondoc.Value) ([]byte, error) {
 	if len(dst) > rowBytesMax {
 		return dst, errorf("a document can become at most %d MiB of JSON", rowBytesMax>>20)

@@ -16,9 +16,11 @@ type scriptInfo struct {
 	uses  map[string]int              // number of occurrences of each name
 	// maybeDefined has the names that occur other than as the callee of a call, so the script may
 	// define them.
-	maybeDefined   map[string]bool
-	calls          []javascript.Token // function calls, excluding method calls
-	loaders        []string           // names such as loadToOrders
+	maybeDefined map[string]bool
+	calls        []javascript.Token // function calls, excluding method calls
+	loaders      []string           // names such as loadToOrders
+	// targets lists the targets that the script names literally, as in loadToOrders or
+	// loadTo('Orders', ...).
 	targets        []target
 	computedTarget *javascript.Token  // a loadTo whose target is not a literal
 	functions      []javascript.Token // names of the functions that the script declares at the top level
@@ -31,6 +33,8 @@ type target struct {
 	token javascript.Token
 }
 
+// scanScript collects the names that source uses. A name that starts with loadTo counts as a use of
+// a target unless it is a property name, or the script declares it, as in function loadToBoth(o).
 func scanScript(source string) *scriptInfo {
 	info := &scriptInfo{first: map[string]javascript.Token{}, uses: map[string]int{}, maybeDefined: map[string]bool{}}
 	tokens := javascript.Tokens(source)
@@ -59,7 +63,8 @@ func scanScript(source string) *scriptInfo {
 			if before.Text == "function" && depths[i] == 0 {
 				info.functions = append(info.functions, t)
 			}
-		case tokenAt(i+1).Is("(") && !tokenAt(closers[i+1]+1).Is("{"): // If a brace follows, this is a method definition.
+		case tokenAt(i+1).Is("(") && !tokenAt(closers[i+1]+1).Is("{"):
+			// If a brace follows, this is a method definition.
 			info.calls = append(info.calls, t)
 		default:
 			info.maybeDefined[t.Text] = true
@@ -94,7 +99,9 @@ func matchBrackets(tokens []javascript.Token) (closers, depths []int) {
 }
 
 // addLoad records the name t, which starts with loadTo. The other arguments are the three tokens
-// that follow it.
+// that follow it. A name such as loadToOrders contains its target. For loadTo itself, the target is
+// known only if the first argument is a single string literal without escapes; otherwise it counts
+// as computed.
 func (s *scriptInfo) addLoad(t, open, argument, after javascript.Token) {
 	isQuoted := argument.Kind == javascript.String || argument.Kind == javascript.Template && argument.EndsValue
 	switch {

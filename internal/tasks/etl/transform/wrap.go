@@ -21,8 +21,10 @@ var functionsSource string
 // document has it.
 var marker = "$" + rand.Text()
 
-// prologue returns the single line that precedes the script. It makes the script the body of a
-// function. If the function's argument selects a behavior function, it calls that instead of
+// prologue returns the single line that precedes the script. The line defines the constants that
+// functions.js needs, the functions of functions.js, and one function for each name such as
+// loadToOrders. It ends by opening a function whose body is the script. If that function's argument
+// selects a behavior function (see run.callBehavior), it calls the behavior function instead of
 // running the script.
 func (t *Transformer) prologue(info *scriptInfo) string {
 	var b strings.Builder
@@ -77,7 +79,8 @@ func (t *Transformer) wrap(info *scriptInfo) (err error) {
 var framePositionPattern = regexp.MustCompile(`script:(\d+):(\d+)`)
 
 // convertError converts the error of a run to an *Error if the script or the document caused it. It
-// also returns the script's output up to the failure.
+// also returns the script's output up to the failure. The position of a thrown error is taken from
+// the innermost stack frame in the user's script; frames on line 1 belong to the prologue.
 func (t *Transformer) convertError(err error) (output []string, _ error) {
 	if thrown, ok := errors.AsType[*script.ScriptError](err); ok {
 		e := &Error{Message: thrown.Msg}

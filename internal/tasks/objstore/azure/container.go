@@ -38,14 +38,14 @@ func New(session *objstore.Session) *Container {
 	}
 }
 
-// sender sends requests without an http.Client, which would follow redirects and put the URL, with
-// its token, into errors.
+// sender sends the SDK's requests without an http.Client, which would follow redirects, and would
+// put the URL, including its SAS token, into errors.
 type sender struct{ http.RoundTripper }
 
 func (s sender) Do(req *http.Request) (*http.Response, error) { return s.RoundTrip(req) }
 
 // cachedClient returns the client for s. It creates a new one if the settings have changed, as they
-// do when credentials are renewed.
+// do when credentials are renewed. The client makes no retries of its own (MaxRetries is -1).
 func (c *Container) cachedClient(s objstore.AzureSettings) (*container.Client, error) {
 	c.clientMu.Lock()
 	defer c.clientMu.Unlock()
@@ -70,6 +70,9 @@ func (c *Container) cachedClient(s objstore.AzureSettings) (*container.Client, e
 	return c.client, nil
 }
 
+// do calls request with a client that has the current credentials, and converts its error. action
+// and name describe the request to convertError; name is empty if the request is not about one
+// file.
 func (c *Container) do(ctx context.Context, action, name string, request func(*container.Client) error) error {
 	return c.session.Do(ctx, func(d objstore.Destination) error {
 		client, err := c.cachedClient(*d.Azure)
@@ -83,6 +86,7 @@ func (c *Container) do(ctx context.Context, action, name string, request func(*c
 	})
 }
 
+// doBlob is like do, but passes the client of the named blob.
 func (c *Container) doBlob(ctx context.Context, action, name string, request func(*blockblob.Client) error) error {
 	return c.do(ctx, action, name, func(client *container.Client) error { return request(client.NewBlockBlobClient(c.prefix + name)) })
 }
@@ -102,7 +106,9 @@ func (c *Container) Get(ctx context.Context, name string, from, length int64) (i
 	}
 	options := &blob.DownloadStreamOptions{Range: blob.HTTPRange{Offset: from}}
 	if length >= 0 {
-		options.Range.Count = max(length, 1) // a Count of 0 would mean the whole blob
+		// A Count of 0 would mean the rest of the blob. For a length of 0, RangeReader drops the
+		// extra byte.
+		options.Range.Count = max(length, 1)
 	}
 	var resp blob.DownloadStreamResponse
 	err := c.doBlob(ctx, "read", name, func(b *blockblob.Client) (err error) {
@@ -150,8 +156,9 @@ func (c *Container) List(ctx context.Context, prefix string) iter.Seq2[objstore.
 	}
 }
 
-// Remove deletes a blob. It checks for a lock itself, because in a versioned container Azure would
-// hide a locked blob instead of refusing.
+// Remove deletes a blob. It checks for an immutability policy or a legal hold itself. In a
+// container with versioning, Azure would accept the deletion of such a blob and keep it only as a
+// previous version, which List and Get do not see.
 func (c *Container) Remove(ctx context.Context, name string) error {
 	if err := objstore.CheckName(name); err != nil {
 		return err

@@ -12,14 +12,17 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore/transport"
 )
 
-// These errors do not leave the package. They are InvalidErrors so that they are not retried.
+// convertError returns these errors, and Put and Get handle them, so they do not leave the package.
+// errNameTaken makes Put compare the content with the existing blob. errBeyondEnd makes Get return
+// an empty reader. They are InvalidErrors so that they are not retried.
 var (
 	errNameTaken = objstore.Invalidf("the name is taken")
 	errBeyondEnd = objstore.Invalidf("the range starts beyond the end of the file")
 )
 
-// convertError converts an SDK error to an error of package objstore. It keeps only the status and
-// code of a response, because the rest may echo the token.
+// convertError converts an SDK error to an error of package objstore, or to a plain error if the
+// request should be retried. It keeps only the status and code of a response, because the rest may
+// echo the SAS token.
 func (c *Container) convertError(action, name string, err error) error {
 	respErr, ok := errors.AsType[*azcore.ResponseError](err)
 	if !ok {
@@ -45,6 +48,7 @@ func (c *Container) convertError(action, name string, err error) error {
 	return &objstore.RefusedError{Location: c.Location(), Action: action, Name: name, Reason: summary + ". " + advice(action, respErr)}
 }
 
+// advice returns a sentence that explains to the user what to do about a refused request.
 func advice(action string, respErr *azcore.ResponseError) string {
 	switch code := respErr.ErrorCode; {
 	case code == "ContainerNotFound":

@@ -15,16 +15,17 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// Put uploads a blob. It first checks whether the name exists, because with a token that may only
-// create blobs, Azure would refuse the upload without saying that the name is taken.
+// Put uploads a blob, on the condition that it does not exist yet. It also checks for the name
+// first, because with a SAS token that may only create blobs, Azure would refuse the upload without
+// saying that the name is taken. keepUntil is rounded up to a whole second.
 func (c *Container) Put(ctx context.Context, name string, content objstore.Content, keepUntil time.Time) error {
 	if err := objstore.CheckName(name); err != nil {
 		return err
 	}
 	_, err := c.stat(ctx, "write", name)
 	_, missing := errors.AsType[*objstore.MissingError](err)
-	// Credentials that may not check for the name may still be allowed to upload. If the upload is
-	// refused too, its response gives the reason.
+	// Credentials that lack the permission to check for the name may still have the permission to
+	// upload. If the upload is refused too, its response gives the reason.
 	_, refused := errors.AsType[*objstore.RefusedError](err)
 	options := blockblob.CommitBlockListOptions{
 		AccessConditions: &blob.AccessConditions{
@@ -50,6 +51,8 @@ func (c *Container) Put(ctx context.Context, name string, content objstore.Conte
 	return err
 }
 
+// putSingle uploads a blob in one request. It takes the access conditions and the immutability
+// policy from options, which Put builds for both kinds of upload.
 func (c *Container) putSingle(ctx context.Context, name string, part objstore.Part, options blockblob.CommitBlockListOptions) error {
 	md5, err := part.MD5()
 	if err != nil {
@@ -64,10 +67,15 @@ func (c *Container) putSingle(ctx context.Context, name string, part objstore.Pa
 	})
 }
 
+// putBlocks uploads each part of content as an uncommitted block, and then creates the blob by
+// committing the list of blocks.
 func (c *Container) putBlocks(ctx context.Context, name string, content objstore.Content, options blockblob.CommitBlockListOptions) error {
 	parts := content.Parts(c.session.PartBytes)
 	ids := make([]string, len(parts))
-	for i := range ids { // all uploads to a name share its blocks, so different content needs different block IDs
+	// All uploads to one name share that blob's uncommitted blocks, so different content needs
+	// different block IDs. An ID consists of the start of the content's hash, the number of parts,
+	// and the index of the part.
+	for i := range ids {
 		ids[i] = base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "%x-%05d-%05d", content.SHA256[:12], len(parts), i))
 	}
 	err := c.session.SendParts(ctx, parts, func(ctx context.Context, p objstore.Part, md5 []byte) error {

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore/sftp"
 )
 
-// Connect returns the S3, Azure or SFTP target for a session. It is an objstore.Connector.
+// Connect returns the S3, Azure or SFTP target for a session. It is an objstore.Connector. The
+// target opens no network connection until it is first used.
 func Connect(_ context.Context, session *objstore.Session) (objstore.Target, error) {
 	switch session.Destination.Kind() {
 	case objstore.S3:

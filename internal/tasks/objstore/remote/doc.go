@@ -1,5 +1,7 @@
-// Package remote connects to remote backup targets. Start at Connect.
+// Package remote creates the remote backup targets: S3, Azure and SFTP. Start at Connect.
 //
-// Their client libraries are large. Only programs import this package, and pass Connect down, so
-// that the server's packages and their tests compile without those libraries.
+// The client libraries of these targets are large. Only the packages that assemble a server (the
+// rookery command and the root package) import this one, and they pass Connect on through
+// objstore.Options. The server's other packages and their tests therefore compile without those
+// libraries.
 package remote

@@ -26,7 +26,8 @@ type Bucket struct {
 	session      *objstore.Session
 	transport    *transport.Transport
 	name, prefix string
-	// unconditional is set once the server has reported that it does not support If-None-Match.
+	// lacksConditionalPut is set once the server has reported that it does not support
+	// If-None-Match. Later uploads then omit that header.
 	unconditional atomic.Bool
 
 	clientMu sync.Mutex
@@ -41,7 +42,8 @@ func New(session *objstore.Session) *Bucket {
 }
 
 // cachedClient returns the client for s. It creates a new one if the settings have changed, as they
-// do when credentials are renewed.
+// do when credentials are renewed. The client makes no retries of its own: MaxRetries counts the
+// first attempt too.
 func (b *Bucket) cachedClient(s objstore.S3Settings) (*minio.Core, error) {
 	b.clientMu.Lock()
 	defer b.clientMu.Unlock()
@@ -66,7 +68,9 @@ func (b *Bucket) cachedClient(s objstore.S3Settings) (*minio.Core, error) {
 	return b.client, nil
 }
 
-// do makes a request for a file, or for the bucket if name is empty.
+// do calls request with a client that has the current credentials, and converts its error. action
+// and name describe the request to convertError; name is empty if the request is about the bucket
+// rather than one file.
 func (b *Bucket) do(ctx context.Context, action, name string, request func(*minio.Core) error) error {
 	return b.session.Do(ctx, func(d objstore.Destination) error {
 		client, err := b.cachedClient(*d.S3)
@@ -88,7 +92,8 @@ func (b *Bucket) stat(ctx context.Context, action, name string) (info minio.Obje
 	return info, err
 }
 
-// Get downloads a byte range of an object.
+// Get downloads a byte range of an object. HTTP cannot express an empty range, so for a length of 0
+// Get requests one byte, which RangeReader drops.
 func (b *Bucket) Get(ctx context.Context, name string, from, length int64) (io.ReadCloser, error) {
 	if err := objstore.CheckRange(name, from, length); err != nil {
 		return nil, err
@@ -127,7 +132,8 @@ func (b *Bucket) List(ctx context.Context, prefix string) iter.Seq2[objstore.Obj
 				}
 				options.StartAfter = o.Key // resume here if the request is repeated with renewed credentials
 				name, hasPrefix := strings.CutPrefix(o.Key, b.prefix)
-				// web consoles represent folders as empty objects
+				// Skip keys that end in "/": web consoles create such empty objects to represent
+				// folders.
 				if hasPrefix && !strings.HasSuffix(o.Key, "/") && !yield(objstore.Object{Name: name, Size: o.Size}, nil) {
 					return nil
 				}
@@ -140,8 +146,9 @@ func (b *Bucket) List(ctx context.Context, prefix string) iter.Seq2[objstore.Obj
 	}
 }
 
-// Remove deletes an object. In a versioned bucket it deletes the version, because a plain delete
-// would free no space, and would hide a locked file.
+// Remove deletes an object. In a versioned bucket it deletes the object's current version. A delete
+// without a version would only add a delete marker, which frees no space, and which makes even a
+// locked file invisible to List and Get.
 func (b *Bucket) Remove(ctx context.Context, name string) error {
 	if err := objstore.CheckName(name); err != nil {
 		return err

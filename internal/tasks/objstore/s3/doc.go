@@ -1,6 +1,6 @@
 // Package s3 implements a backup target in a bucket of Amazon S3 or a compatible service. Start at
 // New.
 //
-// It makes individual requests with minio-go, using only the credentials of the definition. Package
-// objstore handles retries.
+// It uses the low-level API of minio-go, and turns off that library's retries, because package
+// objstore handles them. It authenticates only with the credentials of the backup definition.
 package s3

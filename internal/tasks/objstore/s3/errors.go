@@ -12,20 +12,25 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore/transport"
 )
 
-// These errors do not leave the package. They are InvalidErrors so that they are not retried.
+// convertError returns these errors, and its callers handle them, so they do not leave the package.
+// errNameTaken means that the object exists already, or that the multipart upload no longer exists;
+// Put then compares the content with the existing object. errBeyondEnd makes Get return an empty
+// reader. They are InvalidErrors so that they are not retried.
 var (
 	errNameTaken = objstore.Invalidf("the name is taken, or the upload is over")
 	errBeyondEnd = objstore.Invalidf("the range starts beyond the end of the file")
 )
 
-// convertError converts a minio-go error to an error of package objstore.
+// convertError converts a minio-go error to an error of package objstore, or to a plain error if
+// the request should be retried.
 func (b *Bucket) convertError(action, name string, err error) error {
 	respErr, ok := errors.AsType[minio.ErrorResponse](err)
 	if !ok {
 		return transport.ConvertError(err)
 	}
 	summary := fmt.Sprintf("%s (%.200s)", respErr.Code, strings.TrimSuffix(strings.Join(strings.Fields(respErr.Message), " "), "."))
-	// not an S3 error response, so the message is an arbitrary error page
+	// If the response is not an S3 error document, Code is empty or holds an HTTP status line such
+	// as "502 Bad Gateway". Message is then an arbitrary error page, so omit it.
 	if respErr.Code == "" || strings.Contains(respErr.Code, " ") {
 		summary = fmt.Sprintf("HTTP status %d", respErr.StatusCode)
 	}
@@ -49,6 +54,7 @@ func (b *Bucket) convertError(action, name string, err error) error {
 	return &objstore.RefusedError{Location: b.Location(), Action: action, Name: name, Reason: summary + ". " + advice(action, respErr)}
 }
 
+// advice returns a sentence that explains to the user what to do about a refused request.
 func advice(action string, respErr minio.ErrorResponse) string {
 	switch respErr.Code {
 	case "NoSuchBucket":

@@ -18,16 +18,17 @@ import (
 // remains.
 const abortTimeout = 10 * time.Second
 
-// Put uploads an object. It first checks whether the name exists, because some servers ignore
-// If-None-Match.
+// Put uploads an object, on the condition that it does not exist yet (If-None-Match). It also
+// checks for the name first, because some servers ignore that header. keepUntil is rounded up to a
+// whole second.
 func (b *Bucket) Put(ctx context.Context, name string, c objstore.Content, keepUntil time.Time) error {
 	if err := objstore.CheckName(name); err != nil {
 		return err
 	}
 	_, err := b.stat(ctx, "write", name)
 	_, missing := errors.AsType[*objstore.MissingError](err)
-	// Credentials that may not check for the name may still be allowed to upload. If the upload is
-	// refused too, its response gives the reason.
+	// Credentials that lack the permission to check for the name may still have the permission to
+	// upload. If the upload is refused too, its response gives the reason.
 	_, refused := errors.AsType[*objstore.RefusedError](err)
 	options := minio.PutObjectOptions{DisableContentSha256: true}
 	if time.Until(keepUntil) > 0 {
@@ -49,8 +50,9 @@ func (b *Bucket) Put(ctx context.Context, name string, c objstore.Content, keepU
 	return err
 }
 
-// create makes the request that creates an object, conditional on the object not existing if the
-// server supports that.
+// create calls request, which must be the request that makes an object visible, with If-None-Match
+// added to options, so that it fails if the object exists. If the server does not implement that
+// header, create repeats the request without it, and omits it from then on.
 func (b *Bucket) create(
 	ctx context.Context, name string, options minio.PutObjectOptions, request func(*minio.Core, minio.PutObjectOptions) error,
 ) error {
@@ -70,6 +72,7 @@ func (b *Bucket) create(
 	})
 }
 
+// putSingle uploads c in one request. To compute the MD5 checksum, it treats all of c as one part.
 func (b *Bucket) putSingle(ctx context.Context, name string, c objstore.Content, options minio.PutObjectOptions) error {
 	md5, err := c.Parts(max(c.Size, 1))[0].MD5()
 	if err != nil {
@@ -82,6 +85,7 @@ func (b *Bucket) putSingle(ctx context.Context, name string, c objstore.Content,
 	})
 }
 
+// putParts uploads an object as a multipart upload, and aborts that upload if it fails.
 func (b *Bucket) putParts(ctx context.Context, name string, parts []objstore.Part, options minio.PutObjectOptions) error {
 	key, id := b.prefix+name, ""
 	err := b.do(ctx, "write", name, func(c *minio.Core) (err error) {
@@ -126,8 +130,10 @@ func (b *Bucket) abort(ctx context.Context, name, id string) error {
 	return err
 }
 
-// Sweep aborts old multipart uploads. Other programs may upload to the same folder, so it aborts
-// only uploads that are named like a backup.
+// Sweep aborts the multipart uploads that began before the given time. Other programs may upload to
+// the same folder, so it aborts only uploads whose names contain ".ravendb-", as the names of
+// backup files do. It stops paging if the server's markers do not advance, since it would otherwise
+// receive the same page forever.
 func (b *Bucket) Sweep(ctx context.Context, before time.Time) error {
 	for page := (minio.ListMultipartUploadsResult{IsTruncated: true}); page.IsTruncated; {
 		key, id := page.NextKeyMarker, page.NextUploadIDMarker

@@ -21,8 +21,8 @@ const cancelGrace = time.Second
 
 var errConnectionLost = errors.New("the connection was lost")
 
-// connection is one SFTP connection. Its stall timer runs while any call waits, and restarts with
-// each response.
+// connection is one SFTP connection. stallTimer runs while any call waits for the server, and
+// restarts whenever data arrives. If it fires, it ends the connection.
 type connection struct {
 	netConn      net.Conn
 	ssh          *ssh.Client
@@ -35,6 +35,8 @@ type connection struct {
 	err          error // why the connection ended; nil while it is open
 }
 
+// start performs the SSH handshake and starts the SFTP subsystem. It opens the channel itself,
+// rather than with sftp.NewClient, so that all responses pass through receive.
 func (c *connection) start(address string, config *ssh.ClientConfig) error {
 	sshConn, channels, requests, err := ssh.NewClientConn(c.netConn, address, config)
 	if err != nil {
@@ -56,6 +58,8 @@ func (c *connection) start(address string, config *ssh.ClientConfig) error {
 	return err
 }
 
+// receive reads response data from r, and restarts the stall timer if a call is waiting. A read
+// error ends the connection.
 func (c *connection) receive(r io.Reader, p []byte) (int, error) {
 	n, err := r.Read(p)
 	if err != nil {
@@ -69,8 +73,9 @@ func (c *connection) receive(r io.Reader, p []byte) (int, error) {
 	return n, err
 }
 
-// withClient runs a few requests. Any error other than a status from the server ends the
-// connection.
+// withClient calls requests with the SFTP client. requests should finish quickly: if ctx is
+// canceled and requests does not return within cancelGrace, the connection is closed. Any error
+// other than an SFTP status response, such as "no such file", also ends the connection.
 func (c *connection) withClient(ctx context.Context, requests func(*sftp.Client) error) error {
 	if err := ctx.Err(); err != nil {
 		return err
@@ -78,7 +83,7 @@ func (c *connection) withClient(ctx context.Context, requests func(*sftp.Client)
 	return c.run(ctx, requests)
 }
 
-// run is like withClient, but starts the requests even if ctx is already canceled.
+// withClientEvenIfCanceled is like withClient, but calls requests even if ctx is already canceled.
 func (c *connection) run(ctx context.Context, requests func(*sftp.Client) error) error {
 	done := make(chan struct{})
 	defer close(done)

@@ -44,6 +44,7 @@ func New(session *objstore.Session) *Folder {
 	}
 }
 
+// path returns the path on the server of the file that has the given name in the target.
 func (f *Folder) path(name string) string { return path.Join(f.root, name) }
 
 // currentConnection returns the shared connection, and opens a new one if there is none or it has
@@ -69,7 +70,7 @@ func (f *Folder) currentConnection(ctx context.Context) (*connection, error) {
 	return f.current, err
 }
 
-// withClient runs a few requests on the current connection, connecting first if necessary.
+// withClient calls connection.withClient on the current connection, connecting first if necessary.
 func (f *Folder) withClient(ctx context.Context, requests func(*sftp.Client) error) error {
 	conn, err := f.currentConnection(ctx)
 	if err != nil {
@@ -78,7 +79,7 @@ func (f *Folder) withClient(ctx context.Context, requests func(*sftp.Client) err
 	return conn.withClient(ctx, requests)
 }
 
-// stat returns information about a file, or nil if there is no such file.
+// stat returns information about a file, or nil if there is no such file or name is a directory.
 func (f *Folder) stat(ctx context.Context, name string) (info fs.FileInfo, err error) {
 	err = f.withClient(ctx, func(c *sftp.Client) (err error) {
 		info, err = c.Stat(f.path(name))
@@ -144,7 +145,7 @@ func readFull(r io.ReaderAt, p []byte, off int64) error {
 	return nil
 }
 
-// List yields the files under prefix, omitting temporary ones.
+// List yields the files whose names start with prefix, omitting temporary ones.
 func (f *Folder) List(ctx context.Context, prefix string) iter.Seq2[objstore.Object, error] {
 	return objstore.SkipTemporary(f.walk(ctx, prefix))
 }
@@ -218,6 +219,9 @@ func (f *Folder) Close() error {
 	return nil
 }
 
+// convertError converts the error of an SFTP call, which may be nil, for the callers of the target.
+// A missing permission becomes an *objstore.RefusedError, which is not retried. action and name
+// describe the call in error messages.
 func (f *Folder) convertError(ctx context.Context, action, name string, err error) error {
 	status, _ := errors.AsType[*sftp.StatusError](err)
 	_, isNetworkError := errors.AsType[*net.OpError](err)

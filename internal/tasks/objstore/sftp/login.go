@@ -22,8 +22,13 @@ var hostKeyTypes = [][]string{
 	{ssh.KeyAlgoRSASHA512, ssh.KeyAlgoRSASHA256},
 }
 
+// errUnknownHostKey aborts a handshake in which the server's host key matches none of the
+// configured fingerprints. login then tries the next key type.
 var errUnknownHostKey = errors.New("another host key")
 
+// login opens an authenticated connection. It connects once per entry of hostKeyTypes until the
+// server presents a key with a configured fingerprint, and leaves that entry's index in
+// f.hostKeyType for the next login. The caller must hold f.sem.
 func (f *Folder) login(ctx context.Context, s *objstore.SFTPSettings) (*connection, error) {
 	methods, err := authMethods(s)
 	if err != nil {
@@ -59,6 +64,8 @@ func (f *Folder) login(ctx context.Context, s *objstore.SFTPSettings) (*connecti
 	return nil, f.hostKeyError(s, strings.Join(presentedKeys, ", "))
 }
 
+// hostKeyError returns the error for a server that presented no accepted host key. presentedKeys
+// lists the fingerprints and types of the keys that it did present.
 func (f *Folder) hostKeyError(s *objstore.SFTPSettings, presentedKeys string) error {
 	switch {
 	case presentedKeys == "":
@@ -95,6 +102,7 @@ func authMethods(s *objstore.SFTPSettings) (methods []ssh.AuthMethod, err error)
 	return methods, nil
 }
 
+// connect makes one attempt to connect and log in with config.
 func (f *Folder) connect(ctx context.Context, address string, config ssh.ClientConfig) (*connection, error) {
 	netConn, err := f.session.Policy.Dial(ctx, "tcp", address)
 	if err != nil {

@@ -16,8 +16,9 @@ import (
 // remains.
 const cleanupTimeout = 10 * time.Second
 
-// Put writes a file under a temporary name and then renames it. An SFTP rename does not replace an
-// existing file.
+// Put writes a file under a temporary name and then renames it, unless the final name has been
+// taken in the meantime. SFTP has no object locks, so Put ignores the time until which to keep the
+// file.
 func (f *Folder) Put(ctx context.Context, name string, c objstore.Content, _ time.Time) error {
 	if err := objstore.CheckName(name); err != nil {
 		return err
@@ -46,8 +47,9 @@ func (f *Folder) Put(ctx context.Context, name string, c objstore.Content, _ tim
 	return err
 }
 
-// upload writes c to temp in parts. After a lost connection it resumes with the part that was not
-// synced yet.
+// upload writes c to the file temp in parts, and syncs each part. After a lost connection it
+// repeats only the current part. Parts after the first get the extended backoff, because giving up
+// would then waste the work done so far. name is the final name, for error messages.
 func (f *Folder) upload(ctx context.Context, name, temp string, c objstore.Content) error {
 	buf, off, backoff := make([]byte, min(c.Size, chunkBytes)), int64(0), f.session.Backoff
 	for _, p := range c.Parts(f.session.PartBytes) {
@@ -62,6 +64,8 @@ func (f *Folder) upload(ctx context.Context, name, temp string, c objstore.Conte
 	return nil
 }
 
+// writePart writes p at offset off of a file, and syncs and closes the file. The first part creates
+// the file. buf is scratch space.
 func (f *Folder) writePart(ctx context.Context, name string, p objstore.Part, off int64, buf []byte) error {
 	conn, err := f.currentConnection(ctx)
 	if err != nil {
@@ -98,6 +102,7 @@ func (f *Folder) writePart(ctx context.Context, name string, p objstore.Part, of
 	return err
 }
 
+// createFile opens a file for writing, and creates it and its parent directories if necessary.
 func createFile(c *sftp.Client, name string) (*sftp.File, error) {
 	const flags = os.O_WRONLY | os.O_CREATE
 	file, err := c.OpenFile(name, flags)
@@ -121,8 +126,8 @@ func syncFile(c *sftp.Client, file *sftp.File) error {
 }
 
 // publish renames temp to name and syncs the directory. If name already exists, it skips the rename
-// and returns taken as true. The file then comes from a concurrent writer, or from an earlier
-// attempt whose response was lost.
+// and reports that the name is taken. The existing file then comes from a concurrent writer, or
+// from an earlier attempt whose response was lost.
 func (f *Folder) publish(ctx context.Context, temp, name string) (taken bool, err error) {
 	if taken, err = f.rename(ctx, temp, name); err != nil {
 		return false, err
@@ -136,6 +141,7 @@ func (f *Folder) publish(ctx context.Context, temp, name string) (taken bool, er
 	})
 }
 
+// renameIfFree renames temp to name, unless name exists; it then reports that the name is taken.
 func (f *Folder) rename(ctx context.Context, temp, name string) (taken bool, err error) {
 	select {
 	case f.renameSem <- struct{}{}:

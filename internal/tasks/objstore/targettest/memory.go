@@ -55,8 +55,8 @@ const (
 	Hang             // the call blocks until its context is done
 )
 
-// Memory is an in-memory target. It honors keepUntil, and keeps working after Close, so that it can
-// be opened again.
+// Memory is an in-memory target. Like a bucket with Object Lock, it refuses to remove a file before
+// the keepUntil of its Put. It keeps working after Close, so that it can be opened again.
 type Memory struct {
 	location string
 
@@ -78,7 +78,8 @@ func New() *Memory { return Named("memory") }
 // Named returns an empty target with the given Location.
 func Named(location string) *Memory { return &Memory{location: location, files: map[string]file{}} }
 
-// Opener returns an opener that resolves m.Destination() to m, for each of the given targets.
+// Opener returns an opener that resolves m.Destination() to m, for each of the given targets. A
+// destination with a Subfolder resolves to that folder of m; see Sub.
 func Opener(targets ...*Memory) objstore.Opener {
 	return func(_ context.Context, d objstore.Destination) (objstore.Target, error) {
 		dir := d.Subfolder
@@ -148,7 +149,8 @@ func (m *Memory) File(name string) []byte {
 	return bytes.Clone(f.bytes)
 }
 
-// KeepUntil returns the end of a file's lock.
+// KeepUntil returns the keepUntil with which a file was put. It is zero if the file has no lock or
+// does not exist.
 func (m *Memory) KeepUntil(name string) time.Time {
 	f, _ := m.file(name)
 	return f.keepUntil
@@ -178,7 +180,8 @@ func (m *Memory) file(name string) (file, bool) {
 }
 
 // beginCall records a call and returns the fault to inject into it. If it returns an error, the
-// call must fail without any effect. argsErr is the result of validating the call's arguments.
+// call must fail without any effect. argsErr is the result of validating the call's arguments. A
+// call with invalid arguments or a canceled context is not recorded.
 func (m *Memory) beginCall(ctx context.Context, v Verb, name string, argsErr error) (Fault, error) {
 	if err := errors.Join(argsErr, ctx.Err()); err != nil {
 		return None, err
@@ -205,6 +208,8 @@ func (m *Memory) beginCall(ctx context.Context, v Verb, name string, argsErr err
 	}
 }
 
+// damage returns b as the fault Shorten or Flip changes it, and b itself for any other fault. It
+// does not modify b.
 func (f Fault) damage(b []byte) []byte {
 	if f == Shorten {
 		return b[:len(b)/2]
@@ -266,7 +271,8 @@ func (m *Memory) Get(ctx context.Context, name string, from, length int64) (io.R
 	return io.NopCloser(bytes.NewReader(fault.damage(b))), nil
 }
 
-// List yields the files in reverse order, to catch callers that rely on the order.
+// List yields the files in descending order of their names, to catch callers that assume a sorted
+// listing.
 func (m *Memory) List(ctx context.Context, prefix string) iter.Seq2[objstore.Object, error] {
 	return func(yield func(objstore.Object, error) bool) {
 		fault, err := m.beginCall(ctx, List, prefix, objstore.CheckPrefix(prefix))

@@ -87,7 +87,9 @@ func (s suite) wantMissing(name string) {
 	}
 }
 
-// wantList checks the listing of prefix. Each file must contain its own name.
+// wantList checks that listing prefix yields exactly the names in want. It also checks that the
+// size of each file equals the length of its name, so the test must have stored each file with its
+// name as its content.
 func (s suite) wantList(prefix string, want ...string) {
 	s.Helper()
 	var got []string
@@ -166,6 +168,8 @@ func (s suite) testSpecialNames() {
 	s.wantList("")
 }
 
+// testList checks that a prefix need not end at a "/". Its last loop checks that the caller can
+// stop a listing early, which panics if the iterator continues.
 func (s suite) testList() {
 	s.wantList("")
 	all := []string{"a/1", "a/b/2", "a/b/c/3", "ab/4", "a.5", "z"}
@@ -182,6 +186,8 @@ func (s suite) testList() {
 	}
 }
 
+// testRemove also checks that it is no error to remove a file twice, a missing file, or the name of
+// a folder, and that the last of these deletes nothing.
 func (s suite) testRemove() {
 	s.put("a/b/1", []byte("a/b/1"))
 	s.put("a/2", []byte("a/2"))

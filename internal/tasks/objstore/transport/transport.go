@@ -16,7 +16,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/objstore"
 )
 
-// idleConnectionsMax covers the concurrent uploads and read-backs of a backup.
+// idleConnectionsMax limits the idle connections that are kept for reuse. It is enough for a backup
+// that uploads several parts while it reads other files back to verify them.
 const idleConnectionsMax = 16
 
 // Transport is an http.RoundTripper with a stall timeout. It does not limit the total time of a
@@ -63,19 +64,23 @@ func (t *Transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// exchange is one request and its response. Its timer runs only while it waits for the network.
+// exchange is one request and its response. Its timer cancels the request after stallTimeout, and
+// runs only while the exchange waits for the network.
 type exchange struct {
 	stallTimeout time.Duration
 	timer        *time.Timer
 	cancel       context.CancelCauseFunc
 
-	// sendMu guards responded, and is held while the request body is read. After an early response,
-	// net/http may keep reading the body, although it belongs to the caller again. send therefore
+	// sendMu guards responded, and is held while the request body is read. If the server responds
+	// before it has received the whole body, net/http may keep reading the body after RoundTrip has
+	// returned, although the body then belongs to the caller again. readRequestBody therefore
 	// returns io.EOF once responded is set.
 	sendMu    sync.Mutex
 	responded bool
 }
 
+// readRequestBody reads the next bytes for net/http to send. It stops the timer during the read,
+// because waiting for the local content or a rate limit is not a network stall.
 func (x *exchange) send(body io.Reader, p []byte) (int, error) {
 	x.sendMu.Lock()
 	defer x.sendMu.Unlock()
@@ -94,6 +99,8 @@ func (x *exchange) markResponded() {
 	x.timer.Stop()
 }
 
+// readResponseBody reads the next bytes of the response. The timer runs only during the read,
+// because the time that the caller takes between reads is not a network stall.
 func (x *exchange) receive(body io.Reader, p []byte) (int, error) {
 	x.timer.Reset(x.stallTimeout)
 	defer x.timer.Stop()
@@ -104,8 +111,9 @@ func (x *exchange) receive(body io.Reader, p []byte) (int, error) {
 	return n, err
 }
 
-// ConvertError converts a network or TLS error, as opposed to a response of the server, into a
-// message for the user.
+// ConvertError converts a network or TLS error, as opposed to a response of the server, into an
+// error for the user. It strips the URL of the request. A TLS problem that a retry cannot fix
+// becomes an *objstore.InvalidError.
 func ConvertError(err error) error {
 	if refused, ok := errors.AsType[*egress.RefusedError](err); ok {
 		return refused
@@ -123,7 +131,9 @@ func ConvertError(err error) error {
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) ||
 		strings.HasPrefix(err.Error(), "Connection closed by foreign host") {
-		return errors.New("the connection was lost") // must not be mistaken for the end of a file
+		// An io.EOF must not reach the caller, which would mistake it for the end of a file.
+		// "Connection closed by foreign host" is minio-go's text for an EOF, and it quotes the URL.
+		return errors.New("the connection was lost")
 	}
 	return err
 }

@@ -50,10 +50,11 @@ type Batch struct {
 
 // Message is a message from a broker. It does not share memory with the broker's client.
 type Message struct {
-	Queue   string            // queue or topic name
-	ID      string            `json:"Id,omitempty"` // assigned by the producer
-	Source  string            `json:",omitempty"`   // source of a CloudEvent, whose ID is unique only within it
-	Key     string            `json:",omitempty"`   // the Kafka record key or the RabbitMQ routing key
+	Queue string // queue or topic name
+	ID    string `json:"Id,omitempty"` // assigned by the producer
+	// the "source" attribute of a CloudEvent; IDs are unique only within one source
+	Source  string            `json:",omitempty"`
+	Key     string            `json:",omitempty"` // the Kafka record key or the RabbitMQ routing key
 	Headers map[string]string `json:",omitempty"`
 	Time    time.Time         `json:",omitzero"`
 	Body    []byte            `json:",omitempty"`
@@ -103,5 +104,6 @@ type Options struct {
 // queues or the connection string are invalid.
 type Driver func(o Options) (Consumer, error)
 
-// Drivers holds the brokers that a build supports, keyed by their names in package load.
+// Drivers holds the brokers that a build supports, keyed by the constants load.Kafka and
+// load.RabbitMQ.
 type Drivers map[string]Driver

@@ -7,7 +7,8 @@ import (
 )
 
 // IdentifyStructured sets m.ID and m.Source from the body if contentType denotes a CloudEvent in
-// structured mode.
+// structured mode. In that mode the event's attributes, such as "id" and "source", are properties
+// of the JSON body instead of message headers.
 func (m *Message) IdentifyStructured(contentType string) {
 	if !strings.HasPrefix(strings.ToLower(contentType), "application/cloudevents+json") {
 		return

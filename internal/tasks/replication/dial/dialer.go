@@ -28,16 +28,17 @@ type Topology struct {
 
 // Dialer connects to one database. It is not safe for concurrent use.
 type Dialer struct {
-	// Known is what the Dialer has learned about the other cluster. The caller may restore a saved
+	// Known holds the topology that the other cluster last reported. The caller may restore a saved
 	// value before Connect, which updates it.
 	Known Topology
 
 	settings  connection.RavenSettings
 	client    *remote.Client
-	anonymous *remote.Client // like client, but without the API key
+	anonymous *remote.Client // like client, but without the API key; used to ask a server for its version
 }
 
-// Connection is a byte stream to a node. The caller must close it.
+// Connection is a byte stream to a node, with the node's handshake response and the address at
+// which it was reached. The caller must close it.
 type Connection struct {
 	net.Conn
 	Response
@@ -71,10 +72,13 @@ type attempt struct {
 	force bool // ask the node to serve the connection even though it prefers another node
 }
 
-// Connect tries each address once, in this order: the last one that worked, those in the connection
-// string, and those learned from the other cluster. query holds the route's parameters other than
-// the database. The connection is closed when ctx is canceled. If all attempts fail, the error is
-// an *UnreachableError.
+// Connect tries addresses until a node accepts the connection, in this order: the last one that
+// worked, those in the connection string, and those learned from the other cluster. If a node
+// refers the caller to other nodes, Connect tries those next (see misdirectedError.nextAttempts).
+// No attempt is repeated, and their number is limited, so that referrals cannot continue forever.
+//
+// query holds the route's parameters other than the database. The connection is closed when ctx is
+// canceled. If all attempts fail, the error is an *UnreachableError.
 func (d *Dialer) Connect(ctx context.Context, query url.Values) (*Connection, error) {
 	var queue []attempt
 	for _, address := range slices.Concat([]string{d.Known.Last}, d.settings.URLs, d.Known.URLs) {
@@ -108,6 +112,8 @@ func (d *Dialer) Connect(ctx context.Context, query url.Values) (*Connection, er
 	return nil, unreachable
 }
 
+// tryAddress makes one attempt to open the WebSocket. If the node refers the caller to other nodes,
+// the error is a *misdirectedError.
 func (d *Dialer) tryAddress(ctx context.Context, a attempt, query url.Values) (*Connection, error) {
 	params, timeout := url.Values{"database": {d.settings.Database}}, attemptTimeout
 	maps.Copy(params, query)
@@ -115,7 +121,10 @@ func (d *Dialer) tryAddress(ctx context.Context, a attempt, query url.Values) (*
 		params.Set("here", "true")
 	}
 	learned := !slices.Contains(d.settings.URLs, a.url)
-	if learned { // Behind a tunnel, a learned address may lead to an unrelated local database with the same name.
+	// Make the node verify the database ID. If the other cluster is reached through a tunnel, the
+	// addresses that it reports are those of its own network. In this network, they may lead to an
+	// unrelated database with the same name.
+	if learned {
 		params.Set("databaseId", d.Known.DatabaseID)
 		timeout = learnedTimeout
 	}
@@ -137,12 +146,15 @@ func (d *Dialer) tryAddress(ctx context.Context, a attempt, query url.Values) (*
 	return nil, upgrader.err
 }
 
-// upgradeTransport sends one WebSocket upgrade request. It turns every unexpected response into an
-// error, so redirects are not followed.
+// upgradeTransport is the http.RoundTripper for one WebSocket upgrade request. It records the
+// outcome for tryAddress, and turns every unexpected response into an error, so redirects are not
+// followed.
 type upgradeTransport struct {
-	client   *remote.Client
+	client *remote.Client
+	// response is the node's handshake response, if it accepted the upgrade.
 	response Response
-	err      error
+	// err is the error that RoundTrip returned, before websocket.Dial wrapped it.
+	err error
 }
 
 func (u *upgradeTransport) RoundTrip(req *http.Request) (*http.Response, error) {
@@ -157,7 +169,8 @@ func (u *upgradeTransport) RoundTrip(req *http.Request) (*http.Response, error) 
 		return resp, nil
 	case ok && resp.StatusCode == http.StatusMisdirectedRequest:
 		u.err = &misdirectedError{handshake}
-	case resp.StatusCode == http.StatusSwitchingProtocols: // do not read the body, which never ends
+	case resp.StatusCode == http.StatusSwitchingProtocols:
+		// An upgrade without a valid ResponseHeader. Do not read the body, which never ends.
 		u.err = &remote.RefusedError{Status: resp.StatusCode}
 	default:
 		u.err = remote.ReadRefusal(resp)

@@ -15,7 +15,10 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/connection"
 )
 
-// fakeNode is a node of the other cluster.
+// fakeNode is a node of the other cluster. It rejects a request for another database ID, and
+// otherwise sends its response field as the handshake. If response.Why is set, it refers the caller
+// to other nodes, unless response.Otherwise is also set and the caller forces the connection with
+// the parameter "here".
 type fakeNode struct {
 	*httptest.Server
 	response Response
@@ -46,6 +49,8 @@ func startServer(t *testing.T, handle http.HandlerFunc) *httptest.Server {
 	return s
 }
 
+// loopbackOnly returns the settings of a local node that may connect only to 127.0.0.1, where the
+// test servers listen.
 func loopbackOnly() connection.Node {
 	loopback, _ := egress.ParseRule("127.0.0.1")
 	return connection.Node{Policy: egress.Policy{AllowLoopback: true, Allowed: []egress.Rule{loopback}}}
@@ -85,6 +90,9 @@ func TestConnect_FailsOverToLearnedAddresses(t *testing.T) {
 	wantConnect(t, d, "connection refused")
 }
 
+// The connection string names one node, which refers the caller to the hub's preferred node. If the
+// preferred node is down, the Dialer returns to the first node, provided that it offers to serve as
+// a fallback.
 func TestConnect_UsesPreferredNodeIfReachable(t *testing.T) {
 	tunnel, preferred := startFakeNode(t, "one"), startFakeNode(t, "one")
 	tunnel.response.URLs, tunnel.response.Why, tunnel.response.Otherwise = []string{preferred.URL}, "the hub prefers B", true
@@ -96,6 +104,8 @@ func TestConnect_UsesPreferredNodeIfReachable(t *testing.T) {
 	wantConnect(t, d, "the hub prefers B")
 }
 
+// Each case gives the server's response to /build/version, the status and body with which it
+// refuses the upgrade, and a substring of the expected error.
 func TestConnect_ExplainsIncompatibleServer(t *testing.T) {
 	check := func(version string, status int, body, outcome string) {
 		t.Helper()

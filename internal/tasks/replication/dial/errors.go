@@ -48,7 +48,8 @@ type misdirectedError struct{ Response }
 func (e *misdirectedError) Error() string { return e.Why }
 
 // nextAttempts returns the attempts to make after the node at the address from has sent this
-// response.
+// response. If that node is willing to serve as a fallback, they are the preferred node and then
+// from again, with force set. If it is not, they are all the nodes that it named.
 func (e *misdirectedError) nextAttempts(from string) (list []attempt) {
 	if e.Otherwise {
 		if len(e.URLs) > 0 {

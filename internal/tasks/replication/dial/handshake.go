@@ -16,7 +16,8 @@ import (
 const (
 	// Path is the route that is upgraded to a replication connection.
 	Path = "/replication/connect"
-	// ResponseHeader carries the Response, both in the upgrade response and with status 421.
+	// ResponseHeader carries the Response, both when a node accepts the upgrade and when it refers
+	// the caller to other nodes with status 421 (Misdirected Request).
 	ResponseHeader = "Rookery-Replication"
 )
 
@@ -40,8 +41,11 @@ func (r Response) Header() string {
 	return base64.RawURLEncoding.EncodeToString(text)
 }
 
-// parseResponse decodes the value of ResponseHeader. It drops addresses that are malformed or have
-// a scheme other than the request's, so that a response cannot downgrade the connection.
+// parseResponse decodes the value of ResponseHeader. ok is false if the value is malformed, has no
+// database ID, or has an ID, tag or reason that is too long (see textBytesMax).
+//
+// It keeps at most LearnedMax addresses, and drops those that are malformed or have a scheme other
+// than the request's, so that a response cannot downgrade the connection.
 func parseResponse(header, scheme string) (resp Response, ok bool) {
 	text, err := base64.RawURLEncoding.DecodeString(header)
 	if err != nil || json.Unmarshal(text, &resp) != nil || resp.DatabaseID == "" ||

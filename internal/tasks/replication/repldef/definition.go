@@ -13,15 +13,19 @@ import (
 // External defines a task that sends all changes of a database to the database in its connection
 // string.
 type External struct {
+	// Delay is how long the task holds back each change before it sends it.
 	Delay *timespan.Span `json:"DelayReplicationFor"`
 }
 
 // Hub defines a task that accepts connections from sinks.
 type Hub struct {
-	Mode          Mode
-	Delay         *timespan.Span `json:"DelayReplicationFor"` // applies to the changes that the hub sends
-	WithFiltering bool           // only registered certificates may connect, each limited to its paths
+	Mode  Mode
+	Delay *timespan.Span `json:"DelayReplicationFor"` // applies to the changes that the hub sends
+	// only sinks with a registered certificate may connect, each limited to the Paths registered
+	// with it
+	WithFiltering bool
 
+	// PreventDeletionsMode is empty, "None" or the constant PreventDeletions.
 	PreventDeletionsMode string
 	Certificates         map[string]string // how old clients registered sinks; not supported
 }
@@ -39,8 +43,10 @@ type Sink struct {
 	HubName           string
 	HubDefinitionName string // the older name of HubName
 	Mode              Mode
-	AccessName        string
-	Paths             // narrows the paths that the hub allows; empty means no further restriction
+	// AccessName is the name under which the sink's certificate is registered at the hub. It is
+	// only shown in the task's status.
+	AccessName string
+	Paths      // narrows the paths that the hub allows; empty means no further restriction
 
 	Certificate string `json:"CertificateWithPrivateKey"` // PFX or PEM, in base64
 	Password    string `json:"CertificatePassword"`
@@ -80,12 +86,15 @@ func ParseSink(text []byte) (Sink, error) {
 	return s, s.Check()
 }
 
+// decode unmarshals a JSON definition, and turns decoding errors into errors of kind fault.Invalid
+// that make sense to a user.
 func decode(text []byte, into any) error {
 	err := json.Unmarshal(text, into)
 	if e, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
 		return invalidf("%s must not be of the JSON type %s", cmp.Or(e.Field, "the definition"), e.Value)
 	}
-	// do not wrap err, which quotes the definition and so may reveal a key
+	// Report only the offset. The text of err quotes from the definition, which may contain a
+	// private key.
 	if e, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return invalidf("the definition is not valid JSON at byte %d", e.Offset)
 	}

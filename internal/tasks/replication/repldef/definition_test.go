@@ -7,6 +7,8 @@ import (
 	"github.com/rookerydb/rookery/internal/tasks/replication/repldef"
 )
 
+// Each case gives a hub, the paths with which the sink's certificate is registered, the directions
+// that the sink requests, and the directions that it must be granted. 0 means that Grant fails.
 func TestGrant_IntersectsModes(t *testing.T) {
 	const down, up, both = repldef.HubToSink, repldef.SinkToHub, repldef.HubToSink | repldef.SinkToHub
 	check := func(hub repldef.Hub, registered repldef.Paths, requested, want repldef.Mode) {
@@ -23,7 +25,7 @@ func TestGrant_IntersectsModes(t *testing.T) {
 	check(repldef.Hub{Mode: both, WithFiltering: true}, hubToSinkOnly, both, down)
 	// turning filtering off does not widen a certificate's rights
 	check(repldef.Hub{Mode: both}, hubToSinkOnly, both, down)
-	// turning it on locks out certificates without paths
+	// turning filtering on locks out certificates without paths
 	check(repldef.Hub{Mode: both, WithFiltering: true}, noPaths, both, 0)
 }
 

@@ -4,7 +4,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/fault"
 )
 
-// Rights describes what a caller may do at a hub.
+// Rights describes in which directions a connecting sink may replicate with a hub, and which
+// documents.
 type Rights struct {
 	Mode  Mode
 	Paths // if a direction in Mode has no paths, all documents are allowed
@@ -12,6 +13,8 @@ type Rights struct {
 
 // CertificateRights returns the rights of a certificate that is registered with the given paths. A
 // certificate that has any paths is limited to them, even if the hub no longer requires filtering.
+// A certificate without paths has no rights if the hub requires filtering, and all rights
+// otherwise.
 func (h Hub) CertificateRights(registered Paths) Rights {
 	if m := registered.Directions(); m != 0 || h.WithFiltering {
 		return Rights{Mode: m, Paths: registered}
@@ -19,8 +22,8 @@ func (h Hub) CertificateRights(registered Paths) Rights {
 	return Rights{Mode: HubToSink | SinkToHub}
 }
 
-// Grant returns the directions that the hub, the caller's rights and the sink all allow. It returns
-// an error of kind fault.Forbidden if there are none.
+// Grant returns the directions that the sink has requested and that both the hub's mode and the
+// sink's rights r allow. It returns an error of kind fault.Forbidden if there are none.
 func (h Hub) Grant(r Rights, requested Mode) (Mode, error) {
 	if granted := h.Mode & r.Mode & requested; granted != 0 {
 		return granted, nil

@@ -41,7 +41,8 @@ func (m Mode) String() string {
 // MarshalText encodes m in the form that ParseMode accepts.
 func (m Mode) MarshalText() ([]byte, error) { return []byte(m.String()), nil }
 
-// UnmarshalJSON decodes a mode with ParseMode. It leaves m unchanged for null.
+// UnmarshalJSON decodes a mode with ParseMode. It leaves m unchanged for null. Any other value that
+// is not a string is passed to ParseMode as JSON text, so that the error quotes it.
 func (m *Mode) UnmarshalJSON(data []byte) (err error) {
 	if string(data) == "null" {
 		return nil

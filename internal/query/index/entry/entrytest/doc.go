@@ -1,8 +1,8 @@
-// Package entrytest runs data-driven tests against compiled maps of any language, and provides a
-// fake entry.MapContext for them.
+// Package entrytest runs data-driven tests against compiled maps and reduces of any language, and
+// provides a fake entry.MapContext for them.
 //
-// A script is a text file of cases. Each case has a definition, the items to map and, below "----",
-// the expected entries.
+// A script is a text file of cases, which are separated by "====". Each case has a definition, the
+// items to map and, below "----", the expected entries.
 //
 //	# comment
 //	from u in docs.Users select new { u.Name, City = LoadDocument(u.City, "Cities").Name }
@@ -10,8 +10,9 @@
 //	> users/1 {"Name":"Ada","City":"cities/1"}
 //	----
 //	users/1: Name="Ada" City="Oslo"
+//	loads cities/1
 //	====
 //
 // Lines that start with + are documents that the map can load, and lines that start with > are the
-// items to map. The test flag -update rewrites the expected output.
+// items to map, or the map results to reduce. The test flag -update rewrites the expected output.
 package entrytest

@@ -8,7 +8,8 @@ import (
 	"github.com/rookerydb/rookery/internal/query/index/entry"
 )
 
-// RunMap runs m on the items of a case and returns the entries as text.
+// RunMap runs m on the items of a case, and returns one line for each entry or error. If the map
+// has made tracked reads, a last line lists them after the word "loads".
 func RunMap(t testing.TB, m entry.Map, c Case) string {
 	t.Helper()
 	mapCtx := &MapContext{}
@@ -32,7 +33,8 @@ func RunMap(t testing.TB, m entry.Map, c Case) string {
 }
 
 // Print formats the fields of an entry, each preceded by a space: Name="Ada", Place@[1,2] for a
-// location, Name^2="Ada" with a boost, and Name{exact stored}="Ada" with options.
+// location, Name^2="Ada" with a boost, and Name{exact stored}="Ada" with options. A boost of the
+// whole entry comes first, as ^2.
 func Print(e entry.Entry) string {
 	var b strings.Builder
 	if e.Boost != 0 {

@@ -9,7 +9,8 @@ import (
 	"github.com/rookerydb/rookery/internal/base/jsondoc"
 )
 
-// Reducer is a compiled reduce.
+// Reducer is a compiled reduce. AppendKey appends the values by which a map result is grouped, and
+// Reduce appends the result for the rows of one group, as a jsondoc.Doc.
 type Reducer interface {
 	AppendKey(dst []jsondoc.Value, row jsondoc.Value) ([]jsondoc.Value, error)
 	Reduce(ctx context.Context, dst []byte, rows []jsondoc.Value) ([]byte, error)
@@ -21,10 +22,16 @@ type group struct {
 	rows []jsondoc.Value
 }
 
-// RunReduce passes the items of a case to reducer as map results, and returns the keys and reduce
-// results as text. The text has an extra line if a result changes when the group is first reduced
-// in two halves or when the result is reduced again on its own, and if the result has a different
-// key than its group.
+// RunReduce passes the items of a case to reducer as map results, and returns the key and the
+// reduce result of each group as a line of text.
+//
+// A reduce must also accept its own results as input. RunReduce adds a line for each of these
+// violations:
+//
+//   - Reducing the result again changes it ("in 1 parts").
+//   - Reducing the two halves of the group, and then their results, gives another result ("in 2
+//     parts").
+//   - The result has a different key than its group.
 func RunReduce(t testing.TB, reducer Reducer, c Case) string {
 	t.Helper()
 	var groups []*group

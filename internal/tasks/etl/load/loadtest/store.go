@@ -36,18 +36,19 @@ const (
 // Behavior specifies the kind of system that a Store simulates. Its functions are called with the
 // store's lock held.
 type Behavior struct {
-	Fenced bool // the store keeps positions and terms
+	Fenced bool // the store returns its position from Begin, and rejects owners with an earlier term
 	// Fault chooses the fault for each call; b is nil except for loads. If Fault is nil, all calls
 	// succeed.
 	Fault func(b *load.Batch) Fault
 	// Refuses reports whether the store refuses a change. With IdentifiesRefused, the error says
-	// which changes were refused. With LoadsOthers, the store then also accepts the other changes.
-	// With StopsAtFirst, it stops at the first refused change.
+	// which changes were refused. With LoadsOthers as well, the store accepts the other changes.
+	// With StopsAtFirst, only the first such change of a batch counts as refused.
 	Refuses                                      func(c *load.Change) bool
 	IdentifiesRefused, LoadsOthers, StopsAtFirst bool
 }
 
-// Delivery is a change that the store has accepted.
+// Delivery is a change that the store has accepted, with the name of its transform and the
+// checkpoint of its batch.
 type Delivery struct {
 	load.Change
 	Transform string
@@ -59,7 +60,7 @@ type Delivery struct {
 type Store struct {
 	mu       sync.Mutex // guards the fields below
 	behavior Behavior
-	// tasks has the last checkpoint of each transform, by load.Options.Task.
+	// checkpoints has the last checkpoint of each transform, by load.Options.Task.
 	tasks      map[string]load.Checkpoint
 	deliveries []Delivery
 	sizes      []int
@@ -80,6 +81,7 @@ func (s *Store) Configure(change func(*Behavior)) {
 type Record struct {
 	Deliveries []Delivery
 	Sizes      []int // batch sizes of all calls to Load
+	// Begins is the number of calls to Begin, including failed ones.
 	Begins     int
 	Open       int      // number of destinations that are not closed
 	Violations []string // violations of the load.Destination contract
@@ -108,7 +110,7 @@ func (r Record) Latest(transform string) map[string]Delivery {
 	return latest
 }
 
-// Driver is a load.Driver.
+// Driver returns a new destination that writes to s. The method value is a load.Driver.
 func (s *Store) Driver(o load.Options) (load.Destination, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -202,6 +204,8 @@ func (d *destination) Begin(ctx context.Context, term uint64) (load.Resume, erro
 	return load.Resume{Position: last.Position, Guarantee: load.ExactlyOnce}, nil
 }
 
+// Load accepts a batch. A fenced store rejects it if another term has begun, or if the load is Late
+// and a later load has overtaken it.
 func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load.Checkpoint) error {
 	s, b := d.store, &r.(*rendered).Batch
 	fault, err := s.injectFault(ctx, b)
@@ -231,6 +235,8 @@ func (d *destination) Load(ctx context.Context, r load.Rendered, checkpoint load
 	return nil
 }
 
+// checkContract records a violation if the numbers of loads do not increase within a term, except
+// for a Late load, or if a batch has a document twice.
 func (s *Store) checkContract(b *load.Batch, last, checkpoint load.Checkpoint, fault Fault) {
 	if checkpoint.Term == last.Term && checkpoint.Number <= last.Number && fault != Late {
 		s.violations = append(s.violations, fmt.Sprintf("load %d comes after load %d in term %d", checkpoint.Number, last.Number, checkpoint.Term))
@@ -246,6 +252,8 @@ func (s *Store) checkContract(b *load.Batch, last, checkpoint load.Checkpoint, f
 	}
 }
 
+// applyRefusals returns the changes of b that take effect, and the error for the refused ones, if
+// there are any.
 func (s *Store) applyRefusals(b *load.Batch) (accepted []load.Change, refused *load.RefusedError) {
 	reasons := map[int]error{}
 	for i := range b.Changes {
@@ -268,7 +276,8 @@ func (s *Store) applyRefusals(b *load.Batch) (accepted []load.Change, refused *l
 	return accepted, refused
 }
 
-// Snapshot returns a function that rolls the store back to its current state.
+// Snapshot returns a function that rolls the store's checkpoints and deliveries back to their
+// current state.
 func (s *Store) Snapshot() (restore func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -42,7 +42,10 @@ func Change(t testing.TB, id string, rows ...string) load.Change {
 	return c
 }
 
-// SampleBatch returns a batch that exercises every feature of statements.
+// SampleBatch returns a batch for the tables of Options that covers the special cases of rendering:
+// a target without its schema and one in another case, an array, an attachment, a null, numbers
+// whose text must be preserved, a property named like the ID column, a column name with the quote
+// characters of all dialects, and a change without rows.
 func SampleBatch(t *testing.T) *load.Batch {
 	t.Helper()
 	b := &load.Batch{Changes: []load.Change{
@@ -79,8 +82,9 @@ func Steps(t *testing.T, driver load.Driver, o load.Options, b *load.Batch) stri
 	return text.String()
 }
 
-// WantGolden compares the statements for SampleBatch, with and without QuoteTables, to
-// testdata/shop.golden.
+// WantGolden compares the statements for SampleBatch to testdata/shop.golden. It renders the batch
+// twice: with o, and then with QuoteTables and ForceQueryRecompile set. If update is set, it
+// rewrites the file first.
 func WantGolden(t *testing.T, driver load.Driver, o load.Options, update bool) {
 	t.Helper()
 	const name = "testdata/shop.golden"
@@ -98,8 +102,9 @@ func WantGolden(t *testing.T, driver load.Driver, o load.Options, update bool) {
 	}
 }
 
-// WantSettings parses the connection string of o, and compares "hosts database user password TLS"
-// to want. If parsing fails, the error must contain want, and must not contain the word "secret".
+// WantSettings parses the connection string of o, and compares the result, formatted as "[hosts]
+// database user password TLS-mode", to want. If parsing fails, the error must contain want instead.
+// It must not contain the word "secret", which tests put into values that an error may not reveal.
 func WantSettings(t *testing.T, syntax *sql.Syntax, o load.Options, want string) {
 	t.Helper()
 	s, err := syntax.Parse(o)
