@@ -149,22 +149,22 @@ func saveUser(ctx context.Context, store *client.Store) error {
 // certainly not executed it. That is unknown after a broken connection, and after a 502 or 504 from
 // a proxy.
 func TestFailover_RetriesOnlyWhenSafe(t *testing.T) {
-	const failsOver, uncertain, fails = "next", "uncertain", "fails"
+	const failsOver, uncertain, fails = "fails over", "uncertain", "fails"
 	for name, c := range map[string]struct {
 		handler     func(*http.Request) outcome
 		read, write string
 	}{
-		"connection refused": {refuseConnection, failsOver, failsOver},
-		"connection broken":  {resetConnection, failsOver, uncertain},
-		"408":                {failWithStatus(408, "TimeoutException"), failsOver, failsOver},
-		"502":                {failWithStatus(502, ""), failsOver, uncertain},
-		"503":                {failWithStatus(503, "Database.DatabaseDisabledException"), failsOver, failsOver},
-		"504":                {failWithStatus(504, ""), failsOver, uncertain},
-		"425":                {failWithStatus(425, ""), failsOver, failsOver},
-		"500":                {failWithStatus(500, "RavenException"), fails, fails},
-		"409":                {failWithStatus(409, "ConcurrencyException"), fails, fails},
-		"403":                {failWithStatus(403, "Security.AuthorizationException"), fails, fails},
-		"503 missing":        {failWithStatus(503, "Database.DatabaseDoesNotExistException"), fails, fails},
+		"connection refused":         {refuseConnection, failsOver, failsOver},
+		"connection broken":          {resetConnection, failsOver, uncertain},
+		"408":                        {failWithStatus(408, "TimeoutException"), failsOver, failsOver},
+		"502":                        {failWithStatus(502, ""), failsOver, uncertain},
+		"503":                        {failWithStatus(503, "Database.DatabaseDisabledException"), failsOver, failsOver},
+		"504":                        {failWithStatus(504, ""), failsOver, uncertain},
+		"425":                        {failWithStatus(425, ""), failsOver, failsOver},
+		"500":                        {failWithStatus(500, "RavenException"), fails, fails},
+		"409":                        {failWithStatus(409, "ConcurrencyException"), fails, fails},
+		"403":                        {failWithStatus(403, "Security.AuthorizationException"), fails, fails},
+		"503 for a missing database": {failWithStatus(503, "Database.DatabaseDoesNotExistException"), fails, fails},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

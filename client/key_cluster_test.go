@@ -35,7 +35,7 @@ func TestKey_IsValidAndRevokedOnAllNodes(t *testing.T) {
 	}
 	a.Close()
 	if err := load(); err != nil {
-		t.Errorf("the key is refused after a failover: %v", err)
+		t.Errorf("the key is refused after the node that created it has stopped: %v", err)
 	}
 	b.Want(a.Admin, 204, "DELETE", "/admin/api-keys?id="+key.ID, "")
 	c.CatchUp(b)

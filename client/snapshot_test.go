@@ -84,11 +84,11 @@ func TestSnapshotSession_ValidatesEveryKindOfRead(t *testing.T) {
 			_, err := client.LoadIfChanged[user](ctx, s, "users/1", "")
 			return err
 		},
-		"existence": func(ctx context.Context, s *client.Session) error {
+		"Exists of an existing document": func(ctx context.Context, s *client.Session) error {
 			ok, err := s.Exists(ctx, "users/1")
 			return errors.Join(err, errorUnless(ok, "users/1 is missing"))
 		},
-		"missing": func(ctx context.Context, s *client.Session) error {
+		"Exists of a missing document": func(ctx context.Context, s *client.Session) error {
 			ok, err := s.Exists(ctx, "users/3")
 			return errors.Join(err, errorUnless(!ok, "users/3 exists, want it missing"))
 		},

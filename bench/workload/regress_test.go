@@ -32,6 +32,6 @@ func TestComparePairs_DistinguishesSlowdownFromNoiseAndDrift(t *testing.T) {
 	var table strings.Builder
 	err = PrintChanges(&table, changes)
 	if err == nil || !strings.HasSuffix(err.Error(), "noise: slower") || changes[0].Low > 1 || changes[2].Low < 1 {
-		t.Errorf("PrintChanges() error = %v, want only the workload slower to be reported; table:\n%s", err, &table)
+		t.Errorf("PrintChanges() error = %v, want only \"slower\" to be reported as slower, and only \"faster\" to have an interval above 1; table:\n%s", err, &table)
 	}
 }

@@ -275,7 +275,7 @@ func TestCluster_WaitIndexEndsOnApplyCancelOrClose(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := c.WaitIndex(ctx, next+10); fault.Of(err) != fault.Timeout {
-		t.Errorf("err = %v, want a timeout", err)
+		t.Errorf("WaitIndex with a canceled context = %v, want kind Timeout", err)
 	}
 	go func() { waitErr <- c.WaitIndex(context.Background(), next+10) }()
 	if err := c.Close(); err != nil {
@@ -379,7 +379,7 @@ func TestCluster_SurvivesPowerCuts(t *testing.T) {
 			}
 			got := databaseNames(c.State())
 			if got != namesAfter[acked] && (acked == commandCount || got != namesAfter[acked+1]) {
-				t.Errorf("op %d, %v: databases %q after %d acknowledged commands, want %q or one more", op, mode, got, acked, namesAfter[acked])
+				t.Errorf("op %d, %v: databases %q after %d acknowledged commands, want %q or the next command's result", op, mode, got, acked, namesAfter[acked])
 			}
 			if _, err := c.Propose(t.Context(), cluster.Proposal{Command: state.CreateDatabase{Name: "after"}}); err != nil {
 				t.Errorf("op %d, %v: %v", op, mode, err)

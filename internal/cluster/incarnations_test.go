@@ -173,7 +173,7 @@ func TestCluster_JoiningKeepsIncarnation(t *testing.T) {
 			}
 			time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 			if len(n.State().Nodes) == 1 != (change.Add == nil) || n.Incarnation() != before {
-				tc.t.Errorf("after %+v: %d nodes, incarnation %d, want %d", change, len(n.State().Nodes), n.Incarnation(), before)
+				tc.t.Errorf("after %+v: %d nodes, incarnation %d; want incarnation %d, and 1 node only after the removal", change, len(n.State().Nodes), n.Incarnation(), before)
 			}
 		}
 	})

@@ -198,10 +198,10 @@ func drawCommand(t *rapid.T) state.Command {
 	case 7:
 		return state.PutSettings{Name: name, Settings: json.RawMessage(`{"k":"v"}`)}
 	case 8:
-		return state.PutClientConfiguration{Name: rapid.SampledFrom([]string{"", "a"}).Draw(t, "of"), Configuration: json.RawMessage(`{"x":1}`)}
+		return state.PutClientConfiguration{Name: rapid.SampledFrom([]string{"", "a"}).Draw(t, "database"), Configuration: json.RawMessage(`{"x":1}`)}
 	case 9:
 		return state.PutCode{
-			Name: rapid.SampledFrom([]string{"", "a"}).Draw(t, "of"), Kind: rapid.SampledFrom([]state.CodeKind{state.Analyzers, state.Sorters}).Draw(t, "kind"),
+			Name: rapid.SampledFrom([]string{"", "a"}).Draw(t, "database"), Kind: rapid.SampledFrom([]state.CodeKind{state.Analyzers, state.Sorters}).Draw(t, "kind"),
 			Put: json.RawMessage(`{"` + name + `":{}}`), Remove: names,
 		}
 	default:

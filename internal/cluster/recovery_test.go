@@ -60,7 +60,7 @@ func TestRecover_ContinuesAsSingleNode(t *testing.T) {
 		}
 		if plan.Node.Tag != tag || len(plan.Lost) != 2 || plan.Unconfirmed < 2 ||
 			cmp.Diff(plan.Gone, []string{"elsewhere"}) != "" || cmp.Diff(plan.Shared, []string{"db"}) != "" {
-			t.Errorf("plan = %+v, want 2 lost nodes, at least 2 unconfirmed entries, Gone [elsewhere] and Shared [db]", plan)
+			t.Errorf("plan = %+v, want 2 lost nodes, at least 2 unconfirmed entries, elsewhere lost and db incomplete", plan)
 		}
 		executed, err := cluster.Recover(testOptions(survivor.disk), true)
 		if err != nil || cmp.Diff(executed, plan) != "" {

@@ -18,13 +18,13 @@ func TestValuesChanged_AdvancesPerDatabase(t *testing.T) {
 	before := c.ValuesChanged(db.ID)
 	written := put(t, c, "a", 0, "1", "").Index
 	if got := c.ValuesChanged(db.ID); got != written || got <= before {
-		t.Errorf("after a put at index %d: ValuesChanged = %d (previously %d), want the index of the put", written, got, before)
+		t.Errorf("after a put at index %d: LastValueChangeIndex = %d (previously %d), want the index of the put", written, got, before)
 	}
 	deleted := propose(t, c, values.DeleteCompareExchange{Name: "db", Key: "a", Index: written}).Index
 	if got := c.ValuesChanged(db.ID); got != deleted {
-		t.Errorf("after a delete at index %d: ValuesChanged = %d, want the index of the delete", deleted, got)
+		t.Errorf("after a delete at index %d: LastValueChangeIndex = %d, want the index of the delete", deleted, got)
 	}
 	if got := c.ValuesChanged(other.ID); got >= written {
-		t.Errorf("ValuesChanged(other database) = %d, want an index before the put", got)
+		t.Errorf("LastValueChangeIndex(other database) = %d, want an index before the put", got)
 	}
 }

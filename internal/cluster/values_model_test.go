@@ -120,7 +120,7 @@ func (m *valueModel) identity(name string) modelIdentity {
 func drawValueCommand(t *rapid.T, m *valueModel) state.Command {
 	key := rapid.SampledFrom([]string{"a", "A", "b/1", "b/2", "ß", "c|"}).Draw(t, "key")
 	index := uint64(0)
-	if rapid.Bool().Draw(t, "right index") {
+	if rapid.Bool().Draw(t, "use the current index") {
 		index = m.values[strings.ToLower(key)].index
 	}
 	identity := rapid.SampledFrom([]string{"users|", "Users|", "b|"}).Draw(t, "identity")
@@ -128,7 +128,7 @@ func drawValueCommand(t *rapid.T, m *valueModel) state.Command {
 	case 0, 1, 2, 3:
 		cmd := values.PutCompareExchange{Name: "db", Key: key, Index: index, Value: json.RawMessage(fmt.Sprintf(`{"Object":%d}`, rapid.Int().Draw(t, "value")))}
 		if rapid.Bool().Draw(t, "expires") {
-			cmd.Expires = noon.Add(time.Duration(rapid.IntRange(-3, 3).Draw(t, "in")) * time.Hour)
+			cmd.Expires = noon.Add(time.Duration(rapid.IntRange(-3, 3).Draw(t, "hours until expiration")) * time.Hour)
 		}
 		return cmd
 	case 4, 5:
@@ -184,7 +184,7 @@ func TestValues_MatchMaps(t *testing.T) {
 			"command": func(t *rapid.T) {
 				id := rapid.SampledFrom([]string{"", "r1", "r2", "r3"}).Draw(t, "request")
 				cmd := drawValueCommand(t, m)
-				if rapid.Bool().Draw(t, "later") {
+				if rapid.Bool().Draw(t, "advance the clock") {
 					hours.Add(1)
 				}
 				r := submit(id, cmd)

@@ -79,7 +79,7 @@ func TestDo_RunsTheNextBatchWhileOneIsWritten(t *testing.T) {
 		t.Errorf("a reader sees a=%s after the commands completed, want the new version and all other documents", got)
 	}
 	if s := db.Env().Stats(); s.Commits != before.Commits+2 || s.CommitsAhead != 1 {
-		t.Errorf("%d commits, %d of them ahead of another; want 2 and 1", s.Commits-before.Commits, s.CommitsAhead)
+		t.Errorf("%d commits, %d of them pipelined (begun before the previous one was durable); want 2 and 1", s.Commits-before.Commits, s.CommitsAhead)
 	}
 }
 

@@ -313,7 +313,7 @@ func TestAttachments_MatchModel(t *testing.T) {
 		m := newAttachmentMachine(t)
 		defer func() { mustRapid(t, m.db.Close()) }()
 		t.Repeat(map[string]func(*rapid.T){
-			"put document": m.putDocument, "delete document": m.deleteDocument, "put": m.put, "put again": m.put, "put once more": m.put, "abort": m.abortUpload,
+			"put document": m.putDocument, "delete document": m.deleteDocument, "put": m.put, "putAttachment 2": m.put, "putAttachment 3": m.put, "abort": m.abortUpload,
 			"delete": m.delete, "copy": m.copy, "move": m.move, "reopen": m.reopen, "": m.check,
 		})
 		m.wantNothingLeft(t)

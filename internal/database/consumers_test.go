@@ -232,7 +232,7 @@ func TestAwait_IsWokenByCommit(t *testing.T) {
 		t.Errorf("Await = %d, %v, want 1 at once", last, err)
 	}
 	if db.IsAwaited() {
-		t.Error("a channel exists without a waiter")
+		t.Error("the commit channel exists without a waiter")
 	}
 	written := db.NextCommit()
 	db.MustPut("users/2", `{}`)
@@ -242,7 +242,7 @@ func TestAwait_IsWokenByCommit(t *testing.T) {
 		t.Error("Do returned before the waiters were woken")
 	}
 	if db.IsAwaited() {
-		t.Error("the channel was not cleared by the commit")
+		t.Error("the commit channel still exists after the commit")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

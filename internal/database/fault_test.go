@@ -39,7 +39,7 @@ func TestDo_JournalFailureStopsOnlyWrites(t *testing.T) {
 	}
 	failing.Fail(nil) // the disk works again, but the database must keep refusing writes
 	wantFailed(t, "a later put", db.Do(t.Context(), newPut("c", `{}`)))
-	wantFailed(t, "Failed", db.Failed())
+	wantFailed(t, "DB.Failed", db.Failed())
 	if got := documentJSON(t, db, "a"); got != `{"v":1}` || documentJSON(t, db, "b") != "" {
 		t.Errorf("got %q, want the acknowledged state", got)
 	}

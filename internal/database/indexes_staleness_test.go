@@ -59,7 +59,7 @@ func TestIndexes_NonStaleIndexHasAcknowledgedWrites(t *testing.T) {
 			must(t, idx.Wait(t.Context()))
 			for w, v := range indexedValues(t, idx, writers) {
 				if v < before[w] && v != 0 { // 0 means that the document is currently deleted
-					t.Fatalf("after a wait, writer %d has %d, and %d was acknowledged before", w, v, before[w])
+					t.Fatalf("after Wait, the index has writer %d at step %d, but step %d was acknowledged before the Wait", w, v, before[w])
 				}
 			}
 		}

@@ -70,7 +70,7 @@ func TestLease_ExpiresByDatabaseClock(t *testing.T) {
 		t.Errorf("read %s after the lease expired, want a *LeaseEndedError", got)
 	}
 	if n := db.StorageStats().Readers; n != 1 {
-		t.Errorf("%d readers before a write, want the expired one", n)
+		t.Errorf("%d read transactions are open before the next write, want 1, for the expired lease", n)
 	}
 	must(t, db.Do(t.Context(), newPut("a", `{"v":4}`)))
 	if n := db.StorageStats().Readers; n != 0 {

@@ -206,7 +206,7 @@ func (m *model) nextDelete(after *model, random *rand.Rand) step {
 	_, existed := m.documents[strings.ToLower(id)]
 	return step{cmd: cmd, after: after, checkResult: func() error {
 		if cmd.Out.Existed != existed || existed && cmd.Out.ChangeVector != changeVectorAt(after.etag) {
-			return fmt.Errorf("delete of %s returned %+v, want %v", id, cmd.Out, existed)
+			return fmt.Errorf("delete of %s returned %+v, want Existed = %v, and the tombstone's change vector if it existed", id, cmd.Out, existed)
 		}
 		return nil
 	}}

@@ -101,7 +101,7 @@ func TestSeries_SurvivePowerCut(t *testing.T) {
 		if err != nil && !strings.Contains(err.Error(), "does not exist") {
 			t.Fatal(err)
 		}
-		states, acked = append(states, dumpSeries(t, "before", db)), append(acked, disk.OpCount())
+		states, acked = append(states, dumpSeries(t, "before the power cut", db)), append(acked, disk.OpCount())
 		if random.IntN(10) == 0 {
 			must(t, db.Env().Flush())
 			must(t, db.Env().Sync())

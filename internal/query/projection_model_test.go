@@ -44,7 +44,7 @@ func TestSelect_PlainObjectFastPathMatchesEngine(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		d.putText(t, "things/1", `{"a":`+drawJSON(rt, 3)+`,"b":`+drawJSON(rt, 2)+`,"to":"things/1","@metadata":{"@collection":"Things"}}`)
 		var plain, parenthesized []string
-		for i := range rapid.IntRange(1, 4).Draw(rt, "members") {
+		for i := range rapid.IntRange(1, 4).Draw(rt, "columns") {
 			names := rapid.SliceOfN(rapid.SampledFrom([]string{"a", "b", "length", "c"}), 1, 4).Draw(rt, "path")
 			path := rapid.SampledFrom([]string{"o", "l"}).Draw(rt, "alias") + "." + strings.Join(names, ".")
 			plain = append(plain, fmt.Sprintf("m%d: %s", i, path))

@@ -69,7 +69,7 @@ func TestRun_ReportsCorruption(t *testing.T) {
 	wantCorrupt("documents.id", "from Users where startsWith(id(), 'users/')", "Run")
 	wantCorrupt("documents.id", "from Users order by id()", "Rows")
 	wantCorrupt("documents.id", "from Users order by id() desc", "Rows")
-	wantCorrupt("documents.id", "from Users include one", "Includes")
+	wantCorrupt("documents.id", "from Users include one", "IncludedDocuments")
 }
 
 // runUntilError runs the plan and returns the name of the step that failed.
@@ -86,7 +86,7 @@ func (d *testDatabase) runUntilError(p *query.Plan) (step string, err error) {
 				return err
 			}
 		}
-		step = "Includes"
+		step = "IncludedDocuments"
 		_, err = r.Includes()
 		return err
 	})

@@ -321,7 +321,7 @@ func drawIDs(t *rapid.T, minLen int) []string {
 func drawQuerySpec(t *rapid.T) querySpec {
 	q := querySpec{
 		source:  rapid.SampledFrom([]string{"", "Users", "Orders", "@empty", "Nothing", "uSERS"}).Draw(t, "source"),
-		where:   rapid.SampledFrom([]string{"", "ids", "prefix", "true"}).Draw(t, "kind"),
+		where:   rapid.SampledFrom([]string{"", "ids", "prefix", "true"}).Draw(t, "where"),
 		order:   rapid.SampledFrom([]string{"", "up", "down"}).Draw(t, "order"),
 		prefix:  drawCasing(t, rapid.SampledFrom([]string{"", "u", "users", "users/", "users/1", "ör", "z"}).Draw(t, "prefix")),
 		ids:     drawIDs(t, 0),
@@ -360,7 +360,7 @@ func TestRun_MatchesNaive(t *testing.T) {
 // randomWrite writes or deletes one document.
 func (d *testDatabase) randomWrite(t *rapid.T) {
 	id := rapid.SampledFrom(sampleIDs).Draw(t, "id")
-	if rapid.IntRange(0, 3).Draw(t, "step") == 0 {
+	if rapid.IntRange(0, 3).Draw(t, "delete if 0") == 0 {
 		d.delete(t, drawCasing(t, id))
 		return
 	}

@@ -31,7 +31,7 @@ func TestSameAnswer_IndexAndScan(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		fi := newIndexFixture(t)
 		defer fi.close(t)
-		if rapid.IntRange(0, 299).Draw(t, "many") == 299 {
+		if rapid.IntRange(0, 299).Draw(t, "many copies if 299") == 299 {
 			// Rarely, write 400 copies of each document. The lists of rows per term (posting lists)
 			// then become bitmaps of several blocks, which use other code paths.
 			fi.copies = 400
@@ -128,7 +128,7 @@ func (fi *indexFixture) changeDocuments(t *rapid.T) {
 		first := rapid.IntRange(1, 12).Draw(t, "id")
 		_, exists := fi.docs[documentID(first)]
 		var doc jsondoc.Doc
-		if !exists || rapid.IntRange(0, 3).Draw(t, "delete") < 3 {
+		if !exists || rapid.IntRange(0, 3).Draw(t, "delete if 3") < 3 {
 			doc = querytest.DrawDocument(t)
 		}
 		row := buildEntry(doc)

@@ -150,7 +150,7 @@ func TestRun_ReturnsIndexMatches(t *testing.T) {
 		t.Helper()
 		got, r := d.queryIDs(t, text, unlimitedPage)
 		if diff := cmp.Diff(want, got); diff != "" || r.Total != total || r.IndexName != "Shops" {
-			t.Errorf("%s: total %d of %s, want %d\n-want +got:\n%s", text, r.Total, r.IndexName, total, diff)
+			t.Errorf("%s: Total = %d, IndexName = %s, want %d and Shops\n-want +got:\n%s", text, r.Total, r.IndexName, total, diff)
 		}
 	}
 	check("from Shops where city = 'ULM' order by size as long", 2, "Shops/1", "Shops/3")

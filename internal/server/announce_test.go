@@ -20,7 +20,7 @@ func TestOpen_AnnouncesItsAddress(t *testing.T) {
 		o.URL = url
 		s := mustOpen(t, o)
 		if n, _ := s.Cluster().State().Node("A"); n.URL != url {
-			t.Errorf("the address is %q, want %q", n.URL, url)
+			t.Errorf("URL in the cluster state = %q, want %q", n.URL, url)
 		}
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
@@ -45,7 +45,7 @@ func TestOpen_NeedsNoLeader(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second) //nolint:forbidigo // virtual time
 		if n, _ := s.Cluster().State().Node("B"); n.URL != "http://b" {
-			t.Errorf("address %q was committed without a majority", n.URL)
+			t.Errorf("URL %q was committed without a majority", n.URL)
 		}
 		if err := s.Close(); err != nil {
 			t.Error(err)

@@ -129,7 +129,7 @@ func TestClose_HoldsLockUntilLastReaderCloses(t *testing.T) {
 	if err == nil {
 		defer next.Close()
 		if got := get(t, reader, "key"); got != "first" {
-			t.Errorf("a reader that was open sees %q of the next environment, want first", got)
+			t.Errorf("after the environment was reopened, the old reader sees %q, want first", got)
 		}
 	} else if _, ok := errors.AsType[*vfs.LockedError](err); !ok {
 		t.Errorf("got %v, want *LockedError", err)

@@ -115,7 +115,7 @@ func TestIO_TotalsMatchStats(t *testing.T) {
 	wantTotal := func(name string, got, want int64) {
 		t.Helper()
 		if got != want || want == 0 {
-			t.Errorf("%s: %d, want %d", name, got, want)
+			t.Errorf("%s: got %d, want %d, and neither may be 0", name, got, want)
 		}
 	}
 	wantTotal("journal writes", int64(sums[iometrics.JournalWrite].Count), int64(s.Commits))

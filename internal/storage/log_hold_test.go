@@ -207,7 +207,7 @@ func TestCompaction_ReportsUnshippedCommits(t *testing.T) {
 	result, err := c.Swap()
 	must(t, errors.Join(err, c.Close()))
 	if b.open(); result.UnshippedCommits != unshipped || len(b.env.LogHolds()) > 0 || b.env.DescendsFrom(b.start) || b.env.Identity() == before {
-		t.Errorf("%d unshipped commits reported, want %d; holds %q", result.UnshippedCommits, unshipped, b.env.LogHolds())
+		t.Errorf("%d unshipped commits reported, want %d; holds %q, want none; the environment must also have a new identity and not descend from the export", result.UnshippedCommits, unshipped, b.env.LogHolds())
 	}
 }
 
@@ -303,7 +303,7 @@ func TestExport_ReportsSameCorruptionAsCheck(t *testing.T) {
 			b.disk.Corrupt(storagetest.Dir+"/data", func(file []byte) []byte { file[int(no)*page.SizeBytes+100]--; return file })
 		}
 		if count, err := exportAll(b.env, 0); err != nil || unused == 0 || count >= int(x.Pages())-2 {
-			t.Errorf("%s: %d of %d pages were copied, %d are known not to be in use; %v", kind, count, x.Pages(), unused, err)
+			t.Errorf("%s: exported %d of %d pages, %d pages are unused, error %v; want some unused pages, and the export to skip them", kind, count, x.Pages(), unused, err)
 		}
 	}
 }

@@ -53,7 +53,7 @@ func TestRead_SeesTheStateAtItsStart(t *testing.T) {
 		must(t, env.Flush())
 		must(t, env.Sync())
 		if got := get(t, old, "a"); got != "1" {
-			t.Fatalf("after %d commits: %q, want 1", i+1, got)
+			t.Fatalf("after %d updates of the key, the old reader sees %q, want 1", i+1, got)
 		}
 	}
 	must(t, env.View(func(tx *storage.ReadTx) error {

@@ -35,7 +35,7 @@ func TestRenew_MovesToTheNewestState(t *testing.T) {
 	must(t, env.Flush())
 	must(t, tx.Renew())
 	if got := get(t, tx, "a"); got != "2" {
-		t.Errorf("from the file: %q, want 2", got)
+		t.Errorf("after a flush and another Renew: %q, want 2", got)
 	}
 	must(t, put(env, "c", "1"))
 	if s := env.Stats(); s.Readers != 1 || s.HeldBytes != s.UnflushedBytes {

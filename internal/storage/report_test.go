@@ -152,7 +152,7 @@ func TestReport_CanBeStopped(t *testing.T) {
 		return nil
 	})
 	if !errors.Is(err, errStop) {
-		t.Errorf("Report = %v, want the error from stop", err)
+		t.Errorf("Report = %v, want the error that its callback returned", err)
 	}
 	must(t, env.Close())
 	_, err = env.Report(false, nil)

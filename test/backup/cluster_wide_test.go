@@ -285,7 +285,7 @@ func TestRecover_GuardsDocumentsOfLostTransactions(t *testing.T) {
 		id, _, _ := strings.Cut(query, "&")
 		n.runClusterTx(http.StatusCreated, "Shop", putCommand(id, n.changeVector("Shop", query)))
 		if got := n.mustRequest("GET", "/databases/Shop/docs?id="+id, nil); strings.Contains(got, "Lost") {
-			t.Errorf("the save was not applied: %s", got)
+			t.Errorf("the cluster-wide put did not replace the document of the lost transaction: %s", got)
 		}
 	}
 }

@@ -144,7 +144,7 @@ func TestRetention_KeepsBackupThatAnotherNodeReads(t *testing.T) {
 	request.BackupLocation = s.folder
 	must(t, b.Server.Backups().PreviewDocuments(t.Context(), request, func(_, _ *database.DB, _ backups.DocumentsPoint) error {
 		s.backUp(true)
-		wantBackups("while B reads the first", 2)
+		wantBackups("while B reads the first backup", 2)
 		return nil
 	}))
 	s.backUp(true)

@@ -147,10 +147,10 @@ func TestRestore_ConvertsEncryptionForEachBackupKind(t *testing.T) {
 		key       string // key that a restore needs
 	}{
 		{"plain", false, nil, ""},
-		{"plain-sealed", false, object{"EncryptionMode": "UseProvidedKey", "Key": backupKey}, backupKey},
-		{"own-key", true, nil, databaseKey},
-		{"other-key", true, object{"EncryptionMode": "UseProvidedKey", "Key": backupKey}, backupKey},
-		{"not-sealed", true, object{"EncryptionMode": "None"}, databaseKey},
+		{"plain-database-encrypted-backup", false, object{"EncryptionMode": "UseProvidedKey", "Key": backupKey}, backupKey},
+		{"backup-with-database-key", true, nil, databaseKey},
+		{"backup-with-other-key", true, object{"EncryptionMode": "UseProvidedKey", "Key": backupKey}, backupKey},
+		{"encrypted-database-plain-backup", true, object{"EncryptionMode": "None"}, databaseKey},
 	}
 	for _, kind := range backupKinds {
 		for _, source := range sources {
@@ -176,7 +176,7 @@ func TestRestore_ConvertsEncryptionForEachBackupKind(t *testing.T) {
 				}
 				// The backup itself is not encrypted, but the pages in it are, so a wrong key is
 				// detected only when they are decrypted.
-				if kind == "Snapshot" && source.name == "not-sealed" {
+				if kind == "Snapshot" && source.name == "encrypted-database-plain-backup" {
 					for _, encrypted := range []bool{true, false} {
 						to.wantRestoreFails("Wrong", s.folder, object{"Encrypted": encrypted, "BackupEncryptionSettings": object{"Key": newKey}}, "wrong key")
 					}
@@ -386,7 +386,7 @@ func TestRestore_StartsWithTasksDisabled(t *testing.T) {
 			}
 			n.Server.ClusterTx().ExpireValues(t.Context())
 			if active, kept := activeTasks(), putAndCountRevisions(); len(active) > 0 || kept != 5 || n.contents("Copy")["cluster value expired"] == "" {
-				t.Errorf("before resuming: active tasks = %v, revisions = %d; want no active task, 5 revisions and no expired value", active, kept)
+				t.Errorf("before resuming: active tasks = %v, revisions = %d; want no active task, 5 revisions, and the expired compare-exchange value still present", active, kept)
 			}
 			n.mustRequest("GET", "/databases/Copy/docs?id=expired", nil)
 			wantContains(t, n.mustRequest("GET", "/databases", nil), `"TasksOff":true`)
@@ -394,7 +394,7 @@ func TestRestore_StartsWithTasksDisabled(t *testing.T) {
 			wantContains(t, n.mustRequest("POST", "/databases/Copy/admin/restore/resume-tasks", nil), `"Expiration"`)
 			n.Server.ClusterTx().ExpireValues(t.Context())
 			if active, kept := activeTasks(), putAndCountRevisions(); !slices.Equal(active, wantOff) || kept != 3 || n.contents("Copy")["cluster value expired"] != "" {
-				t.Errorf("after resuming: active tasks = %v, revisions = %d; want all disabled tasks active, 3 revisions and the value expired", active, kept)
+				t.Errorf("after resuming: active tasks = %v, revisions = %d; want the tasks that the restore disabled to be active, 3 revisions, and the expired compare-exchange value removed", active, kept)
 			}
 			await(t, "the document has expired", func() bool {
 				status, _, _ := n.request("GET", "/databases/Copy/docs?id=expired", nil)

@@ -195,9 +195,9 @@ func TestSchedule_IsCanceledThroughAnyMember(t *testing.T) {
 	running := a.runNow("shop", first)
 	await(t, "the first backup runs", isRunningOutsidePhase(first, "Waiting"))
 	waiting := b.runNow("shop", second)
-	await(t, "the second has its operation", isRunningOutsidePhase(second, ""))
+	await(t, "the second backup has been accepted", isRunningOutsidePhase(second, ""))
 	if isRunningOutsidePhase(second, "Waiting")() {
-		t.Error("two backups run at a time")
+		t.Error("the second backup does not wait for the first")
 	}
 	a.mustRequest("POST", fmt.Sprint("/databases/shop/operations/kill?id=", decode[struct{ OperationID int64 }](t, running).OperationID), nil)
 	await(t, "the second backup runs", isRunningOutsidePhase(second, "Waiting"))

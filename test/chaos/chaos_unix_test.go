@@ -114,7 +114,7 @@ func prepareDatabases(t *testing.T, c *nodes.Cluster) {
 func forceReplacement(t *testing.T, c *nodes.Cluster) {
 	t.Helper()
 	t.Logf("%s isolate A until C has replaced it", time.Now().Format(clockLayout))
-	c.WaitUntil("B has the document of the counters", func() error { return c.Do(t.Context(), 1, "GET /databases/"+movingDB+"/docs?id="+countersID, nil, nil) })
+	c.WaitUntil("B has the document that holds the counters", func() error { return c.Do(t.Context(), 1, "GET /databases/"+movingDB+"/docs?id="+countersID, nil, nil) })
 	c.Cut(nodes.Between(0, nodes.Any, nodes.Everything)...)
 	defer c.Heal()
 	c.WaitUntil("C has replaced A", func() error {

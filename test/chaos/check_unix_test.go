@@ -140,7 +140,7 @@ func (r replicaContents) check(writers []*writer) error {
 		}
 		if n := r.counters[nodes.Tag(w.node)]; n < w.ackedIncrements || n > w.ackedIncrements+w.unackedIncrements {
 			problems = append(problems,
-				fmt.Sprintf("counter %s is %d after %d acknowledged increments and %d others", nodes.Tag(w.node), n, w.ackedIncrements, w.unackedIncrements))
+				fmt.Sprintf("counter %s is %d after %d acknowledged increments and %d unacknowledged ones", nodes.Tag(w.node), n, w.ackedIncrements, w.unackedIncrements))
 		}
 	}
 	for id := range r.documents {

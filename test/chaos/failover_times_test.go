@@ -33,7 +33,7 @@ func TestFailoverTimes(t *testing.T) {
 		t.Logf("%s: median %v, longest %v of %v", name, durations[len(durations)/2], durations[len(durations)-1], durations)
 	}
 	measure("a new leader after the disk of an idle leader hangs", func() time.Duration { return measureLeaderChange(t, c) })
-	measure("longest gap of 4 Go clients when their host vanishes", func() time.Duration { return measureLongestSave(t, c) })
+	measure("slowest save of 4 concurrent writers when their node becomes unreachable", func() time.Duration { return measureLongestSave(t, c) })
 }
 
 // measureLeaderChange stalls the leader's disk. It returns the time until both other nodes know a
@@ -45,7 +45,7 @@ func measureLeaderChange(t *testing.T, c *nodes.Cluster) time.Duration {
 	c.WaitUntil("another node leads", func() error {
 		for node := range nodes.Count {
 			if leader := c.LeaderSeenBy(node); leader == nodes.Tag(stalled) || leader == "" && node != stalled {
-				return fmt.Errorf("node %s knows the leader %q", nodes.Tag(node), leader)
+				return fmt.Errorf("node %s still reports the leader %q", nodes.Tag(node), leader)
 			}
 		}
 		return nil

@@ -72,7 +72,7 @@ var parts = []part{
 	},
 	{
 		name: "external",
-		description: "clusters replicate both ways without echo, also through a firewall or a tunnel, and while " +
+		description: "clusters replicate both ways without sending changes back, also through a firewall or a tunnel, and while " +
 			"nodes fail; sinks get only what their hub allows",
 		packages: []string{binaryPackage, "./test/replication"},
 		paths:    []string{"docs/firewall.md"},
@@ -88,7 +88,7 @@ var parts = []part{
 	},
 	{
 		name:        "chaos",
-		description: "after a minute of kills, pauses and cuts, replicas are equal, no acknowledged write is lost, and each task has one owner",
+		description: "after a minute of kills, pauses and partitions, replicas are equal, no acknowledged write is lost, and each task has one owner",
 		packages:    []string{binaryPackage, "./test/chaos"},
 		targets:     []string{"chaos", "MINUTES=1"},
 		duration:    100 * time.Second,
@@ -193,7 +193,7 @@ var parts = []part{
 	},
 	{
 		name:        "cross",
-		description: "it builds for the other systems",
+		description: "the code builds for the other operating systems and architectures",
 		packages:    []string{"./cmd/..."},
 		targets:     []string{"cross"},
 		duration:    12 * time.Minute,
@@ -209,7 +209,7 @@ var parts = []part{
 	},
 	{
 		name:         "peers",
-		description:  "the benchmarks run, of Rookery and of its peers",
+		description:  "the benchmarks run, both Rookery's own and the comparisons with other databases",
 		packages:     []string{"./cmd/..."},
 		paths:        []string{"bench/peers"},
 		targets:      []string{"peers", "bench-smoke"},

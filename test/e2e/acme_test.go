@@ -40,7 +40,7 @@ func TestPebble_CommandWritesAFileForTheServer(t *testing.T) {
 	runCertCommand(0, "is valid until", "db.test", "--http", pebble.HTTPAddress)
 	runCertCommand(0, "is valid until", "db.test")
 	if pebble.Orders() != 1 {
-		t.Errorf("%d orders, want 1", pebble.Orders())
+		t.Errorf("the authority received %d certificate orders, want 1", pebble.Orders())
 	}
 	s := startServer(t, t.TempDir(), "--ServerUrl=https://127.0.0.1:0", "--Security.Certificate.Path="+filepath.Join(dir, "certificate.pem"))
 	awaitTrustedCertificate(t, pebble, s, "db.test")
@@ -70,6 +70,6 @@ func TestPebble_ServerOrdersOnce(t *testing.T) {
 		<-s.exited
 	}
 	if pebble.Orders() != 1 {
-		t.Errorf("%d orders, want 1", pebble.Orders())
+		t.Errorf("the authority received %d certificate orders, want 1", pebble.Orders())
 	}
 }

@@ -235,7 +235,7 @@ func (f *diskFullTest) awaitWritesResume(t *testing.T, round int, scenario strin
 			break
 		}
 		if time.Since(start) > within {
-			t.Fatalf("round %d, %s: refused %v after space was freed: status %d: %s", round, scenario, within, resp.status, resp.body)
+			t.Fatalf("round %d, %s: writes are still refused %v after space was freed: status %d: %s", round, scenario, within, resp.status, resp.body)
 		}
 		time.Sleep(50 * time.Millisecond)
 	}

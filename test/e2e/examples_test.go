@@ -120,7 +120,7 @@ lines:
 		}
 		rewritten := replacer.Replace(line)
 		if strings.Count(rewritten, "://") != strings.Count(rewritten, "://127.0.0.1:") {
-			t.Fatalf("%s: this test has no such server", line)
+			t.Fatalf("%s: the example has a URL that this test does not map to one of its servers", line)
 		}
 		if longRunningExample.MatchString(line) {
 			// timeout exits with 124 if the command was still running

@@ -91,7 +91,7 @@ func runGuide(t *testing.T, s *server, path string) {
 			return block
 		}
 		if !*update {
-			t.Errorf("%s\nprints something else (-got +want); -update writes it into the text:\n%s", commands, diff)
+			t.Errorf("%s\ndoes not print the documented output (-got +want); -update rewrites the page:\n%s", commands, diff)
 		}
 		return "```sh\n" + parts[1] + "```\n```text\n" + strings.TrimSpace(got) + "\n```\n"
 	})

@@ -44,5 +44,5 @@ func TestServer_TwelveServersShareOneMachine(t *testing.T) {
 		t.Logf("server %d: %d MiB anonymous, %d MiB resident at the peak", i, anonymous>>20, peak>>20)
 		total += anonymous
 	}
-	t.Logf("all: %d MiB anonymous", total>>20)
+	t.Logf("all servers together: %d MiB of anonymous memory", total>>20)
 }

@@ -52,6 +52,6 @@ func TestCluster_TransfersLeadershipOnGracefulShutdown(t *testing.T) {
 	}
 	// One of the remaining nodes is the new leader; the other may not know that yet.
 	if leaders[0] == oldLeader && leaders[1] == oldLeader {
-		t.Errorf("after node %s has ended, all others still report it as the leader", oldLeader)
+		t.Errorf("after node %s has exited, all others still report it as the leader", oldLeader)
 	}
 }

@@ -144,7 +144,7 @@ func TestServer_WorksWithinLittleMemory(t *testing.T) {
 	if stats := s.memoryStats(t); stats.Resident > 0 && max(peak, stats.Anonymous) > limit {
 		t.Errorf("%d bytes at the peak, %d now; %d are allowed", peak, stats.Anonymous, limit)
 	}
-	t.Logf("%d MiB of memory at the peak of large documents, of %d", peak>>20, limit>>20)
+	t.Logf("%d MiB of anonymous memory at the peak while writing large documents; the limit is %d MiB", peak>>20, limit>>20)
 	s.kill()
 	s = startServer(t, dir, arg)
 	var stats struct{ CountOfDocuments int }

@@ -31,7 +31,7 @@ func TestObserver_ReplacesAKilledNode(t *testing.T) {
 	awaitOutput := func(verb string, parts ...string) {
 		t.Helper()
 		args := append(strings.Fields("cluster "+verb), c.PublicURLs()[b])
-		c.WaitUntil("rookery "+verb+" shows "+strings.Join(parts, ", "), func() error {
+		c.WaitUntil("rookery cluster "+verb+" shows "+strings.Join(parts, ", "), func() error {
 			out, err := binaryCommand(t, args...).CombinedOutput()
 			text := strings.Join(strings.Fields(string(out)), " ")
 			if err != nil || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) }) {

@@ -100,7 +100,7 @@ func TestSalvage_RecoversFromDamagedFiles(t *testing.T) {
 			}
 		}
 		if missing := len(want) - len(docs); missing < 0 || missing > lostMax {
-			t.Errorf("%s: %d of %d documents are missing, at most %d were on destroyed pages", scenario, missing, len(want), lostMax)
+			t.Errorf("%s: %d of %d documents are missing, want at most %d", scenario, missing, len(want), lostMax)
 		}
 	}
 	databaseOut := filepath.Join(out, "one")

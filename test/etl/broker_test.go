@@ -133,7 +133,7 @@ func taskStatus(t *testing.T, c *nodes.Cluster, node int, name string) (brokerTa
 // it.
 func awaitValue(t *testing.T, c *nodes.Cluster, node int, id string, atLeast int) (value int) {
 	t.Helper()
-	outside.Await(t, fmt.Sprint(id, " is ", atLeast), func() error {
+	outside.Await(t, fmt.Sprint(id, " is at least ", atLeast), func() error {
 		docs, err := c.Load(t.Context(), node, id)
 		if err == nil && docs[0].Value < atLeast {
 			status, _ := taskStatus(t, c, node, "in")

@@ -134,8 +134,8 @@ func (index searchIndex) checkContents(want string) error {
 // field DocumentId before the task begins.
 func TestElasticsearch_ReplacesEntriesIdempotently(t *testing.T) {
 	for name, mapping := range map[string]string{
-		"new": "", "without the field": `{}`,
-		"with a text field": `{"mappings":{"properties":{"DocumentId":{"type":"text","fields":{"keyword":{"type":"keyword"}}}}}}`,
+		"index does not exist": "", "DocumentId is not mapped": `{}`,
+		"DocumentId is a text field": `{"mappings":{"properties":{"DocumentId":{"type":"text","fields":{"keyword":{"type":"keyword"}}}}}}`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			index := newSearchIndex(t)

@@ -102,7 +102,7 @@ func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
 	got, ok, err := ch.Get(name, true)
 	if must(t, err); !ok || string(got.Body) != `{"a":1}` || got.DeliveryMode != amqp.Persistent ||
 		got.MessageId != "A:1" || got.Headers["cloudEvents_partitionkey"] != "orders/1" {
-		t.Fatalf("unexpected message or refusal: %+v", got)
+		t.Fatalf("got the unexpected result %+v", got)
 	}
 	must(t, renderAndLoad(t, d, load.Checkpoint{}, brokerChange(t, 2, name, `{}`)))
 
@@ -112,7 +112,7 @@ func TestRabbitMQ_DeclaresAndRepeatsWithTheSameIDs(t *testing.T) {
 	c.Close()
 	must(t, c.Open(t.Context(), nil))
 	if m := wantMessages(t, c, "A:1 A:2")[0]; m.Source != o.Source || m.Headers["content-type"] != "application/json" {
-		t.Errorf("unexpected message or refusal: %+v", m)
+		t.Errorf("got the unexpected result %+v", m)
 	}
 	must(t, c.Acknowledge(t.Context()))
 	c.Close()
@@ -219,7 +219,7 @@ func TestRabbitMQ_RefusesUndeliverableMessages(t *testing.T) {
 	large := `{"a":"` + strings.Repeat("x", 100_000) + `"}`
 	if r := wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, routedChange(2, exchange, "good", large), routedChange(3, exchange, "good", `{}`)),
 		"takes 100000"); r.Loaded || len(r.Changes) != 1 || r.Changes[0] == nil {
-		t.Errorf("unexpected message or refusal: %+v", r)
+		t.Errorf("got the unexpected result %+v", r)
 	}
 	_ = wantRefused(t, renderAndLoad(t, d, load.Checkpoint{}, routedChange(4, "computed", "", `{}`)), `exchange "computed" does not exist`)
 	wantUnavailable(t, renderAndLoad(t, d, load.Checkpoint{}, routedChange(5, "absent", "", `{}`)), `exchange "absent" does not exist`)

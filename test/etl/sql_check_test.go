@@ -100,7 +100,7 @@ func TestSQL_ConnectsAccordingToConnectionString(t *testing.T) {
 		o.Policy = egress.Policy{}
 		wantConnect(o, base, "AllowLoopback")
 		if _, err := db.query("SELECT task FROM rookery_position"); err == nil {
-			t.Errorf("%s: the checks have left a table behind", s.Name)
+			t.Errorf("%s: Check created the table rookery_position, but must change nothing", s.Name)
 		}
 	}
 }

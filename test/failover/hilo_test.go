@@ -43,7 +43,7 @@ func TestHiLo_ReturnedRangeRepeatsNoID(t *testing.T) {
 		c.network.Cut("a")
 		first, second := ids.requestRange(c, "a"), ids.requestRange(c, "b")
 		if first.High != second.High {
-			t.Fatalf("got ranges %+v and %+v, want the same numbers", first, second)
+			t.Fatalf("got ranges %+v and %+v, want both sides of the partition to issue the same numbers", first, second)
 		}
 		// The client of node A fails over to node B and closes, so it returns A's range to B, which
 		// has issued the same numbers.
@@ -87,7 +87,7 @@ func TestHiLo_RestartedNodeUsesItsTagAfterCatchingUp(t *testing.T) {
 		c.nodes["c"].stop()
 		c.start("c")
 		if got := ids.requestRange(c, "c").ServerTag; got != "C" {
-			t.Errorf("got tag %q with a majority, want C", got)
+			t.Errorf("got tag %q after catching up with a majority, want the node's own tag C", got)
 		}
 	})
 }

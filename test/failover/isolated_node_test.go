@@ -42,7 +42,7 @@ func TestCutOff_QueriesScanAndWarn(t *testing.T) {
 			start := time.Now()
 			results, err := client.All(client.Query[account](t.Context(), c.store.Session(), "from Accounts where Balance >= 0", client.Warnings(&warnings)))
 			if took := time.Since(start); err != nil || len(results) != want || len(warnings) != wantWarnings || took >= time.Second {
-				t.Errorf("%d results after %v with warnings %q, %v; want %d at once with %d", len(results), took, warnings, err, want, wantWarnings)
+				t.Errorf("%d results after %v with warnings %q, %v; want %d results within a second, with %d warnings", len(results), took, warnings, err, want, wantWarnings)
 			}
 		}
 		c.isolate("a")

@@ -61,7 +61,7 @@ func TestSession_GetsAnErrorInsteadOfStaleData(t *testing.T) {
 		s := saveAccount(t, c)
 		c.setFault("a", faultDown)
 		if _, _, err := countAccounts(t, s); !isError[*client.NodesDownError](err) || !strings.Contains(err.Error(), "has not received the writes") {
-			t.Errorf("got %v, want the reason of each node", err)
+			t.Errorf("got %v, want a NodesDownError which says that a node lacks the session's writes", err)
 		}
 		c.network.HealAll()
 		<-time.After(10 * time.Second)

@@ -132,7 +132,7 @@ func TestDiskStall_LeaderIsReplacedWithinTwoSeconds(t *testing.T) {
 	}
 	const handedOver = "node A handed over because its disk does not respond"
 	run("idle", "", handedOver, func(*testCluster) {})
-	run("log", "System", "node A stopped responding", func(c *testCluster) { _ = c.propose("a", time.Second) })
+	run("Raft log only", "System", "node A stopped responding", func(c *testCluster) { _ = c.propose("a", time.Second) })
 	run("databases only", "Databases", handedOver, func(c *testCluster) { c.mustDo("a", "PUT", "/databases/shop/docs?id=stuck", `{}`) })
 }
 

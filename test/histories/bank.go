@@ -16,7 +16,7 @@ func CheckBank(history []Op) []Anomaly {
 				balance := op.Reads[account]
 				total += balance
 				if op.Final && (balance < low[account] || balance > high[account]) {
-					found.add("wrong balance", "%s is %d on node %s, but its transfers make %d to %d", account, balance,
+					found.add("wrong balance", "%s is %d on node %s, but its transfers allow only %d to %d", account, balance,
 						op.Node, low[account], high[account])
 				}
 			}

@@ -43,7 +43,7 @@ func checkElements(ops []Op, final Op, found findings) {
 		case counts[element] == 0 && op.Outcome == OK:
 			found.add("lost write", "node %s lacks %v", final.Node, op)
 		case counts[element] > 1:
-			found.add("duplicate write", "node %s has %d times %v", final.Node, counts[element], op)
+			found.add("duplicate write", "node %s has %d copies of the element added by %v", final.Node, counts[element], op)
 		}
 		delete(counts, element)
 	}

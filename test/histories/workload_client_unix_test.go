@@ -34,7 +34,7 @@ func (c *workloadClient) runSteps(ctx context.Context) {
 		c.group = c.run.group(c.run.steps.Add(1))
 		if err := c.run.step(ctx, c); err != nil {
 			if status := nodes.Status(err); status == http.StatusBadRequest || status == http.StatusInternalServerError {
-				c.t.Errorf("%s, %s: no fault explains %v", c.group, c.name, err)
+				c.t.Errorf("%s, %s: got an error that the injected faults cannot cause: %v", c.group, c.name, err)
 			}
 			c.switchNode()
 		}

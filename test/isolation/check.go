@@ -93,9 +93,9 @@ func (c *checker) checkValues() {
 			w, known := c.writer[element{key, v}]
 			switch {
 			case !known || c.txns[w].Aborted:
-				c.add(AbortedRead, "%s read %d in %s, which was never written", c.txns[reader].Name, v, key)
+				c.add(AbortedRead, "%s read %d in %s, which no committed transaction wrote", c.txns[reader].Name, v, key)
 			case i == len(list)-1 && v != lastElement(c.txns[w].appended(key)):
-				c.add(DirtyRead, "%s read %s when %s was not done with it", c.txns[reader].Name, key, c.txns[w].Name)
+				c.add(DirtyRead, "%s read %s between two appends of %s", c.txns[reader].Name, key, c.txns[w].Name)
 			}
 		}
 	})

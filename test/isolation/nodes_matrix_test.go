@@ -34,7 +34,7 @@ func TestMatrix_SeveralNodesMatchDocs(t *testing.T) {
 				c := &cell{Cluster: cluster.ForSubtest(t), t: t, stores: stores, mode: m, collection: fmt.Sprintf("Cell%d%d", i, j)}
 				c.reset()
 				if happened, possible := attempts[kind](c), table[m][kind]; happened != possible {
-					t.Errorf("happened: %t, but possible according to the page: %t", happened, possible)
+					t.Errorf("anomaly happened = %t, but docs/isolation.md says possible = %t", happened, possible)
 				}
 			})
 		}

@@ -26,7 +26,7 @@ type randomSource interface{ IntN(n int) int }
 type rapidSource struct{ *rapid.T }
 
 // IntN draws an integer in [0, n).
-func (r rapidSource) IntN(n int) int { return rapid.IntRange(0, n-1).Draw(r.T, "chance") }
+func (r rapidSource) IntN(n int) int { return rapid.IntRange(0, n-1).Draw(r.T, "random choice") }
 
 // action is a command together with its effect on the model. apply is called after the command has
 // run, and may inspect its result. It returns errMustFail if the command must have been rejected,
@@ -161,7 +161,7 @@ func (g *generator) put() action {
 	if expectMissing {
 		cmd.In.Expected = docstore.Missing()
 	}
-	return action{description: fmt.Sprintf("put %s, missing %v, save %v", id, expectMissing, cmd.In.SaveBefore), cmd: cmd, apply: func(m *dbModel) error {
+	return action{description: fmt.Sprintf("put %s, expect missing %v, SaveBefore %v", id, expectMissing, cmd.In.SaveBefore), cmd: cmd, apply: func(m *dbModel) error {
 		d := m.documents[strings.ToLower(id)]
 		if expectMissing && (d != nil || m.inConflict(id)) || cmd.In.SaveBefore && d == nil && !m.inConflict(id) {
 			return errMustFail

@@ -48,12 +48,12 @@ func TestVersion_IsTheSameInEveryBuild(t *testing.T) {
 		}`
 	for _, c := range []struct{ name, script, want string }{
 		{"make install", `GOBIN=$PWD make -C "$1" install >&2; ./rookery version`, "rookery " + version + " "},
-		{"make with changes", `git clone -q "$1" .; echo >>README.md; GOBIN=$PWD make install >&2; ./rookery version`, "rookery " + version + "+dirty "},
-		{"make with a name", `GOBIN=$PWD make -C "$1" install VERSION=nightly >&2; ./rookery version`, "rookery nightly "},
+		{"make with uncommitted changes", `git clone -q "$1" .; echo >>README.md; GOBIN=$PWD make install >&2; ./rookery version`, "rookery " + version + "+dirty "},
+		{"make with VERSION set", `GOBIN=$PWD make -C "$1" install VERSION=nightly >&2; ./rookery version`, "rookery nightly "},
 		{"go build", `go build -C "$1" -buildvcs=auto -o "$PWD" ./cmd/rookery; ./rookery version`, "rookery " + version + " "},
-		{"go build in an archive", `git -C "$1" archive HEAD | tar -x; go build -buildvcs=auto ./cmd/rookery; ./rookery version`, "rookery " + version + " "},
+		{"go build in an unpacked git archive", `git -C "$1" archive HEAD | tar -x; go build -buildvcs=auto ./cmd/rookery; ./rookery version`, "rookery " + version + " "},
 		{
-			"make tar in an archive",
+			"make tar in an unpacked git archive",
 			`git -C "$1" archive HEAD | tar -x; make tar >&2; TZ=UTC tar -tvf bin/packages/*.tar.gz`,
 			"2026-01-31 12:00 rookery-" + version + "-linux",
 		},

@@ -39,7 +39,7 @@ func TestRun_DecryptsPages(t *testing.T) {
 		}
 	}
 	if outdated == 0 {
-		t.Error("no destroyed page was taken from an old image")
+		t.Error("no destroyed page was replaced by an older version of it")
 	}
 }
 
@@ -70,7 +70,7 @@ func TestRun_DecryptsJournalsAndImages(t *testing.T) {
 		}
 	}
 	if images == 0 || applied == 0 {
-		t.Errorf("%d images were written and %d records applied, want both above 0, or the test tears nothing", images, applied)
+		t.Errorf("found %d files with page images, and %d journal records were applied, want both above 0, or the test tears nothing", images, applied)
 	}
 }
 

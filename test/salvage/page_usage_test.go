@@ -120,7 +120,7 @@ func TestRun_ListsOutdatedPages(t *testing.T) {
 		got := salvagePages(t, nil, log...)
 		got.wantOnly(t, name, "a", "")
 		if got.report.Journals.Outdated != outdated || got.listsDamaged(10) != (outdated > 0) || got.report.Rows.Uncertain != 1 {
-			t.Errorf("%s: got %d outdated pages, %+v, %d uncertain rows; want the case's outdated pages listed, and 1 uncertain row", name, got.report.Journals.Outdated,
+			t.Errorf("%s: got %d outdated pages, %+v, %d uncertain rows; want the number of outdated pages that the case gives, page 10 listed if that is above 0, and 1 uncertain row", name, got.report.Journals.Outdated,
 				got.report.DamagedPages, got.report.Rows.Uncertain)
 		}
 	}

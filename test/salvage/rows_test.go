@@ -114,7 +114,7 @@ func TestRun_ReportsDamagedOverflowValues(t *testing.T) {
 			t.Errorf("%s: page %d is not listed: %+v", name, firstRun, got.report.DamagedPages)
 		}
 	}
-	checkBitFlip("a bit in the last page", "Long/1", 5*page.SizeBytes)
+	checkBitFlip("a bit in a later page of the run", "Long/1", 5*page.SizeBytes)
 	checkBitFlip("a bit in the page's number", "", 1)
 	checkBitFlip("a bit in the row's header", "", page.HeaderBytes+1)
 }

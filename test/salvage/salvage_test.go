@@ -199,7 +199,7 @@ func TestRun_RecoversIntactDatabase(t *testing.T) {
 		}
 	}
 	if applied == 0 {
-		t.Error("no journal was applied: the crash images test nothing")
+		t.Error("no journal record was applied: the rounds with a power cut test nothing")
 	}
 }
 

@@ -12,15 +12,15 @@ import (
 
 // clusterActions lists the client actions that go through the Raft log.
 var clusterActions = []action{
-	{"read values", 8, readValues},
-	{"read registers", 4, readRegisters},
-	{"swap registers", 12, swapRegisters},
-	{"write value", 12, writeValue},
+	{"read value registers", 8, readValues},
+	{"read document registers", 4, readRegisters},
+	{"swap document registers", 12, swapRegisters},
+	{"write value register", 12, writeValue},
 	{"next identity", 8, nextIdentity},
 	{"maintain", 4, maintain},
 	{"transaction", 3, transact},
 	{"administer", 24, administer},
-	{"direct the observer", 6, controlObserver},
+	{"control the observer", 6, controlObserver},
 	{"change members", 8, changeMembers},
 }
 

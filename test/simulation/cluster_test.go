@@ -70,7 +70,7 @@ const (
 	lostUpdate       invariant = "lost update"
 	repeatedID       invariant = "repeated HiLo ID"
 	brokenGuard      invariant = "broken atomic guard"
-	splitTransaction invariant = "split transaction"
+	splitTransaction invariant = "partial transaction"
 	unappliedSave    invariant = "acknowledged save not applied"
 )
 

@@ -118,7 +118,7 @@ func (sim *simulation) failOver(c *consumer) time.Duration {
 	}
 	gap, splitVotes := time.Since(lostAt), max(sender.Cluster().Leadership().Term-term, 1)-1
 	if gap > gapMax+time.Duration(splitVotes)*splitVoteMax {
-		sim.t.Errorf("after the owner was lost at %v, the next batch took %v, want at most gapMax plus the split votes", lostAt.Sub(sim.startedAt), gap)
+		sim.t.Errorf("after the owner was lost at %v, the next batch took %v, want at most gapMax plus splitVoteMax for each split vote", lostAt.Sub(sim.startedAt), gap)
 	}
 	if partitioned {
 		sim.network.Heal(n.address)

@@ -45,7 +45,7 @@ func (c *client) takeRange(prefix string, count int64) (hiLoRange, error) {
 		}
 	}
 	if len(repeated) > 0 {
-		c.sim.reportViolation(repeatedID, "%d IDs from %s on", len(repeated), repeated[0])
+		c.sim.reportViolation(repeatedID, "%d IDs had been generated before, starting with %s", len(repeated), repeated[0])
 	}
 	return r, nil
 }

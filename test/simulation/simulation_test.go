@@ -90,7 +90,7 @@ func simulate(t *testing.T, scenario func(*simulation)) {
 			}
 			t.Logf("result: virtual=%v trace=%x", time.Since(sim.startedAt).Round(time.Millisecond), sim.trace.hash.Sum(nil)[:8])
 			for _, name := range sortedKeys(sim.log.coverage) {
-				t.Log("took part: ", name)
+				t.Log("exercised: ", name)
 			}
 		}()
 		scenario(sim)
@@ -132,7 +132,7 @@ func runSeed(t *testing.T, test string, seed uint64) (result seedResult) {
 	result.virtualTime, _ = time.ParseDuration(match[1])
 	result.traceHash = match[2]
 	for line := range strings.Lines(result.output) {
-		if _, name, ok := strings.Cut(line, "took part: "); ok {
+		if _, name, ok := strings.Cut(line, "exercised: "); ok {
 			result.covered[strings.TrimSpace(name)] = true
 		}
 	}

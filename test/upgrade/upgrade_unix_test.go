@@ -44,10 +44,10 @@ func TestUpgrade(t *testing.T) {
 			// the other downgrades C, B and A. C is upgraded beforehand, so that there is something
 			// to downgrade. At two points, two nodes are down at once.
 			u.rollingRestart("upgrade", current, nodeC)
-			u.restartTogether("opposing: A up, C down", map[int]string{nodeA: current, nodeC: old})
-			u.rollingRestart("opposing: up", current, nodeB)
-			u.rollingRestart("opposing: down", old, nodeB)
-			u.restartTogether("opposing: C up, A down", map[int]string{nodeA: old, nodeC: current})
+			u.restartTogether("two operators: upgrade A, downgrade C", map[int]string{nodeA: current, nodeC: old})
+			u.rollingRestart("two operators: upgrade", current, nodeB)
+			u.rollingRestart("two operators: downgrade", old, nodeB)
+			u.restartTogether("two operators: upgrade C, downgrade A", map[int]string{nodeA: old, nodeC: current})
 
 			u.rollingRestart("upgrade", current, nodeA, nodeB)
 			u.raiseClusterVersion()
@@ -120,7 +120,7 @@ func (u *upgrade) settle(name string) {
 	for node := range nodes.Count {
 		id := fmt.Sprintf("load/step/%d/%d", u.steps, node)
 		ids = append(ids, id)
-		u.WaitUntil("node "+nodes.Tag(node)+" takes a write", func() error {
+		u.WaitUntil("node "+nodes.Tag(node)+" accepts a write", func() error {
 			return errors.Join(u.saveAsNewClient(node, id+"/client"),
 				u.Do(u.t.Context(), node, "POST bulk_docs", nodes.Batch(nodes.Put(id, nodes.Object{"Value": 1})), nil))
 		})

@@ -124,7 +124,7 @@ func FuzzParse(f *testing.F) {
 		after := time.Unix(int64(seconds), 0)
 		next := s.Next(after, zone)
 		if !next.After(after) || !s.Next(next.Add(-time.Second), zone).Equal(next) {
-			t.Fatalf("Next(%v) = %v, want a later time that matches the schedule", after, next)
+			t.Fatalf("Next(%v) = %v, want a later time, which Next also returns when called one second before it", after, next)
 		}
 	})
 }

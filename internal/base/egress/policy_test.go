@@ -47,7 +47,7 @@ func wantDial(t *testing.T, p egress.Policy, host, addrs, refusal string) {
 	_, err := n.attach(p).Dial(t.Context(), "tcp", net.JoinHostPort(host, "443"))
 	_, refused := errors.AsType[*egress.RefusedError](err)
 	if refusal == "" && !errors.Is(err, errNoRoute) || refusal != "" && (!refused || len(n.dialed) > 0 || !strings.Contains(err.Error(), refusal)) {
-		t.Errorf("%s (%s): got %v after dialing %q, want the refusal %q", host, addrs, err, n.dialed, refusal)
+		t.Errorf("%s (%s): got %v after dialing %q, want the refusal %q (if empty, a connection attempt)", host, addrs, err, n.dialed, refusal)
 	}
 }
 

@@ -49,7 +49,7 @@ func FuzzParse(f *testing.F) {
 		}
 		var syntax *jsondoc.SyntaxError
 		if !errors.As(err, &syntax) || syntax.Off < 0 || syntax.Off > len(text) {
-			t.Fatalf("got error %v, want this package's error type (with an offset inside the input, for a syntax error)", err)
+			t.Fatalf("got error %v, want a *CorruptError from Check, or from Parse a *SyntaxError with an offset inside the input", err)
 		}
 		if json.Valid(text) && !isStricterRule(text, syntax.Msg) {
 			t.Fatalf("rejected %q, which encoding/json accepts: %v", text, err)
@@ -88,7 +88,7 @@ func FuzzCheck(f *testing.F) {
 		doc, err := jsondoc.Check(b)
 		if err != nil {
 			if _, ok := errors.AsType[*jsondoc.CorruptError](err); !ok {
-				t.Fatalf("got error %v, want this package's error type (with an offset inside the input, for a syntax error)", err)
+				t.Fatalf("got error %v, want a *CorruptError from Check, or from Parse a *SyntaxError with an offset inside the input", err)
 			}
 			return
 		}

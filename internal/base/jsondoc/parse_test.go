@@ -159,11 +159,11 @@ func TestAppend_LeavesDstUnchangedOnError(t *testing.T) {
 	got, err := p.Append(dst, []byte(`{"a":1,}`))
 	var syntax *jsondoc.SyntaxError
 	if !errors.As(err, &syntax) || string(got) != "before" {
-		t.Fatalf("got %q, %v; want before and a syntax error", got, err)
+		t.Fatalf("got %q, %v; want dst unchanged and a syntax error", got, err)
 	}
 	got, err = p.Append(got, []byte(`{"a": 1}`))
 	if err != nil || string(got[:6]) != "before" {
-		t.Fatalf("Append = %q, %v; want the prefix before and no error", got, err)
+		t.Fatalf("Append = %q, %v; want the old content of dst as a prefix, and no error", got, err)
 	}
 	if v, ok := jsondoc.Doc(got[6:]).Root().Field("a"); !ok || string(v.Raw()) != "1" {
 		t.Errorf("field a of a document appended after other bytes = %q, want 1", v.Raw())

@@ -42,7 +42,7 @@ func TestValue_IsNeverPrinted(t *testing.T) {
 func TestValue_UnmarshalRejectsMask(t *testing.T) {
 	var in struct{ Password redact.Value }
 	if err := json.Unmarshal([]byte(`{"Password":"a"}`), &in); err != nil || in.Password.Reveal() != "a" {
-		t.Errorf("after Unmarshal, Reveal() = %q with error %v; want a and no error", in.Password.Reveal(), err)
+		t.Errorf("after Unmarshal, Reveal() = %q with error %v; want \"a\" and no error", in.Password.Reveal(), err)
 	}
 	if err := json.Unmarshal([]byte(`{"Password":"***"}`), &in); err == nil {
 		t.Error("Unmarshal accepted the mask, want an error")

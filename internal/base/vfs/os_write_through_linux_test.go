@@ -29,7 +29,7 @@ func TestWriteThrough_FallsBackToBufferedWrites(t *testing.T) {
 	}
 	got, err := os.ReadFile(name)
 	if err != nil || !bytes.Equal(got, bytes.Repeat(p, 3)) {
-		t.Errorf("read back %d bytes, %v; want the page three times", len(got), err)
+		t.Errorf("read back %d bytes, %v; want the block three times", len(got), err)
 	}
 }
 

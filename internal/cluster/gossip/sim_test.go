@@ -193,7 +193,7 @@ func (s *sim) divergence() string {
 			got, known := statuses[other.id]
 			delete(statuses, other.id)
 			if other.partition == n.partition && got != other.status {
-				return fmt.Sprintf("the known status of node %d is %q (%t), want %q", i, got, known, other.status)
+				return fmt.Sprintf("the known label of node %d is %q (status known: %t), want %q", i, got, known, other.status)
 			}
 		}
 		if len(statuses) > 0 {

@@ -72,7 +72,7 @@ func TestLog_ChangesMembersOnceOnAFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := log.ConfState().GetLearners(); !slices.Equal(got, []uint64{2, 3}) || machine.failures != 0 {
-		t.Errorf("learners %v, want 2 and 3", got)
+		t.Errorf("learners %v, want 2 and 3, after Apply has failed three times", got)
 	}
 }
 

@@ -147,7 +147,7 @@ func (m *modelTest) save(t *rapid.T) {
 		data := bytes.Repeat([]byte{byte(i)}, rapid.SampledFrom([]int{0, 1, 100, 5000}).Draw(t, "bytes"))
 		b.Entries = append(b.Entries, entry(from+i, m.term, string(data)))
 	}
-	if rapid.Bool().Draw(t, "hard") {
+	if rapid.Bool().Draw(t, "with a hard state") {
 		b.HardState = hardState(m.term, rapid.Uint64Range(0, 3).Draw(t, "vote"), rapid.Uint64Range(0, last).Draw(t, "commit"))
 	}
 	if err := m.store.Save(b); err != nil {
@@ -175,7 +175,7 @@ func (m *modelTest) checkpoint(t *rapid.T) {
 		t.Skip("the log is empty")
 	}
 	index := rapid.Uint64Range(first, last).Draw(t, "index")
-	compactTo := rapid.Uint64Range(0, index).Draw(t, "compact")
+	compactTo := rapid.Uint64Range(0, index).Draw(t, "compactTo")
 	members := &raftpb.ConfState{Voters: []uint64{index}}
 	data := fmt.Append(nil, "state at ", index)
 	err := m.store.Checkpoint(index, members, data, compactTo)
@@ -227,7 +227,7 @@ func (m *modelTest) checkMatchesModel(t *rapid.T) {
 }
 
 func (m *modelTest) wantEntries(t *rapid.T, lo, hi uint64) {
-	bytesMax := rapid.SampledFrom([]uint64{0, 120, 6000, 1 << 30}).Draw(t, "max")
+	bytesMax := rapid.SampledFrom([]uint64{0, 120, 6000, 1 << 30}).Draw(t, "bytesMax")
 	got, err := m.store.Entries(lo, hi, bytesMax)
 	want, wantErr := m.model.Entries(lo, hi, bytesMax)
 	if !errors.Is(err, wantErr) || len(got) != len(want) {

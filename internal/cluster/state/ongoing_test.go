@@ -71,7 +71,7 @@ func TestOngoing_KeepsKeyAndProgressWhenChanged(t *testing.T) {
 		t.Errorf("retried request = %+v, want the result of the first attempt", retried)
 	}
 	if got := string(fx.database("a").Field("SqlEtls")); got != `[{"Name":"other"}]` {
-		t.Errorf("opaque value in the record = %s, want it without the replaced or deleted element", got)
+		t.Errorf("opaque value in the record = %s, want it without the element that has the name in the command", got)
 	}
 	hub := state.OngoingTask{Kind: state.HubKind, Name: "OLD", Definition: json.RawMessage(`{}`)}
 	wantRejected[*state.OngoingConflictError](t, fx.apply(putOngoing(hub)), fault.Conflict)
@@ -169,7 +169,7 @@ func TestConnectionString_MissingErrorSuggestsAlternatives(t *testing.T) {
 	}
 	fx.mustApply(state.DeleteConnectionString{Name: "a", DatabaseID: id1, String: state.ConnectionName{Type: "Sql", Name: "kept"}})
 	if got := string(fx.database("a").Field("SqlConnectionStrings")); got != `{}` {
-		t.Errorf("opaque value in the record = %s, want it without the replaced or deleted element", got)
+		t.Errorf("opaque value in the record = %s, want it without the element that has the name in the command", got)
 	}
 }
 

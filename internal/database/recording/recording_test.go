@@ -183,7 +183,7 @@ func FuzzReader(f *testing.F) {
 			reencoded = recording.AppendEntry(reencoded, e)
 		}
 		if !bytes.HasPrefix(b, reencoded[:recording.HeaderBytes]) || len(reencoded) > len(b)+len(b)/2 {
-			t.Errorf("%d bytes were read as entries of %d bytes", len(b), len(reencoded))
+			t.Errorf("input of %d bytes was encoded again as %d bytes, want at most 1.5 times as many", len(b), len(reencoded))
 		}
 	})
 }

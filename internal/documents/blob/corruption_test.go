@@ -72,7 +72,7 @@ func TestCheck_DetectsCorruption(t *testing.T) {
 				_, err = io.Copy(io.Discard, r)
 			}
 			if (err == nil) != readable {
-				t.Errorf("%s: read error = %v, want an error only if the case is marked unreadable", name, err)
+				t.Errorf("%s: read error = %v, want an error if and only if the case is marked unreadable", name, err)
 			}
 			return nil
 		}))

@@ -21,7 +21,7 @@ import (
 // back.
 func wantRejectedOrConsistent(t *testing.T, r *replica, apply func(tx *storage.WriteTx) (bool, error)) {
 	t.Helper()
-	errRollback := errors.New("over")
+	errRollback := errors.New("roll back the test's transaction")
 	err := r.env.Update(func(tx *storage.WriteTx) error {
 		if _, err := apply(tx); err != nil {
 			return err

@@ -91,7 +91,7 @@ func TestAddConflict_MatchesModel(t *testing.T) {
 				remoteEtag++
 				vector := parseVector(t, fmt.Sprintf("B:%d-1123456789012345678901", remoteEtag))
 				for _, v := range vectors[id] {
-					if rapid.Bool().Draw(t, "knows") {
+					if rapid.Bool().Draw(t, "descends from this version") {
 						vector = changevector.Merge(vector, parseVector(t, v))
 					}
 				}

@@ -219,7 +219,7 @@ func TestFeed_YieldsEachChangeOnce(t *testing.T) {
 		f := &feedReader{env: openEnv(t, memfs.New(memfs.WithoutCrashes())), store: newStore(t), read: map[int64]bundle.Kind{}, documents: map[string]bool{}}
 		defer func() { must(t, f.env.Close()) }()
 		t.Repeat(map[string]func(*rapid.T){
-			"put": f.put, "delete": f.delete, "add conflict": f.addConflict, "change counter": f.changeCounter, "attach": f.attach,
+			"put": f.put, "delete": f.delete, "add conflict": f.addConflict, "change counter": f.changeCounter, "attach or detach": f.attach,
 			"change series": f.changeSeries, "purge": f.purge, "read": f.readRandomBatch,
 		})
 		f.readBatch(t, 1e9)

@@ -257,7 +257,7 @@ func (m *originModel) check(r *modelReplica) {
 		ok = slices.Equal(slices.Compact(slices.Clone(want)), dedupeDeletes(got))
 	}
 	if !ok {
-		m.t.Fatalf("the replica has the writes %v, want %v", got, want)
+		m.t.Fatalf("the versions on the replica are the user writes %v, want %v (-1 is a delete; only one is expected unless conflicts are kept)", got, want)
 	}
 }
 

@@ -102,7 +102,7 @@ func TestReplicas_AgreeOnRevisions(t *testing.T) {
 			"send": func(t *rapid.T) { inFlight = append(inFlight, drawReplica(t).feed(t, 0)...) },
 			"deliver": func(t *rapid.T) {
 				if len(inFlight) > 0 {
-					drawReplica(t).apply(t, rapid.SampledFrom(inFlight).Draw(t, "row"))
+					drawReplica(t).apply(t, rapid.SampledFrom(inFlight).Draw(t, "item"))
 				}
 			},
 			"": func(t *rapid.T) {
@@ -147,7 +147,7 @@ func TestReplicas_RemovedRevisionsStayRemoved(t *testing.T) {
 	converge(t, replicas)
 	for _, r := range replicas {
 		if kept, purged := len(r.revisions(t, "a")), len(r.revisions(t, "b")); kept != 1 || purged != 0 {
-			t.Errorf("%d and %d revisions are left, want 1 and none", kept, purged)
+			t.Errorf("document a has %d revisions and document b has %d, want 1 and 0", kept, purged)
 		}
 		r.check(t)
 	}

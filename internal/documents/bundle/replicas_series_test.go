@@ -107,7 +107,7 @@ func TestReplicas_AgreeOnTimeSeries(t *testing.T) {
 			"send": func(t *rapid.T) { inFlight = append(inFlight, drawReplica(t).feed(t, 0)...) },
 			"deliver": func(t *rapid.T) {
 				if len(inFlight) > 0 {
-					drawReplica(t).apply(t, rapid.SampledFrom(inFlight).Draw(t, "row"))
+					drawReplica(t).apply(t, rapid.SampledFrom(inFlight).Draw(t, "item"))
 				}
 			},
 			"purge": func(t *rapid.T) {
@@ -253,7 +253,7 @@ func TestReplicas_WriteIntoPurgedRange(t *testing.T) {
 		b.apply(t, row)
 	}
 	if diff := cmp.Diff(map[string][]timeseries.Entry{"heartrate": {e}}, foldNames(b.series(t, id))); diff != "" {
-		t.Errorf("-want +got:\n%s", diff)
+		t.Errorf("series on the replica that still has the deleted range (-want +got):\n%s", diff)
 	}
 }
 

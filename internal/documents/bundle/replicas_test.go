@@ -238,7 +238,7 @@ func TestReplicas_AgreeOnCounters(t *testing.T) {
 			"send": func(t *rapid.T) { inFlight = append(inFlight, drawReplica(t).feed(t, 0)...) },
 			"deliver": func(t *rapid.T) {
 				if len(inFlight) > 0 {
-					drawReplica(t).apply(t, rapid.SampledFrom(inFlight).Draw(t, "row"))
+					drawReplica(t).apply(t, rapid.SampledFrom(inFlight).Draw(t, "item"))
 				}
 			},
 			"": func(t *rapid.T) {
@@ -287,7 +287,7 @@ func TestReplicas_DeleteRemovesObservedCounters(t *testing.T) {
 	converge(t, replicas)
 	for _, r := range replicas {
 		if diff := cmp.Diff(map[string]int64{"likes": 7}, r.counters(t, "users/1")); diff != "" {
-			t.Errorf("-want +got:\n%s", diff)
+			t.Errorf("counters of the recreated document (-want +got):\n%s", diff)
 		}
 		if r.extensionLists(t, "users/1") != `["likes"]` {
 			t.Errorf("the document lists %s, want only the counter likes", r.extensionLists(t, "users/1"))
@@ -321,10 +321,10 @@ func TestApplyCounters_AddsNoVectorEntry(t *testing.T) {
 		t.Error("want the items to change the replica the first time only")
 	}
 	if group, got := vectors(b); group != sent || got != document {
-		t.Errorf("the group and the document have vectors %s and %s, want %s and %s", group, got, sent, document)
+		t.Errorf("the counter group and the document have vectors %s and %s, want %s and %s", group, got, sent, document)
 	}
 	b.changeCounter(t, "users/1", counter.Op{Kind: counter.Increment, Name: "x", Value: 1})
 	if got, _ := vectors(b); len(got) <= len(sent) {
-		t.Errorf("after a local write, the vector %s lacks the replicated entry", got)
+		t.Errorf("vector after a local write = %s, want the replicated entry and a local one", got)
 	}
 }

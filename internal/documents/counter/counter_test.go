@@ -121,7 +121,7 @@ func TestIncrement_RejectsOverflow(t *testing.T) {
 			t.Fatalf("increment past the bound = %v, want an *OverflowError with the value and the delta", err)
 		}
 		if out := r.mustDo(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: inward}); out.Total != bound+inward {
-			t.Fatalf("total = %d, want the exact sum, saturated at the bounds of int64", out.Total)
+			t.Fatalf("total = %d, want the sum of the accepted increments, or the nearest bound of int64 if that sum is out of range", out.Total)
 		}
 		r.close(t)
 	}
@@ -135,14 +135,14 @@ func TestMerge_SaturatesOnOverflow(t *testing.T) {
 	b.mustDo(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: 10})
 	for _, c := range b.allWithDeleted(t, "d") {
 		if out := a.mustDo(t, "d", counter.Op{Kind: counter.Merge, Name: c.Name, Parts: c.Parts}); out.Total != math.MaxInt64 {
-			t.Fatalf("total = %d, want the exact sum, saturated at the bounds of int64", out.Total)
+			t.Fatalf("total = %d, want the sum of the accepted increments, or the nearest bound of int64 if that sum is out of range", out.Total)
 		}
 	}
 	if _, err := a.do(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: 1}); err == nil {
 		t.Fatal("an increment further out of range was accepted")
 	}
 	if out := a.mustDo(t, "d", counter.Op{Kind: counter.Increment, Name: "n", Value: -15}); out.Total != math.MaxInt64-5 {
-		t.Fatalf("total = %d, want the exact sum, saturated at the bounds of int64", out.Total)
+		t.Fatalf("total = %d, want the sum of the accepted increments, or the nearest bound of int64 if that sum is out of range", out.Total)
 	}
 	a.close(t)
 	b.close(t)
@@ -204,7 +204,7 @@ func FuzzDecodeGroup(f *testing.F) {
 			return
 		}
 		if reencoded, ok := counter.ReencodeGroup(encoded); !ok || !bytes.Equal(reencoded, encoded) {
-			t.Fatalf("%x was written again as %x, then as %x", field, encoded, reencoded)
+			t.Fatalf("input %x was encoded as %x, and that again as %x; want both encodings equal", field, encoded, reencoded)
 		}
 	})
 }

@@ -105,7 +105,7 @@ func TestPrefixChanged_ReportsTrueBeyondLimit(t *testing.T) {
 	f.MustView(t, func(tx storage.Tx) {
 		for limit, want := range map[int]bool{4: true, 5: false} {
 			if got, err := f.store.ChangeFeed().PrefixChanged(tx, "b/", 0, limit); got != want || err != nil {
-				t.Errorf("PrefixChanged with limit %d and 5 changes = %v, %v, want true only below 5", limit, got, err)
+				t.Errorf("PrefixChanged with limit %d and 5 changes = %v, %v, want true only if the limit is below 5", limit, got, err)
 			}
 		}
 	})

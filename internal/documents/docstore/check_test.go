@@ -134,7 +134,7 @@ func TestCheck_DetectsCorruption(t *testing.T) {
 	wantProblem("a list without its flag", "flags and lists of 7 bytes", setField(5, []byte("\x00\x00\x00\x00\x02[]")))
 	wantProblem("a collection that does not match its key", "the key of its collection", setField(7, []byte("People")))
 	wantProblem("an invalid body", `document "Users/1"`, setField(8, []byte("{}")))
-	wantProblem("a larger body", "record says", setField(8, mustParse(t, `{"long":"long long long long long long long long long"}`)))
+	wantProblem("a body that is larger than the collection record says", "record says", setField(8, mustParse(t, `{"long":"long long long long long long long long long"}`)))
 	wantProblem("a tombstone of an existing document", "there is a document of the same id", func(tx *storage.WriteTx) error {
 		fields := userRowFields(t, f)[:8]
 		return tombstonesTable().Put(tx, fields)

@@ -101,7 +101,7 @@ func TestRemovedDocuments_ReadersTrackCollections(t *testing.T) {
 				})
 			},
 			"conflict": func(t *rapid.T) {
-				v := docstore.Version{Deleted: rapid.Bool().Draw(t, "of a deletion")}
+				v := docstore.Version{Deleted: rapid.Bool().Draw(t, "version is a delete")}
 				v.ID, v.Collection, v.LastModified = pick("id", "x", "y", "z"), "A", time.Unix(1, 0)
 				v.ChangeVector = fmt.Sprintf("Z:%d-%s", rapid.IntRange(1, 9).Draw(t, "version"), strings.Repeat("z", 22))
 				if !v.Deleted {

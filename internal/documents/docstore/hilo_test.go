@@ -42,13 +42,13 @@ func TestNextHiLo_PreservesOtherProperties(t *testing.T) {
 	defer f.checkAndClose()
 	f.wantRange(docstore.HiLoRequest{Tag: "users"}, 1, 32)
 	if got := f.documentJSON("raven/hilo/USERS"); !strings.HasPrefix(got, `{"Max":32,"@metadata":{"@collection":"@hilo",`) {
-		t.Errorf("HiLo document = %s, want the new Max and everything else unchanged", got)
+		t.Errorf("HiLo document = %s, want the new Max, and any existing properties unchanged", got)
 	}
 	// Other properties and metadata are preserved, and the document still has no collection.
 	f.mustPut("Raven/Hilo/orders", `{"note":"mine","Max":64,"@metadata":{"Raven-Node-Type":null,"k":1}}`)
 	f.wantRange(docstore.HiLoRequest{Tag: "orders"}, 65, 96)
 	if got := f.documentJSON("Raven/Hilo/orders"); !strings.HasPrefix(got, `{"note":"mine","Max":96,"@metadata":{"Raven-Node-Type":null,"k":1,"@change-vector":`) {
-		t.Errorf("HiLo document = %s, want the new Max and everything else unchanged", got)
+		t.Errorf("HiLo document = %s, want the new Max, and any existing properties unchanged", got)
 	}
 }
 

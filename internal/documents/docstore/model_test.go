@@ -101,13 +101,13 @@ func (m *storeMachine) put(t *rapid.T, tx *storage.WriteTx) {
 func (m *storeMachine) updateExtensions(t *rapid.T, tx *storage.WriteTx) {
 	id := idGen.Draw(t, "id")
 	list := rapid.SampledFrom([][]byte{nil, []byte(`[]`), []byte(`["a","b"]`)}).Draw(t, "list")
-	listIndex := rapid.IntRange(0, 2).Draw(t, "which")
+	listIndex := rapid.IntRange(0, 2).Draw(t, "list index")
 	set := func(e *docstore.Extensions) { *[]*[]byte{&e.Attachments, &e.Counters, &e.TimeSeries}[listIndex] = list }
 	got, err := m.store.UpdateExtensions(tx, id, set)
 	want, exists := m.documents[strings.ToLower(id)]
 	if !exists {
 		if !errors.As(err, new(*docstore.MissingDocumentError)) {
-			t.Fatalf("extend %q: got error %v, want a *MissingDocumentError", id, err)
+			t.Fatalf("UpdateExtensions(%q): got error %v, want a *MissingDocumentError", id, err)
 		}
 		return
 	}
@@ -116,7 +116,7 @@ func (m *storeMachine) updateExtensions(t *rapid.T, tx *storage.WriteTx) {
 	want.Flags = want.Extensions.Flags()
 	want.Etag, want.ChangeVector, want.LastModified = m.etag, m.currentVector(), m.now.Truncate(100*time.Nanosecond)
 	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Fatalf("extend %q: %v (-got +want):\n%s", id, err, gocmp.Diff(got, want))
+		t.Fatalf("UpdateExtensions(%q): %v (-got +want):\n%s", id, err, gocmp.Diff(got, want))
 	}
 	m.documents[strings.ToLower(id)] = want
 }
@@ -195,7 +195,7 @@ func (m *storeMachine) deleteFromModel(key string) {
 }
 
 func (m *storeMachine) deletePrefix(t *rapid.T, tx *storage.WriteTx) {
-	prefix := rapid.SampledFrom([]string{"users/", "O", "u", "none"}).Draw(t, "prefix")
+	prefix := rapid.SampledFrom([]string{"users/", "O", "u", "none"}).Draw(t, "deletePrefix")
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(m.documents)), func(key string) bool { return !strings.HasPrefix(key, strings.ToLower(prefix)) })
 	if n, err := m.store.DeletePrefix(tx, prefix); n != len(keys) || err != nil {
 		t.Fatalf("delete prefix %q: got %d, %v, want %d", prefix, n, err, len(keys))
@@ -326,14 +326,14 @@ func (m *storeMachine) checkCounts(t *rapid.T, tx storage.Tx) {
 }
 
 func (m *storeMachine) applyRandomWrite(t *rapid.T, tx *storage.WriteTx) {
-	switch rapid.SampledFrom([]string{"put", "put", "put", "delete", "delete", "prefix", "extend", "extend", "etag"}).Draw(t, "change") {
+	switch rapid.SampledFrom([]string{"put", "put", "put", "delete", "delete", "deletePrefix", "updateExtensions", "updateExtensions", "allocateEtag"}).Draw(t, "change") {
 	case "put":
 		m.put(t, tx)
 	case "delete":
 		m.delete(t, tx)
-	case "extend":
+	case "updateExtensions":
 		m.updateExtensions(t, tx)
-	case "etag":
+	case "allocateEtag":
 		m.allocateEtag(t, tx)
 	default:
 		m.deletePrefix(t, tx)
@@ -355,10 +355,10 @@ func TestStore_MatchesModel(t *testing.T) {
 			m.checkAgainstModel(t, tx)
 		}
 		t.Repeat(map[string]func(*rapid.T){
-			"one": func(t *rapid.T) {
+			"one write": func(t *rapid.T) {
 				m.MustUpdate(t, func(tx *storage.WriteTx) error { m.applyRandomWrite(t, tx); return nil })
 			},
-			"several": func(t *rapid.T) { m.MustUpdate(t, func(tx *storage.WriteTx) error { applyWrites(t, tx); return nil }) },
+			"several writes": func(t *rapid.T) { m.MustUpdate(t, func(tx *storage.WriteTx) error { applyWrites(t, tx); return nil }) },
 			"rolled back": func(t *rapid.T) {
 				before := m.clone()
 				m.MustRollBack(t, func(tx *storage.WriteTx) { applyWrites(t, tx) })

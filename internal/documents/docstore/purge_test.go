@@ -36,7 +36,7 @@ func TestPurgeTombstones_PurgedEtagNeverDecreases(t *testing.T) {
 		f.MustUpdate(t, func(tx *storage.WriteTx) error {
 			got, err := f.store.PurgeTombstones(tx, upto, limit)
 			if got.Departures != 1 {
-				t.Errorf("%+v were removed up to %d, want one departure", got, upto)
+				t.Errorf("PurgeTombstones = %+v for etags up to %d, want one departure", got, upto)
 			}
 			return err
 		})

@@ -107,7 +107,7 @@ func (m *revisionMachine) removeRevisions(shouldRemove func(modelVersion) bool) 
 func (m *revisionMachine) put(t *rapid.T, tx *storage.WriteTx, id string) {
 	text := `{"n":` + strconv.Itoa(rapid.IntRange(0, 99).Draw(t, "n")) + `,"pad":"` + strings.Repeat("p", rapid.SampledFrom([]int{0, 9000}).Draw(t, "pad")) +
 		`","@metadata":{"@collection":"Users"}}`
-	saveBefore := rapid.Bool().Draw(t, "before")
+	saveBefore := rapid.Bool().Draw(t, "SaveBefore")
 	d := m.documents[id]
 	_, err := m.store.Put(tx, docstore.Put{ID: id, Data: mustParse(t, text), SaveBefore: saveBefore})
 	if saveBefore && d.id == "" {
@@ -225,7 +225,7 @@ func (m *revisionMachine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
 		slices.Reverse(want)
 		wantRevisions(t, "revisions of "+id, m.store.Revisions(tx, strings.ToUpper(id)), want)
 		if n, err := m.store.RevisionCount(tx, id); n != int64(len(want)) || err != nil {
-			t.Fatalf("%d revisions of %s are counted, %v, want %d", n, id, err, len(want))
+			t.Fatalf("RevisionCount = %d for %s, %v, want %d", n, id, err, len(want))
 		}
 		at := m.now.Add(-time.Duration(rapid.IntRange(0, 9).Draw(t, "ago")) * time.Second)
 		i := slices.IndexFunc(want, func(r modelVersion) bool { return !r.at.After(at) })
@@ -251,7 +251,7 @@ func (m *revisionMachine) checkAgainstModel(t *rapid.T, tx storage.Tx) {
 	}
 	wantRevisions(t, "deleted documents", m.store.DeletedDocuments(tx, m.etag), deleted)
 	if n, _, err := m.store.RevisionStats(tx, "USERS"); n != int64(len(m.revisions)) || err != nil {
-		t.Fatalf("the collection counts %d revisions, %v, want %d", n, err, len(m.revisions))
+		t.Fatalf("RevisionStats = %d revisions, %v, want %d", n, err, len(m.revisions))
 	}
 	for _, d := range m.documents {
 		if got, ok, err := m.store.Get(tx, d.id); !ok || err != nil || got.Etag != d.etag || got.Flags != d.flags {
@@ -277,7 +277,7 @@ func wantRevisions(t *rapid.T, name string, got func(yield func(docstore.Documen
 		i++
 	}
 	if i != len(want) {
-		t.Fatalf("%s: got %d, want %d", name, i, len(want))
+		t.Fatalf("%s: got %d revisions, want %d", name, i, len(want))
 	}
 }
 
@@ -301,7 +301,7 @@ func TestRevisions_MatchModel(t *testing.T) {
 			}
 		}
 		t.Repeat(map[string]func(*rapid.T){
-			"put": inTransaction(m.put), "put again": inTransaction(m.put), "delete": inTransaction(m.delete), "extend": inTransaction(m.updateExtensions), "save": inTransaction(m.saveRevision),
+			"put": inTransaction(m.put), "put again": inTransaction(m.put), "delete": inTransaction(m.delete), "updateExtensions": inTransaction(m.updateExtensions), "saveRevision": inTransaction(m.saveRevision),
 			"policy": m.setPolicy,
 			"":       func(t *rapid.T) { m.MustView(t, func(tx storage.Tx) { m.checkAgainstModel(t, tx) }) },
 		})

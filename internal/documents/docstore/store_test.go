@@ -290,7 +290,7 @@ func TestPut_KeepsTheFirstCasingOfAnID(t *testing.T) {
 	defer f.checkAndClose()
 	f.mustPut("Users/Ann", userJSON)
 	if d := f.mustPut("USERS/ANN", userJSON); d.ID != "Users/Ann" || d.Etag != 2 {
-		t.Errorf("got %q at %d, want Users/Ann at 2", d.ID, d.Etag)
+		t.Errorf("got %q with etag %d, want Users/Ann with etag 2", d.ID, d.Etag)
 	}
 	f.mustDelete("users/ann")
 	if d := f.mustPut("USERS/ANN", userJSON); d.ID != "USERS/ANN" {

@@ -195,7 +195,7 @@ func TestNext_PropagatesReadErrors(t *testing.T) {
 		check(t, err)
 		got, err := readRest(r)
 		if !errors.Is(err, errBroken) || len(got) != 2 {
-			t.Errorf("got %d items and %v, want 2 and the error of the file", len(got), err)
+			t.Errorf("got %d items and %v, want 2 and the read error", len(got), err)
 		}
 		if _, again := r.Next(); !errors.Is(again, errBroken) {
 			t.Errorf("second Next() = %v, want the same read error", again)

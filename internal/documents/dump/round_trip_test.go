@@ -112,7 +112,7 @@ func drawDocument(t *rapid.T) string {
 // drawReader returns a reader of file that delivers the bytes in one of several patterns.
 func drawReader(t *rapid.T, file []byte) io.Reader {
 	r := io.Reader(bytes.NewReader(file))
-	switch rapid.IntRange(0, 3).Draw(t, "pieces") {
+	switch rapid.IntRange(0, 3).Draw(t, "read pattern") {
 	case 0:
 		r = iotest.OneByteReader(r)
 	case 1:

@@ -174,7 +174,7 @@ func BenchmarkSummary(b *testing.B) {
 	if _, err := s.Append(list); err != nil {
 		b.Fatal(err)
 	}
-	b.Run("by=heads", func(b *testing.B) {
+	b.Run("by=headers", func(b *testing.B) {
 		for b.Loop() {
 			if c, err := s.Summary(start+1, timeseries.InstantMax); err != nil || c[0].Count != len(list)-1 {
 				b.Fatal(c, err)

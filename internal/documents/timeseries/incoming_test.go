@@ -31,9 +31,9 @@ func TestMergeIncoming_MatchesMerge(t *testing.T) {
 			_, err := timeseries.NewSeries(store, timeseries.Plain).Append(common)
 			mustRapid(t, err)
 		}
-		_, err := timeseries.NewSeries(source, timeseries.Plain).Append(batch.Draw(t, "there"))
+		_, err := timeseries.NewSeries(source, timeseries.Plain).Append(batch.Draw(t, "remote"))
 		mustRapid(t, err)
-		local := batch.Draw(t, "here")
+		local := batch.Draw(t, "local")
 		for _, store := range []*memoryStore{viaMergeIncoming, viaMergeSegment} {
 			_, err := timeseries.NewSeries(store, timeseries.Plain).Append(local)
 			mustRapid(t, err)

@@ -75,7 +75,7 @@ func TestSeries_MatchesMap(t *testing.T) {
 			change()
 			after := len(want.entries(timeseries.InstantMin, timeseries.InstantMax, false))
 			if err != nil || c.Live != after-before {
-				t.Fatalf("change %+v, want %d live: %v", c, after-before, err)
+				t.Fatalf("got change %+v, want Live = %d and no error (error: %v)", c, after-before, err)
 			}
 		}
 		t.Repeat(map[string]func(*rapid.T){

@@ -141,12 +141,12 @@ func TestGrid_CoversTheShape(t *testing.T) {
 	longitude, latitude := rapid.Float64Range(-180, 180), rapid.Float64Range(-90, 90)
 	rapid.Check(t, func(t *rapid.T) {
 		center := geo.Point{X: longitude.Draw(t, "x"), Y: latitude.Draw(t, "y")}
-		radius := math.Pow(10, rapid.Float64Range(-3, 4).Draw(t, "size"))
+		radius := math.Pow(10, rapid.Float64Range(-3, 4).Draw(t, "log10 of radius"))
 		circle := geo.Circle(center, radius)
 		boxes := geo.Space{}.Boxes(circle)
 		cells := geo.Earth().Cover(boxes)
 		angle := rapid.Float64Range(0, 2*math.Pi).Draw(t, "angle")
-		distance := rapid.Float64Range(0, 1).Draw(t, "far") * radius / 111.19
+		distance := rapid.Float64Range(0, 1).Draw(t, "fraction of radius") * radius / 111.19
 		p := geo.Point{X: center.X + distance*math.Cos(angle)/math.Cos(center.Y*math.Pi/180), Y: center.Y + distance*math.Sin(angle)}
 		if p.X = math.Mod(p.X+540, 360) - 180; p.Y < -90 || p.Y > 90 || !(geo.Space{}).Within(geo.PointShape(p), circle) {
 			t.Skip("not in the circle")

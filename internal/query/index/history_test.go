@@ -38,7 +38,7 @@ func TestHistory_RecordsBatchStats(t *testing.T) {
 	wantBatch := func(i int, want string) {
 		t.Helper()
 		b := list[i]
-		got := fmt.Sprintf("%d mapped, %d failed, %d removed, %d rows, %d groups", b.Mapped, b.Failed, b.Removed, b.Entries, b.Groups)
+		got := fmt.Sprintf("%d mapped, %d failed, %d removed, %d entries, %d groups", b.Mapped, b.Failed, b.Removed, b.Entries, b.Groups)
 		if got != want || b.Batches != 1 || b.End != index.EndDone {
 			t.Errorf("batch %d: got %s in %d batches, ended by %s, want %s", i, got, b.Batches, b.End, want)
 		}
@@ -55,8 +55,8 @@ func TestHistory_RecordsBatchStats(t *testing.T) {
 	if len(list) != 2 || lost != 0 {
 		t.Fatalf("got %d batches and %d lost, want 2 and 0: %+v", len(list), lost, list)
 	}
-	wantBatch(0, "10 mapped, 1 failed, 0 removed, 18 rows, 2 groups")
-	wantBatch(1, "0 mapped, 0 failed, 1 removed, 0 rows, 2 groups")
+	wantBatch(0, "10 mapped, 1 failed, 0 removed, 18 entries, 2 groups")
+	wantBatch(1, "0 mapped, 0 failed, 1 removed, 0 entries, 2 groups")
 }
 
 // The clock does not advance, so the two batches are merged into one record.

@@ -21,7 +21,7 @@ func TestMissingFieldsAsNull(t *testing.T) {
 		for setting, want := range map[string]int{"true": 3, "false": 1} {
 			x := db.define("A", fmt.Sprintf(`{"Name":"A","Maps":[%q],"Configuration":{"Indexing.IndexMissingFieldsAsNull":%q}}`, mapText, setting))
 			if got := db.countHits(x, inverted.Equal{Field: "B", Value: parseValue(t, "null")}); got != want {
-				t.Errorf("%s, %s: %d rows without B, want %d", mapText, setting, got, want)
+				t.Errorf("%s, %s: %d entries with B = null, want %d", mapText, setting, got, want)
 			}
 			must(t, db.indexes.ApplyDefinitions(nil, nil))
 		}
@@ -42,7 +42,7 @@ func TestEntriesWithoutFields(t *testing.T) {
 		for setting, want := range map[string]int{"true": 3, "false": 2} {
 			x := db.define("A", fmt.Sprintf(`{"Name":"A","Maps":[%q],"Configuration":{"Indexing.IndexEmptyEntries":%q}}`, mapText, setting))
 			if got := db.countHits(x, inverted.All{}); got != want {
-				t.Errorf("%s, %s: %d rows, want %d", mapText, setting, got, want)
+				t.Errorf("%s, %s: %d entries, want %d", mapText, setting, got, want)
 			}
 			must(t, db.indexes.ApplyDefinitions(nil, nil))
 		}

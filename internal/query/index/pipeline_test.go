@@ -33,7 +33,7 @@ func TestBatch_WritesChunksWhileMapping(t *testing.T) {
 		must(t, x.Wait(t.Context()))
 		total, withN, withF19 := db.countHits(x, inverted.All{}), db.countHits(x, inverted.Equal{Field: "N", Value: one.Root()}), db.countHits(x, inverted.Equal{Field: "F19", Value: one.Root()})
 		if total != 2000 || withN != 500 || withF19 != 25 {
-			t.Errorf("%d rows, %d with N = 1, %d with F19 = 1; want 2000, 500, 25", total, withN, withF19)
+			t.Errorf("%d entries, %d with N = 1, %d with F19 = 1; want 2000, 500, 25", total, withN, withF19)
 		}
 	}
 }

@@ -38,7 +38,7 @@ func corpusFiles(t testing.TB) []string {
 	t.Helper()
 	names, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(names) == 0 {
-		t.Fatalf("no scripts in testdata: %v", err)
+		t.Fatalf("no corpus files in testdata: %v", err)
 	}
 	return names
 }

@@ -81,7 +81,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 		} {
 			resp := sendAs(t, "read", 200, "POST", "/databases/db1/multi_get", `{"Requests":[{"Url":"`+url+`","Query":"?id=a&name=db3"}]}`)
 			if resp.Get(t, "Results", 0, "StatusCode") == 200.0 || strings.Contains(resp.Body, "of db3") {
-				t.Errorf("the response for %s reveals data that the caller may not see, or lacks the masked form: %s", url, resp.Body)
+				t.Errorf("the response for %s does not withhold or mask data as expected for this caller: %s", url, resp.Body)
 			}
 		}
 	})
@@ -143,7 +143,7 @@ func TestAccess_InsideRoutes(t *testing.T) {
 			apitest.SubscriptionsPath, apitest.SubscriptionsPath + "/status", "/databases/db1/tasks", "/databases/db1/smuggler/export?compression=none",
 		} {
 			if resp := sendAs(t, "read-write", 200, "GET", path, ""); strings.Contains(resp.Body, "/canary") || !strings.Contains(resp.Body, n.URL+"/***") {
-				t.Errorf("the response for %s reveals data that the caller may not see, or lacks the masked form: %s", path, resp.Body)
+				t.Errorf("the response for %s does not withhold or mask data as expected for this caller: %s", path, resp.Body)
 			}
 		}
 		if log := n.Want(http.StatusOK, "GET", "/admin/audit", "").Body; strings.Contains(log, "/canary") ||

@@ -39,7 +39,7 @@ func TestDocument_CoversEveryRoute(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if page != want {
-		t.Error(`docs/http.md does not match the route table: run "make golden", or go test ./internal/server/api -run TestDocument -update`)
+		t.Error(`docs/http.md does not match the route table: run "make golden", or go test ./internal/server/api -run TestHTTPDocs -update`)
 	}
 	for _, m := range regexp.MustCompile("(?m)^### `(.+)`$").FindAllStringSubmatch(page, -1) {
 		if apitest.FindRoute(strings.Fields(m[1])[0], strings.Fields(m[1])[1]) != m[1] {

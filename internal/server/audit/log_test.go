@@ -241,7 +241,7 @@ func TestLog_QueuesEntriesWhileDiskIsFull(t *testing.T) {
 		_ = fx.Maintain(t.Context())
 	}
 	if _, err := fx.Begin(audit.Entry{}, false); err != nil {
-		t.Fatalf("anonymous refusals stalled the log: %v", err)
+		t.Fatalf("Begin after a flood of anonymous refusals = %v, want no error", err)
 	}
 	fx.recordEntries(audit.BacklogMax / 2)
 	if _, err := fx.Begin(audit.Entry{}, false); fault.Of(err) != fault.Unavailable {

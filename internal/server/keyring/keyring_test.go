@@ -54,7 +54,7 @@ func TestStore_BindsKeyOnFirstLoad(t *testing.T) {
 	wantError[*keyring.OtherDatabaseError](t, err, fault.Conflict)
 	other, _ := errors.AsType[*keyring.OtherDatabaseError](err)
 	if other.Found != idA || other.Want != idB {
-		t.Errorf("error = %+v, want it to describe the key file as it is on disk", other)
+		t.Errorf("error = %+v, want Found to be the value in the key file", other)
 	}
 	wantKey(t, k, database("a", idA), *sequentialKey(7))
 	// An operator can unbind the key by replacing it.
@@ -143,7 +143,7 @@ func TestLoad_RejectsCopiedOrNewerKeyFile(t *testing.T) {
 	_, err = loadKey(t, k, database("a", idA))
 	wantError[*keyring.NewerFormatError](t, err, fault.Invalid)
 	if newer, _ := errors.AsType[*keyring.NewerFormatError](err); newer.Found != 2 {
-		t.Errorf("error = %+v, want it to describe the key file as it is on disk", newer)
+		t.Errorf("error = %+v, want Found to be the value in the key file", newer)
 	}
 }
 

@@ -90,7 +90,7 @@ func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 	singleUseToken, shortLivedToken := a.CreateToken(`{"MaxUses":1,"Role":"Watcher"}`), a.CreateToken(`{"ValidForSec":30}`)
 	clockOffset.Store(int64(time.Minute))
 	if err := <-wantRefused(errcode.TokenExpired, shortLivedToken, nil).Failed(); errcode.Of(err) != errcode.TokenExpired {
-		t.Errorf("Failed() received %v, want TokenExpired", err)
+		t.Errorf("JoinFailed() received %v, want TokenExpired", err)
 	}
 	clockOffset.Store(0)
 	wantRefused(errcode.TokenUnknown, join.NewToken(a.Admin.Issuers[0]).Text(), nil)
@@ -130,7 +130,7 @@ func TestJoin_BothSidesLogRefusalCode(t *testing.T) {
 // count as only one use of the token.
 func TestJoin_KilledNodesResumeWithTheSameToken(t *testing.T) {
 	if testing.Short() {
-		t.Skip("starts twelve nodes")
+		t.Skip("starts six joining nodes twice")
 	}
 	t.Parallel()
 	seed := rand.Uint64()

@@ -173,7 +173,7 @@ func (s *Service) runServing(ctx context.Context) {
 		wg.Go(func() { s.runPeriodically(ctx, interval, task, step) })
 	}
 	startPeriodic(pollInterval, "read the certificates of the cluster", s.updateServingCerts)
-	startPeriodic(programInterval, "keep the certificates current", s.checkExpiry)
+	startPeriodic(programInterval, "check the certificates for expiration", s.checkExpiry)
 	if settings.Path != "" {
 		startPeriodic(pollInterval, "reload the certificate file", s.reloadIfChanged)
 	}

@@ -237,11 +237,11 @@ func TestSession_NegotiatesVersionAndRejectsBadHeaders(t *testing.T) {
 	wantRejected("drop", `{"Operation":"Drop"}`, "")
 	wantRejected("no access", strings.Replace(headerJSON(53_000), "Shop", "Secret", 1), `{"Status":"AuthorizationFailed","Message":"no access"`)
 	wantRejected("syntax", `{"Operation" 1}`, "invalid JSON at byte 14")
-	wantRejected("type", `{"OperationVersion":"40"}`, "OperationVersion must be of type int")
+	wantRejected("wrong property type", `{"OperationVersion":"40"}`, "OperationVersion must be of type int")
 	wantRejected("too long", `{"Info":"`+strings.Repeat("x", messageBytesMax)+`"}`, "longer than 65536 bytes")
-	wantRejected("truncated", `{"Operation":`, "")
+	wantRejected("incomplete header times out", `{"Operation":`, "")
 
-	runCase(t, "newer", func(fake *fakeNode) {
+	runCase(t, "unknown versions fall back to older ones", func(fake *fakeNode) {
 		c := fake.dial()
 		c.send(headerJSON(62_000))
 		c.wantMessages(`use 53000","Version":53000`)
@@ -302,7 +302,7 @@ func TestSession_HandlesDisconnectsAndShutdown(t *testing.T) {
 			}
 		}
 	})
-	runCase(t, "the worker closes immediately, but the final message waits for the handler", func(fake *fakeNode) {
+	runCase(t, "an ended worker is closed at once, but the final message waits for the client's acknowledgment", func(fake *fakeNode) {
 		c := fake.openWithBatch()
 		fake.end(&subscription.ClosedError{CanReconnect: true})
 		fake.wantClosed(true)

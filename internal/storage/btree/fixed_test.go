@@ -128,7 +128,7 @@ func TestFixedTree_MatchesMap(t *testing.T) {
 			delete(model, key)
 		}
 		rt.Repeat(map[string]func(*rapid.T){
-			"put": func(rt *rapid.T) { put(drawKey(rt), rapid.IntRange(0, 9).Draw(rt, "round")) },
+			"put": func(rt *rapid.T) { put(drawKey(rt), rapid.IntRange(0, 9).Draw(rt, "version")) },
 			"run": func(rt *rapid.T) {
 				from, step := drawKey(rt), rapid.SampledFrom([]uint64{1, 2, ^uint64(0)}).Draw(rt, "step")
 				for i := range rapid.Uint64Range(1, 1200).Draw(rt, "count") {

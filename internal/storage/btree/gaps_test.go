@@ -25,7 +25,7 @@ func TestTree_MatchesMapWithManyEntriesOnAPage(t *testing.T) {
 		keyCount := rapid.SampledFrom([]int{300, 3000, 30000}).Draw(t, "keys")
 		key := func() string { return fmt.Sprintf("%05d", random.IntN(keyCount)) }
 		for range rapid.IntRange(1, 6).Draw(t, "phases") {
-			deletes := rapid.IntRange(0, 10).Draw(t, "deletes of ten")
+			deletes := rapid.IntRange(0, 10).Draw(t, "deletes per ten operations")
 			for range rapid.IntRange(1, 800).Draw(t, "operations") {
 				k := key()
 				if random.IntN(2) == 0 {

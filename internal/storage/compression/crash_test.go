@@ -97,12 +97,12 @@ func TestCommit_DictionariesSurvivePowerCut(t *testing.T) {
 		mode := memfs.CrashModes()[i%4]
 		from, to := h.recoverableRange(op)
 		crashed := h.disk.CrashAt(op, mode, uint64(i))
-		found := recoverAndMatchState(t, fmt.Sprintf("image %d, operation %d, %v", i, op, mode), crashed, h.states[from:to+1])
+		found := recoverAndMatchState(t, fmt.Sprintf("crash %d, operation %d, %v", i, op, mode), crashed, h.states[from:to+1])
 		if t.Failed() {
-			t.Fatalf("image %d, operation %d, %v: %d commits confirmed, state %d found", i, op, mode, from, from+found)
+			t.Fatalf("crash %d, operation %d, %v: %d commits had returned, and recovery found the state after %d", i, op, mode, from, from+found)
 		}
 	}
-	t.Logf("%d crash images over %d operations", images, h.disk.OpCount())
+	t.Logf("%d crashes over %d operations", images, h.disk.OpCount())
 }
 
 // recoverAndMatchState recovers a disk, checks that it holds one of states, and returns the index

@@ -18,7 +18,7 @@ func TestFormat_MatchesDocumentedEncoding(t *testing.T) {
 	wantEncoding("key of a dictionary", appendDictionaryKey(nil, 0x01020304), "d\x01\x02\x03\x04")
 	wantEncoding("key of a name", appendNameKey(nil, "Orders"), "nOrders")
 	wantEncoding("state", appendState(nil, 0x01020304), "\x01\x01\x02\x03\x04")
-	wantEncoding("count", appendUsage(nil, usage{refCount: 5, registeredTx: 258}), "\x00\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x01\x02")
+	wantEncoding("usage", appendUsage(nil, usage{refCount: 5, registeredTx: 258}), "\x00\x00\x00\x00\x00\x00\x00\x05\x00\x00\x00\x00\x00\x00\x01\x02")
 	if got := decodeUsage(appendUsage(nil, usage{refCount: 5, registeredTx: 258})); got.refCount != 5 || got.registeredTx != 258 {
 		t.Errorf("decodeUsage = %+v, want 5 references and transaction 258", got)
 	}

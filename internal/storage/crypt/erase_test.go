@@ -113,7 +113,7 @@ func TestKeys_StayOutOfTheHeap(t *testing.T) {
 			secrets[name] = maskedCopy(memory[:32], mask)
 		}
 		if len(findInHeap(t, secrets, mask)) != 3 {
-			t.Error("the search misses keys that are known to be in the heap")
+			t.Error("before Wipe, the search must find exactly the environment's three keys in the heap")
 		}
 		keys.Wipe()
 		if found := findInHeap(t, secrets, mask); found != nil {
@@ -130,7 +130,7 @@ func addPageKey(secrets map[string][]byte, k *crypt.Keys, mask byte) {
 	for off := 0; off+32 <= min(len(memory), 64); off += 8 { // the cipher may have a few fields before the key
 		part := memory[off : off+32]
 		if bytes.Count(part, []byte{0}) < 4 {
-			secrets["page key"] = maskedCopy(part, mask)
+			secrets["key of page 7"] = maskedCopy(part, mask)
 			break
 		}
 	}

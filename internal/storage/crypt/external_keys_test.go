@@ -86,7 +86,7 @@ func TestExternalKeys_DetectTampering(t *testing.T) {
 	}
 	wantRejected("another key", newExternalKeys(t, [32]byte(sequentialBytes(32, 2)), "an id"), name, value, []byte("name"))
 	wantRejected("another database", newExternalKeys(t, key, "no id"), name, value, []byte("name"))
-	wantRejected("another name", keys, nil, value, []byte("eman"))
+	wantRejected("other associated data", keys, nil, value, []byte("eman"))
 	wantRejected("too short", keys, name[:15], value[:39], []byte("name"))
 	wantRejected("truncated", keys, name[:len(name)-1], value[:len(value)-1], []byte("name"))
 	for bit := range len(name) * 8 {

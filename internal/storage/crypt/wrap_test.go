@@ -82,7 +82,7 @@ func TestWrap_LeavesNoKeyInTheHeap(t *testing.T) {
 	crypt.AddIntermediateWrapSecrets(secrets, master, &nonce, func(b []byte) []byte { return maskedCopy(b, mask) })
 	wrapped := crypt.AppendWrapped(nil, master, key, &nonce, nil)
 	if len(findInHeap(t, secrets, mask)) != 2 {
-		t.Error("the search misses keys that are known to be in the heap")
+		t.Error("before they are cleared, the search must find exactly the master key and the unwrapped key in the heap")
 	}
 	if !crypt.Unwrap(key, master, &nonce, wrapped, nil) {
 		t.Error("Unwrap failed on unmodified input")

@@ -73,7 +73,7 @@ func TestFinderBack_CopyResumesAtSamePosition(t *testing.T) {
 	a, _ := finder.Next()
 	b, _ := saved.Next()
 	if a != 51 || b != 51 {
-		t.Errorf("sixth piece: %d, from the copy %d, want 51", a, b)
+		t.Errorf("sixth piece starts at %d in the original and at %d in the copy, want 51 in both", a, b)
 	}
 }
 
@@ -108,7 +108,7 @@ func TestRunsBack_MatchesNaiveBackwardScan(t *testing.T) {
 		runs := freespace.RunsBack{Cells: cells, Pos: pos, UnknownStart: unknownStart}
 		for run, ok := runs.Next(); ok; run, ok = runs.Next() {
 			got = append(got, run)
-			if rapid.Bool().Draw(t, "from a copy") {
+			if rapid.Bool().Draw(t, "restart from Pos") {
 				runs = freespace.RunsBack{Cells: cells, Pos: runs.Pos, UnknownStart: unknownStart}
 			}
 		}
@@ -137,7 +137,7 @@ func TestRuns_MatchesNaiveScanFromAnyPosition(t *testing.T) {
 		cells := drawCells(t)
 		total := rapid.IntRange(1, len(cells)*8).Draw(t, "total")
 		pos := rapid.IntRange(0, total).Draw(t, "pos")
-		knownLength := rapid.Bool().Draw(t, "known")
+		knownLength := rapid.Bool().Draw(t, "known length")
 		runs := freespace.Runs{Cells: cells, Pos: pos, Total: total}
 		if !knownLength {
 			runs.Total, total = 0, len(cells)*8
@@ -173,7 +173,7 @@ func TestFinderBack_MirrorsFinder(t *testing.T) {
 		cells := drawCells(t)
 		all := len(cells) * 8
 		n := rapid.IntRange(1, 150).Draw(t, "n")
-		knownLength := rapid.Bool().Draw(t, "known")
+		knownLength := rapid.Bool().Draw(t, "known length")
 		total := 0
 		if knownLength {
 			total = all

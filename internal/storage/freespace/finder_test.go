@@ -97,7 +97,7 @@ func TestFinder_CopyResumesAtSamePosition(t *testing.T) {
 	a, _ := finder.Next()
 	b, _ := saved.Next()
 	if a != 18 || b != 18 {
-		t.Errorf("sixth piece: %d, from the copy %d, want 18", a, b)
+		t.Errorf("sixth piece starts at %d in the original and at %d in the copy, want 18 in both", a, b)
 	}
 }
 

@@ -251,8 +251,8 @@ func TestSpace_DetectsCorruptBitmap(t *testing.T) {
 			}
 		}
 	}
-	wantDetected("number", func(p []byte) { page.Init(p, 7, page.Bitmap) })
-	wantDetected("kind", func(p []byte) { page.Init(p, freespace.FirstPage, page.Leaf) })
+	wantDetected("wrong page number", func(p []byte) { page.Init(p, 7, page.Bitmap) })
+	wantDetected("wrong page kind", func(p []byte) { page.Init(p, freespace.FirstPage, page.Leaf) })
 	wantDetected("bitmap page marked as free", func(p []byte) { page.Payload(p)[0] &^= 1 })
 }
 

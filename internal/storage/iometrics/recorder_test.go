@@ -171,7 +171,7 @@ func TestRecorder_AssignsEventsToMinuteOfTheirEnd(t *testing.T) {
 	}
 	clock.advance(59 * time.Minute)
 	if diff := cmp.Diff(want[1:], r.Minutes()); diff != "" {
-		t.Errorf("an hour after the first: %s", diff)
+		t.Errorf("an hour after the first minute: %s", diff)
 	}
 	record(0, 1)
 	want = append(want[1:], iometrics.Minute{Kind: iometrics.DataWrite, Start: begin.Add(time.Hour), Count: 1, Bytes: 1})

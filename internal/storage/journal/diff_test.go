@@ -37,7 +37,7 @@ func wantApplies(t *testing.T, ranges, before, after []byte) {
 			t.Fatal(err)
 		}
 		if string(rest) != "x" {
-			t.Fatalf("Apply left %d bytes, want 1", len(rest))
+			t.Fatalf("Apply left %d bytes, want only the byte that follows the ranges", len(rest))
 		}
 		if !bytes.Equal(got, after) {
 			t.Fatal("applying the ranges did not produce the expected page")

@@ -10,7 +10,7 @@ func TestRunPages(t *testing.T) {
 	check := func(bytes, want int) {
 		t.Helper()
 		if got := page.RunPages(bytes); got != want {
-			t.Errorf("RunPages(%d) = %d, want %d", bytes, got, want)
+			t.Errorf("RunLenForValue(%d) = %d, want %d", bytes, got, want)
 		}
 	}
 	check(0, 1)

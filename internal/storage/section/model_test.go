@@ -95,7 +95,7 @@ func TestSections_MatchMap(t *testing.T) {
 				}
 			},
 			"delete most": func(t *rapid.T) {
-				kept := rapid.IntRange(0, 5).Draw(t, "kept")
+				kept := rapid.IntRange(0, 5).Draw(t, "rows kept out of every 7")
 				for i, id := range sortedIDs(model) {
 					if i%7 >= kept {
 						remove(t, id)

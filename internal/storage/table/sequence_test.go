@@ -36,7 +36,7 @@ func TestSequence_MatchesAscend(t *testing.T) {
 			must(t, err)
 			var got []person
 			for next, ok := s.Peek(); ok; next, ok = s.Peek() {
-				last := next + rapid.Uint64Range(0, 150).Draw(t, "piece")
+				last := next + rapid.Uint64Range(0, 150).Draw(t, "range width")
 				if !s.Take(last, func(key uint64, row table.Row, err error) bool {
 					must(t, err)
 					if p := decodePerson(row); p.number != key || key > last {
@@ -45,7 +45,7 @@ func TestSequence_MatchesAscend(t *testing.T) {
 					got = append(got, decodePerson(row))
 					return true
 				}) {
-					t.Fatal("the sequence ended early")
+					t.Fatal("Take returned false, although yield always returned true")
 				}
 			}
 			if diff := cmp.Diff(got, want, cmp.AllowUnexported(person{})); diff != "" {

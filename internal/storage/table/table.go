@@ -32,7 +32,7 @@ func New(s Schema) *Table {
 	s.Primary.Unique = true
 	t := &Table{schema: s, sectionsName: s.Name, primary: newIndex(s, s.Primary)}
 	t.batchPool.New = func() any { return new(section.Batch) }
-	invariant.Assert(!s.Primary.Uint64, "table %q: the primary index is a B+tree", s.Name)
+	invariant.Assert(!s.Primary.Uint64, "table %q: the primary index cannot be a Uint64 index", s.Name)
 	for _, def := range s.Indexes {
 		invariant.Assert(t.findIndex(def.Name) == nil, "table %q: two indexes are called %q", s.Name, def.Name)
 		ix := newIndex(s, def)

@@ -343,7 +343,7 @@ func iterations(t *testing.T, variable string, short, normal int) int {
 func skipIfShort(t *testing.T) {
 	t.Helper()
 	if testing.Short() {
-		t.Skip("part of make backups")
+		t.Skip("too slow for -short; run it with: make backups")
 	}
 }
 

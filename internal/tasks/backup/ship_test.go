@@ -242,8 +242,8 @@ func TestShip_StartsNewTimeline(t *testing.T) {
 				f.t.Errorf("log holds after Cleanup = %q, want none", f.db.Env().LogHolds())
 			}
 		},
-		"after older files were put back": func(f *fixture, older *memfs.FS) { f.shutDown(); f.disk = older },
-		"after older files were put back and written past the log": func(f *fixture, older *memfs.FS) {
+		"after older database files were put back": func(f *fixture, older *memfs.FS) { f.shutDown(); f.disk = older },
+		"after older database files were put back and new commits passed the end of the shipped log": func(f *fixture, older *memfs.FS) {
 			f.shutDown()
 			f.disk = older
 			f.open()

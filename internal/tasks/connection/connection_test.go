@@ -121,7 +121,7 @@ func TestString_KeepsASecretOnlyForTheSameRecipient(t *testing.T) {
 		old, secrets := mustParse(t, text).Split()
 		c, err := mustParse(t, strings.Replace(string(old.JSON()), from, to, 1)).WithSecretsOf(old, secrets)
 		if (err == nil) != wantKept || wantKept != strings.Contains(string(c.JSON()), "hunter2") {
-			t.Errorf("replacing %s with %s: WithSecretsOf() = %s, %v; want the secret only if the recipient is the same", from, to, c.JSON(), err)
+			t.Errorf("replacing %s with %s: WithSecretsOf() = %s, %v; want the secret only if its key and its recipient are the same", from, to, c.JSON(), err)
 		}
 	}
 	pg := sqlJSON("Npgsql", "Host=db;Database=dw;SSL Mode=VerifyFull;Password=hunter2")

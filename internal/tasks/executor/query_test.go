@@ -112,7 +112,7 @@ func TestIndexSnapshotSet_OpensEachIndexOnce(t *testing.T) {
 		n.put(fmt.Sprint("shops/9", i), `{"Size":20,"@metadata":{"@collection":"Shops"}}`)
 	}
 	if queries[1].Source.Index != nil {
-		t.Error("a query of a collection has an index")
+		t.Error("Open() returned an index snapshot for a query that needs no index, want nil")
 	}
 	// The first query finds 4 shops, not 2: it sees the newer index snapshot that the last query
 	// opened, which has two of the three added shops. The second query reads the documents, and

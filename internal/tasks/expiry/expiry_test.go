@@ -94,7 +94,7 @@ func TestApply_MatchesModel(t *testing.T) {
 				n.put(id, expiresJSON+refreshJSON)
 				model[id] = dates{expires, refresh}
 			},
-			"extend": func(t *rapid.T) { // a write that leaves the body unchanged
+			"saveRevision": func(t *rapid.T) { // a write that leaves the body unchanged
 				if id := id.Draw(t, "id"); model[id] != (dates{}) {
 					n.MustDo(&database.SaveRevision{ID: id})
 				}

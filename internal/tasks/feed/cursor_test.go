@@ -263,7 +263,7 @@ func TestCursor_AwaitWakesOnlyForItsSource(t *testing.T) {
 				t.Fatal("a write to another collection wakes the cursor")
 			}
 			if write(); !woken() || !startAsync(t, c.Await)() {
-				t.Fatal("a write does not wake the cursor")
+				t.Fatal("a write to the source did not wake the cursor, or a later Await blocked although the row is unread")
 			}
 		}
 		c.consume(noLimit)

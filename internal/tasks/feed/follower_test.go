@@ -50,7 +50,7 @@ func TestFollower_RetainsTombstones(t *testing.T) {
 				got += fmt.Sprintf("%s %d %t", c.Name, c.HeldBack, c.Overdue)
 			}
 			if stats, err := b.Stats(); err != nil || got != consumers || stats.Documents.Tombstones != tombstones {
-				t.Errorf("%d tombstones and %q (%v), want %d and %q", stats.Documents.Tombstones, got, err, tombstones, consumers)
+				t.Errorf("%d tombstones remain, with the consumers %q (error %v); want %d and %q", stats.Documents.Tombstones, got, err, tombstones, consumers)
 			}
 		}
 		putAndDelete := func(ids ...string) {

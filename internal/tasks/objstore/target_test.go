@@ -43,7 +43,7 @@ func must(t *testing.T, err error) {
 func wantError[E error](t *testing.T, err error, parts ...string) {
 	t.Helper()
 	if _, ok := errors.AsType[E](err); !ok || strings.Contains(err.Error(), "hunter2") {
-		t.Fatalf("got %T %v, want %T", err, err, *new(E))
+		t.Fatalf("got %T %v, want a %T that does not reveal the secret", err, err, *new(E))
 	}
 	for _, part := range parts {
 		if !strings.Contains(err.Error(), part) {

@@ -32,7 +32,7 @@ func TestRun_DeduplicatesWithinWindow(t *testing.T) {
 		fx.wantDocument("count", `{"N":1211}`)
 		fx.sleep(3 * time.Minute)
 		if got := fx.countDocuments(queuesink.Collection); got != 1 {
-			fx.t.Errorf("%d IDs are remembered, want only b", got)
+			fx.t.Errorf("%d receipts are left, want only the receipt of message b", got)
 		}
 		fx.send(`a={"By":1}`, `b={"By":1000}`)
 		fx.wantDocument("count", `{"N":1212}`)

@@ -79,7 +79,7 @@ func TestExchange_ReplicatesDocumentsWithExtensions(t *testing.T) {
 		y.wantIDs("docs/1", "docs/2")
 		if status := task.status(0); !status.Connected || status.Behind.Items != 0 || status.LastAcknowledged.IsZero() || status.Sent.Contents != 1 ||
 			status.Sent.ContentBytes != 300_000 || status.Node != "B" {
-			t.Errorf("unexpected peer status %+v", status)
+			t.Errorf("peer status does not reflect the replication so far: %+v", status)
 		}
 		if d, _ := y.replicas[0].document(t, "docs/1"); !strings.Contains(y.replicas[0].dump(t), "docs/1 revision "+d.ChangeVector) {
 			t.Errorf("no revision has the change vector of the document, %s", d.ChangeVector)
@@ -288,7 +288,7 @@ func TestExchange_RetainsTombstones(t *testing.T) {
 		hub.start(hub.replicas[1])
 		hub.wantTombstones(2)
 		if status := hub.replicas[1].set.Peers("hub")[0]; status.HeldTombstones != 2 || status.Overdue || status.Behind.Items == 0 || status.Connected {
-			t.Errorf("unexpected peer status %+v", status)
+			t.Errorf("peer status does not reflect the replication so far: %+v", status)
 		}
 		task.connect(1, 1)
 		hub.wantTombstones(0)

@@ -78,7 +78,7 @@ func derivedWrites(t *testing.T) map[string]func(*testReplica) {
 func TestExchange_DerivedWriteLosesToUserWrite(t *testing.T) {
 	for _, name := range []string{"rollup", "attachment", "refresh", "expiration"} {
 		for _, keep := range []bool{false, true} {
-			t.Run(fmt.Sprint(name, "/keep=", keep), func(t *testing.T) {
+			t.Run(fmt.Sprint(name, "/keepsConflicts=", keep), func(t *testing.T) {
 				if testing.Short() && !keep {
 					t.Skip("the case that keeps conflicts covers more")
 				}

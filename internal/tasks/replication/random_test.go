@@ -198,7 +198,7 @@ func runHistory(t *testing.T, seed uint64) {
 		h := &history{group: g, rng: rng, runsSchedules: usesOrigins(seed)}
 		g.t.Cleanup(func() {
 			if g.t.Failed() {
-				g.t.Logf("keeps %d revisions: %v\n%s", keep, policies.Default != nil, strings.Join(h.trace, "\n"))
+				g.t.Logf("revision limit %d, revisions enabled: %v\n%s", keep, policies.Default != nil, strings.Join(h.trace, "\n"))
 			}
 		})
 		for range 10 + rng.IntN(60) {

@@ -72,7 +72,7 @@ func TestSet_RecoversFromRollback(t *testing.T) {
 		{name: "fewer writes than were lost", partitionedWrites: 5},
 		{name: "more writes than were lost", partitionedWrites: 30},
 		{name: "missing folder", missingFolder: true},
-		{name: "missing folder and writes", missingFolder: true, partitionedWrites: 30},
+		{name: "missing folder, and writes before the first contact", missingFolder: true, partitionedWrites: 30},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

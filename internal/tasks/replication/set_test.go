@@ -118,7 +118,7 @@ func (g *group) wantContents(want int64) {
 			return err
 		})
 		if err != nil || found != want {
-			g.t.Errorf("node %s has %d contents, want %d: %v", replica.tag, found, want, err)
+			g.t.Errorf("node %s has %d attachment contents, want %d: %v", replica.tag, found, want, err)
 		}
 	}
 }
@@ -161,7 +161,7 @@ func TestSet_ReplicatesAttachmentsAndStoresEachContentOnce(t *testing.T) {
 		must(t, g.replicas[0].attach(t, "docs/1", "long", long))
 		must(t, g.replicas[1].attach(t, "docs/2", "same", long))
 		if got := g.wantSame(); strings.Count(got, `"Name"`) != 3 {
-			t.Errorf("the documents do not list the expected extensions:\n%s", got)
+			t.Errorf("the metadata does not list the attachments, counters or time series that were written:\n%s", got)
 		}
 		g.wantContents(2)
 	})
@@ -186,7 +186,7 @@ func TestSet_MergesConcurrentCounterIncrements(t *testing.T) {
 		}
 		g.network.Heal("B")
 		if got := g.wantSame(); !strings.Contains(got, `["likes"]`) {
-			t.Errorf("the documents do not list the expected extensions:\n%s", got)
+			t.Errorf("the metadata does not list the attachments, counters or time series that were written:\n%s", got)
 		}
 		for _, replica := range g.replicas {
 			err := replica.db.View(func(tx *storage.ReadTx) error {
@@ -226,7 +226,7 @@ func TestSet_MergesConcurrentTimeSeriesEntries(t *testing.T) {
 		}
 		g.network.Heal("B")
 		if got := g.wantSame(); !strings.Contains(got, `["HeartRate"]`) {
-			t.Errorf("the documents do not list the expected extensions:\n%s", got)
+			t.Errorf("the metadata does not list the attachments, counters or time series that were written:\n%s", got)
 		}
 		for _, replica := range g.replicas {
 			var got []float64

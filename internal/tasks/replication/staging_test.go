@@ -34,7 +34,7 @@ func TestStage_WaitsForTheMajorityOnly(t *testing.T) {
 		start := time.Now()
 		must(t, a.attach(t, "docs/1", "large", strings.Repeat("x", 2<<20+1)))
 		if took := time.Since(start); took < 2*time.Second || took > 3*time.Second {
-			t.Errorf("the upload took %v, want the time of the faster link", took)
+			t.Errorf("the upload took %v, want 2 to 3 seconds, the transfer time over the faster link", took)
 		}
 		a.put(t, "docs/2", `{}`)
 		if _, err := g.await(a, "docs/2", 1, 100*time.Millisecond); err != nil {

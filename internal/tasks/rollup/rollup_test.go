@@ -154,7 +154,7 @@ func TestApply_EqualsBruteForce(t *testing.T) {
 			},
 			"delete": func(t *rapid.T) {
 				from := drawWritable(t, "from")
-				to := from + timeseries.Instant(rapid.IntRange(0, 30).Draw(t, "long"))*1000
+				to := from + timeseries.Instant(rapid.IntRange(0, 30).Draw(t, "length"))*1000
 				db.changeSeries(bundle.SeriesChange{Deletes: []bundle.SeriesRange{{From: from, To: to}}})
 				maps.DeleteFunc(written, func(at timeseries.Instant, _ float64) bool { return at >= from && at <= to })
 			},

@@ -159,7 +159,7 @@ func TestRetries_OfOneKeyDoNotStopOthers(t *testing.T) {
 			continue
 		}
 		if task.handled != docs-docs/100 {
-			t.Fatalf("%d documents were handled, want all that are not blocked by a retry", task.handled)
+			t.Fatalf("%d documents were handled, want all, apart from any that a retry still blocks", task.handled)
 		}
 		task.failOver()
 		var want []string
@@ -193,7 +193,7 @@ func TestRetries_OfManyDeadLettersAreLoadedIncrementally(t *testing.T) {
 			continue
 		}
 		if task.wantRecords(); task.handled != docs {
-			t.Errorf("%d documents were handled, want all that are not blocked by a retry", task.handled)
+			t.Errorf("%d documents were handled, want all, apart from any that a retry still blocks", task.handled)
 		}
 	})
 }

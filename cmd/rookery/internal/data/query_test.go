@@ -89,7 +89,7 @@ func TestIsComplete_WaitsForOpenBracketsAndQuotes(t *testing.T) {
 	check := func(text string, want bool) {
 		t.Helper()
 		if got := isComplete(text); got != want {
-			t.Errorf("isComplete(%q) = %t, want %t", text, got, want)
+			t.Errorf("isReadyToRun(%q) = %t, want %t", text, got, want)
 		}
 	}
 	check("", true)

@@ -50,7 +50,7 @@ func TestCompact_PrintsSizes(t *testing.T) {
 		t.Errorf("compact printed %q (parse error %v), want two sizes of which the second is smaller", out.String(), err)
 	}
 	if errOut.Len() > 0 {
-		t.Errorf("compact printed %q to stderr, want no progress without a terminal", errOut.String())
+		t.Errorf("compact printed %q to stderr, want no progress for such short work", errOut.String())
 	}
 	if err := check(&out, disk, "data"); err != nil {
 		t.Error(err)

@@ -59,5 +59,5 @@ func TestSearch_StopsOnBudgetOrCancel(t *testing.T) {
 	checkStops("many values", inverted.Request{Query: manyValues})
 	checkStops("a leading wildcard", inverted.Request{Query: inverted.Match{Field: "a", Pattern: inverted.Suffix, Text: "7"}})
 	checkStops("sorting all rows", inverted.Request{Order: []inverted.Order{{By: inverted.ByAlphaNumeric, Field: "a"}}})
-	checkStops("many phrases", inverted.Request{Query: inverted.Search{Field: "text", Text: `"word and word"`}})
+	checkStops("a phrase in many rows", inverted.Request{Query: inverted.Search{Field: "text", Text: `"word and word"`}})
 }

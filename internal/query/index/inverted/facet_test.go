@@ -122,7 +122,7 @@ func TestBuckets_MatchFullScan(t *testing.T) {
 					t.Fatal(err)
 				}
 				if diff := cmp.Diff(got, m.buckets(q, field, aggregatedFields), cmpOptions); diff != "" && !hasHugeValues(got) {
-					t.Fatalf("%s of %#v with %v (-got +want):\n%s", field, q, aggregatedFields, diff)
+					t.Fatalf("buckets of field %s for query %#v, aggregating %v (-got +want):\n%s", field, q, aggregatedFields, diff)
 				}
 			}
 		})

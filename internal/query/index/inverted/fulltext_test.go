@@ -28,7 +28,7 @@ func drawTexts(t *rapid.T) any {
 }
 
 func drawTextQuery(t *rapid.T) inverted.Query {
-	if rapid.IntRange(0, 3).Draw(t, "similar") == 0 {
+	if rapid.IntRange(0, 3).Draw(t, "fuzzy") == 0 {
 		return inverted.Fuzzy{
 			Field: rapid.SampledFrom(fieldNames).Draw(t, "field"), Text: rapid.SampledFrom([]string{"ab", "A10", "7", "12.4", "tru", ""}).Draw(t, "text"),
 			Similarity: rapid.SampledFrom([]float64{0, 0.5, 0.75, 1}).Draw(t, "similarity"),
@@ -38,7 +38,7 @@ func drawTextQuery(t *rapid.T) inverted.Query {
 		"fox", "RED", "fo*", "*x", "*o*", "the", `"red fox"`, `"fox red fox"`, `"red of hen"`, `"fox fox"`,
 		"ana@mail.example", "mail", strings.Repeat("long", 80), "7", "*",
 	}
-	isProximity := rapid.IntRange(0, 3).Draw(t, "near") == 0
+	isProximity := rapid.IntRange(0, 3).Draw(t, "proximity") == 0
 	if isProximity {
 		words = []string{"fox", "red", "hen", "the", `"red fox"`, "ox"}
 	}

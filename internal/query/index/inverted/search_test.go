@@ -236,7 +236,7 @@ func wantSearchMatchesModel(t *rapid.T, idx *testIndex, m model, q inverted.Quer
 			n, _ := stored.Int64()
 			row, ok := byNumber[n]
 			if !ok || row.id != hit.ID || previous != nil && compareRows(*previous, row, orders) > 0 {
-				t.Fatalf("%#v %+v\nrow %d of %s: %s comes after %s", q, orders, n, hit.ID, row.fields.Raw(), previous.fields.Raw())
+				t.Fatalf("%#v %+v\nthe row tagged %d of %s is unexpected or out of order: %s comes after %s", q, orders, n, hit.ID, row.fields.Raw(), previous.fields.Raw())
 			}
 			previous = &row
 			count++

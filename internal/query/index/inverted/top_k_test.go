@@ -184,7 +184,7 @@ func TestSearch_RanksByBM25(t *testing.T) {
 			r := newRankingModel(t, boosted)
 			defer r.idx.close(t)
 			rapid.Check(t, func(t *rapid.T) {
-				r.wantRanked(t, r.drawQuery(t, 2), rapid.IntRange(0, 12).Draw(t, "expected hits"), rapid.IntRange(1, 50).Draw(t, "taken"))
+				r.wantRanked(t, r.drawQuery(t, 2), rapid.IntRange(0, 12).Draw(t, "expected hits"), rapid.IntRange(1, 50).Draw(t, "hits to read"))
 			})
 		})
 	}

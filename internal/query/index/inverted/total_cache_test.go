@@ -73,7 +73,7 @@ func TestTotalCache_IsCorrectForEverySnapshot(t *testing.T) {
 			s, value := snapshots[random.IntN(len(snapshots))], random.IntN(values)
 			total, wasCached := searchTotal(t, s.tx, cache, value)
 			if total != s.totals[value] {
-				t.Fatalf("step %d: %d rows have %d in snapshot %d, want %d", step, total, value, s.tx.ID(), s.totals[value])
+				t.Fatalf("step %d: %d rows have the value %d in snapshot %d, want %d", step, total, value, s.tx.ID(), s.totals[value])
 			}
 			cacheHits += btoi(wasCached)
 		}

@@ -39,7 +39,7 @@ func TestQueries_CounterAndTimeSeriesIndexesReturnEntries(t *testing.T) {
 			metadata, _ := row["@metadata"].(map[string]any)
 			delete(row, "@metadata")
 			if got := toJSON(t, row); got != want[i] || metadata["@projection"] != true || metadata["@id"] == nil {
-				t.Errorf("%s: row %d is %s, want %s, with %v", query, i, got, want[i], metadata)
+				t.Errorf("%s: result %d is %s, want %s; its metadata is %v, want @projection and @id", query, i, got, want[i], metadata)
 			}
 		}
 	}

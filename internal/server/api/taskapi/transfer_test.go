@@ -447,7 +447,7 @@ func TestTransfer_IncludesDeletedRanges(t *testing.T) {
 		return lines
 	}
 	if diff := cmp.Diff(entries("db1"), entries("db2")); diff != "" || len(entries("db1")) != 2 {
-		t.Errorf("(-want +got):\n%s", diff)
+		t.Errorf("want exactly 2 entries, the same in both databases (-want +got):\n%s", diff)
 	}
 	createDatabase(n, "db3") // a database with nothing to delete
 	n.Want(http.StatusOK, "POST", "/databases/db3/smuggler/import?"+kinds, file).WantField(t, 0.0, "ProblemCount")

@@ -16,7 +16,7 @@ func TestParseBody_PreservesBufferCapacity(t *testing.T) {
 		body := strings.Repeat("x", tc.body)
 		buf, text, err := web.ParseBodyWithBuffer(make([]byte, 0, tc.capacity), body)
 		if err != nil || text != body || cap(buf) != tc.want {
-			t.Errorf("%d bytes into %d: got %q, capacity %d, %v, want capacity %d", tc.body, tc.capacity, text, cap(buf), err, tc.want)
+			t.Errorf("body of %d bytes, initial capacity %d: got %q, capacity %d, %v, want capacity %d", tc.body, tc.capacity, text, cap(buf), err, tc.want)
 		}
 	}
 }

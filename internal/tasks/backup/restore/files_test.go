@@ -130,7 +130,7 @@ func TestFiles_NamesTheDamagedFile(t *testing.T) {
 		}
 		_, err := restore.Files(t.Context(), target, p, nil, disk, "copy", nil)
 		if damaged, ok := errors.AsType[*archive.DamagedError](err); !ok || damaged.Name != o.Name {
-			t.Errorf("damage of kind %d in %s: Files() = %v, want a DamagedError for that file", i%3, o.Name, err)
+			t.Errorf("damage %d (0 = flipped bit, 1 = truncated, 2 = deleted) in %s: Files() = %v, want a DamagedError for that file", i%3, o.Name, err)
 		}
 		wantNoDatabase(t, disk)
 	}

@@ -319,7 +319,7 @@ func TestTask_SavesOnlySignificantChanges(t *testing.T) {
 			<-time.After(time.Second)
 		}
 		if f.saveCount != 3 {
-			t.Errorf("the status was saved %d times, want 3: at the start, with its target, and with the warning", f.saveCount)
+			t.Errorf("the status was saved %d times, want 3: at the start, when the target was first reported, and when the warning appeared", f.saveCount)
 		}
 	})
 }

@@ -82,7 +82,7 @@ func testFencesOldOwner(db *testDatabase) {
 
 	db.mustRequest(204, "DELETE", "/docs?id=@etl/task", "")
 	if err := next.send("three"); err == nil || errors.Is(err, load.ErrFenced) || next.begin().Position != "" {
-		t.Errorf("Load() without the position document = %v, want an error other than ErrFenced", err)
+		t.Errorf("Load() without the position document = %v; want an error other than ErrFenced, and then an empty position", err)
 	}
 	must(t, next.send("three"))
 }
@@ -103,7 +103,7 @@ func testRefusesInvalidChanges(db *testDatabase) {
 		err := o.send("moved", orderChange("good", `{}`, "Orders"), invalid)
 		if refused, ok := errors.AsType[*load.RefusedError](err); !ok || !strings.Contains(err.Error(), want) ||
 			refused.Changes[0] != nil || wantIdentified && refused.Changes[1] == nil {
-			t.Errorf("got %#v: %[1]v, want %s", err, want)
+			t.Errorf("Load() = %#v (%[1]v), want a RefusedError that contains %s and blames the right change", err, want)
 		}
 	}
 	wantRefused(orderChange(strings.Repeat("x", 510), `{}`, "Lines"), true, "has 518 bytes, and the limit is 512")
@@ -205,7 +205,7 @@ func testCheckReportsProblems(s *testDatabase) {
 	options := s.newOptions("", "Orders")
 	useSourceAsDestination(&options)
 	if _, err := s.newOwner(options, 1).Begin(t.Context(), 1); err == nil {
-		t.Error("Begin() accepted a loop")
+		t.Error("Begin() succeeded for a task that would read its own output, want an error")
 	}
 	if got := s.mustRequest(200, "GET", "/stats", ""); !strings.Contains(got, `"LastDatabaseEtag":0`) {
 		t.Errorf("Check() modified the database: %s", got)

@@ -41,7 +41,7 @@ func TestRender_RespectsServerLimits(t *testing.T) {
 		text := sqltest.Steps(t, New, sqltest.Options(baseConnectionString), b)
 		if got := strings.Count(text, "INSERT"); got != want ||
 			strings.Count(text, "(@p") != count+strings.Count(text, "DELETE") || strings.Contains(text, "@p2001") {
-			t.Errorf("%d rows %.30s make %d inserts, want %d", count, row, got, want)
+			t.Errorf("%d rows %.30s make %d inserts, want %d that have all rows and at most 2000 parameters each", count, row, got, want)
 		}
 	}
 	check(`Orders {}`, 1001, 2)
